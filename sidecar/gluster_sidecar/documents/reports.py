@@ -1,0 +1,142 @@
+"""Member objects: what each node reports about itself."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING
+
+from gluster_sidecar.contract import (
+    DRAIN_FINALIZER,
+    KIND_LABEL,
+    OVERRIDE_ANNOTATION,
+    Kind,
+    MemberKey,
+    MemberState,
+    member_name,
+    parse_left,
+    parse_marked,
+    parse_nodes,
+)
+from gluster_sidecar.model import Blame, Member, Unclean
+
+from .values import Unreadable, count_of, stage_of
+
+if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+    from gluster_sidecar.world.kubernetes import Object
+
+
+def members(items: Iterable[Object]) -> tuple[dict[int, Member], list[str]]:
+    """By node; and what is wrong with those that are set aside."""
+    found, wrong = dict[int, Member](), list[str]()
+    for item in items:
+        try:
+            if (one := member(item)) is not None:
+                found[one.node] = one
+        except Unreadable as error:
+            wrong.append(str(error))
+    return found, wrong
+
+
+def member(item: Object) -> Member | None:
+    """A membership object; None for any other ConfigMap of ours. Raises Unreadable."""
+    meta, data = item["metadata"], item.get("data") or {}
+    if (meta.get("labels") or {}).get(KIND_LABEL) != Kind.MEMBER:
+        return None
+    number = data.get(MemberKey.NODE)
+    if (node := count_of(number)) is None:
+        raise Unreadable(meta["name"], MemberKey.NODE, number, "no number of a node")
+    if meta["name"] != member_name(node):
+        raise Unreadable(
+            meta["name"], MemberKey.NODE, number, f"the member of that node is {member_name(node)}"
+        )
+    return Member(
+        node=node,
+        terminating="deletionTimestamp" in meta,
+        held=DRAIN_FINALIZER in (meta.get("finalizers") or ()),
+        joined=data.get(MemberKey.JOINED) == "true",
+        state=_state(data.get(MemberKey.STATE)),
+        uuid=data.get(MemberKey.UUID) or None,
+        op_version=data.get(MemberKey.OP_VERSION) or None,
+        brick=data.get(MemberKey.BRICK, ""),
+        process=data.get(MemberKey.PROCESS, ""),
+        blames=_blames(data.get(MemberKey.BLAMES, "")),
+        unhealed=tuple(data.get(MemberKey.UNHEALED, "").splitlines()),
+        unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
+        unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
+        marked=parse_marked(data.get(MemberKey.MARKED, "")),
+        knows=_nodes(data.get(MemberKey.KNOWS, "")),
+        place=data.get(MemberKey.PLACE) or None,
+        earlier=frozenset(data[MemberKey.EARLIER].split()) if MemberKey.EARLIER in data else None,
+        spare=data.get(MemberKey.SPARE) == "true",
+        disk=data.get(MemberKey.DISK, ""),
+        exposed=data.get(MemberKey.EXPOSED, ""),
+        encryption=stage_of(data.get(MemberKey.ENCRYPTION)),
+        plain=frozenset(data.get(MemberKey.PLAIN, "").split()),
+        plain_before=frozenset(data.get(MemberKey.PLAIN_BEFORE, "").split()),
+        lost=frozenset(data.get(MemberKey.LOST, "").split()),
+        heals=count_of(data.get(MemberKey.HEALS)),
+        caught_up=data.get(MemberKey.CAUGHT_UP, ""),
+        start_asked=data.get(MemberKey.START_ASKED, ""),
+        start_granted=data.get(MemberKey.START_GRANTED, ""),
+        used=count_of(data.get(MemberKey.USED)),
+        free=count_of(data.get(MemberKey.FREE)),
+        inodes_used=count_of(data.get(MemberKey.INODES_USED)),
+        inodes_free=count_of(data.get(MemberKey.INODES_FREE)),
+        waits=joined if (joined := data.get(MemberKey.JOINED, "")) != "true" else "",
+        left=parse_left(data.get(MemberKey.LEFT, "")),
+        left_plan=data.get(MemberKey.LEFT_PLAN, ""),
+        search=data.get(MemberKey.SEARCH, ""),
+        searched=data[MemberKey.SEARCHED].partition("\n")[0] if MemberKey.SEARCHED in data else None,
+        found=tuple(data.get(MemberKey.SEARCHED, "").splitlines()[1:]),
+        leaves=data.get(MemberKey.LEAVES) == "true",
+        override=" ".join((meta.get("annotations") or {}).get(OVERRIDE_ANNOTATION, "").split()),
+    )
+
+
+def format_blames(blames: Mapping[str, Blame]) -> str:
+    """As `MemberKey.BLAMES`.
+
+    >>> format_blames({"b:/d": Blame("7.1", blamed=False), "a:/d": Blame("", blamed=True)})
+    'a:/d - blamed\\nb:/d 7.1 clear'
+    """
+    words = {True: "blamed", False: "clear"}
+    return "\n".join(f"{brick} {b.process or '-'} {words[b.blamed]}" for brick, b in sorted(blames.items()))
+
+
+def _blames(text: str) -> dict[str, Blame]:
+    """Of a line that does not parse, nothing is known."""
+    found = dict[str, Blame]()
+    for line in text.splitlines():
+        match line.split():
+            case [brick, process, ("clear" | "blamed") as word]:
+                found[brick] = Blame("" if process == "-" else process, word == "blamed")
+    return found
+
+
+def format_unclean(unclean: Unclean | None) -> str:
+    """As `MemberKey.UNCLEAN`.
+
+    >>> format_unclean(Unclean("a1b2c3d4", 1800000000, 1800000009123))
+    'a1b2c3d4 1800000000 1800000009123'
+    """
+    return f"{unclean.life} {unclean.since} {unclean.latest}" if unclean else ""
+
+
+def _unclean(text: str) -> Unclean | None:
+    life, *times = text.split() or [""]
+    since, latest, *_ = *(count_of(time) or 0 for time in times), 0, 0
+    return Unclean(life, since, latest) if life else None
+
+
+def _state(text: str | None) -> MemberState:
+    try:
+        return MemberState(text or MemberState.STARTING)
+    except ValueError:
+        return MemberState.STARTING
+
+
+def _nodes(text: str) -> frozenset[int]:
+    try:
+        return parse_nodes(text)
+    except ValueError:
+        return frozenset()
