@@ -2,6 +2,8 @@
 .PHONY: up down status env shell test thorough chaos check browser mutants bench posix reference format venv
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
+# The tests start our programs thousands of times, and each start would compile them.
+unexport PYTHONDONTWRITEBYTECODE
 # The first build what all others need, or end processes by the dozen. The others wait more than they work, so four
 # workers share two cores; the long ones come first.
 FIRST := tests/lab tests/csi
@@ -37,6 +39,7 @@ test: check
 # Hours: what `make test` takes a slice of, whole, and what shows the same once more.
 thorough: venv
 	THOROUGH=1 $(PYTHON) -m pytest -n auto tests/sidecar/test_planner_states.py tests/stack/test_config.py
+	SIMULATION_HISTORIES=5000 $(PYTHON) -m pytest -n auto tests/simulation/test_histories.py
 	$(PYTHON) -m pytest -m thorough -n 2 --dist loadfile $(filter-out tests/e2e,$(TOGETHER))
 	LAB_HISTORIES=10 $(PYTHON) -m pytest -m lab tests/e2e
 	STORM_ROUNDS=all STORM_LANES=3 $(PYTHON) -m pytest -m lab -n 3 tests/engine/test_storm.py

@@ -53,6 +53,8 @@ def unpack(archive: Path, target: Path) -> None:
 
 
 def _apply(layer: tarfile.TarFile, target: Path) -> None:
+    # Our own image is trusted. Not by `extract(filter=...)`: Debian 12's Python 3.11.2 has no such argument.
+    layer.extraction_filter = lambda member, _: member
     for member in layer:
         place = target / member.name
         if place.name == _OPAQUE:
@@ -63,7 +65,7 @@ def _apply(layer: tarfile.TarFile, target: Path) -> None:
         else:
             if place.is_symlink() or (place.exists() and not (place.is_dir() and member.isdir())):
                 _remove(place)
-            layer.extract(member, target, numeric_owner=True, filter="fully_trusted")
+            layer.extract(member, target, numeric_owner=True)
 
 
 def _remove(place: Path) -> None:

@@ -116,7 +116,9 @@ def download(draft: Path, say: Say) -> None:
     ):
         for member in archive:
             progress.show(Path(member.name).name)
-            if member.isfile():
-                member.name = Path(member.name).name
-                archive.extract(member, draft, filter="data")
+            # Not by `extract(filter="data")`: Debian 12's Python 3.11.2 has no such argument.
+            if member.isfile() and (content := archive.extractfile(member)):
+                file = draft / Path(member.name).name
+                file.write_bytes(content.read())
+                file.chmod(member.mode & 0o755)
     progress.done(f"Pulumi v{VERSION}: downloaded in {progress.elapsed:.0f} s")

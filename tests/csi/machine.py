@@ -50,7 +50,7 @@ exec /bin/bash -c '
 umount -l /old; mount --make-rshared /
 mkdir -p /run/gluster /var/log/glusterfs/bricks
 glusterd
-export GLUSTER_CSI_MACHINE=kn1 PYTHONDONTWRITEBYTECODE=1
+export GLUSTER_CSI_MACHINE=kn1
 again() {{ while :; do [ -e /run/go-$1 ] && (echo $BASHPID >/run/$1.pid; exec "${{@:2}}"); sleep 0.1; done; }}
 again plugin python3 -m gluster_sidecar.csi.plugin >>/run/plugin.log 2>&1 &
 again holder python3 -c "$HOLDER" >>/run/holder.log 2>&1 &
