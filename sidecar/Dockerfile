@@ -1,7 +1,7 @@
 # GlusterFS as Debian's current stable has it (server, client and command line of one version), and
 # the sidecar. One image: a pod chooses by its arguments what runs.
 
-# Eight parts are built from Debian's source with patches: a rebalance loses files, a client loses sight of the
+# Some parts are built from Debian's source with patches: a rebalance loses files, a client loses sight of the
 # volume, a power cut loses what was acknowledged, and encryption needs a pause (patches/README.md).
 FROM debian:13-slim AS patched
 RUN sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/*.sources 2>/dev/null || true
@@ -42,7 +42,8 @@ RUN cd /src/glusterfs-*/ \
     && for part in libglusterfs/src rpc/xdr/src rpc/rpc-lib/src; do $make -C "$part" || exit 1; done \
     && mkdir --parents /out/parts \
     && for part in rpc/rpc-transport/socket xlators/cluster/afr xlators/cluster/dht xlators/features/locks \
-        xlators/mgmt/glusterd xlators/mount/fuse xlators/performance/md-cache xlators/storage/posix; do \
+        xlators/mgmt/glusterd xlators/mount/fuse xlators/performance/md-cache xlators/protocol/client \
+        xlators/protocol/server xlators/storage/posix; do \
         name="$(basename "$part")" \
         && $make -C "$part/src" "$name.la" \
         && strip -o "/out/parts/$name.so" "$part/src/.libs/$name.so" || exit 1; \

@@ -136,3 +136,16 @@ def test_the_times_of_a_folder_are_no_split_brain(pool: Pool) -> None:
     with unhealed(pool, "touch -d @2000000000 timed"):
         accuse(pool, LEAVES, "/data/brick/timed", STAYS, "000000000000000100000000")
     assert [pool.shell(node, "stat -c %Y /data/brick/timed") for node in COPIES] == ["2000000000\n"] * 2
+
+
+def test_the_layout_of_a_folder_is_no_split_brain(pool: Pool) -> None:
+    """Rebalance daemons of a busy machine had each reached one copy: afr-folder-times.patch. Without it the
+    root of a volume of 64 nodes was in split-brain."""
+    layout = "trusted.glusterfs.dht"
+    pool.shell(CLIENT, "mkdir /m/laid-out")
+    folders = [pool.files(node) / "data/brick/laid-out" for node in COPIES]
+    with no_heals(pool):
+        os.setxattr(folders[0], layout, b"hash" + os.getxattr(folders[0], layout)[4:])
+        for node, other in (COPIES, COPIES[::-1]):
+            accuse(pool, node, "/data/brick/laid-out", other, "000000000000000100000000")
+    assert len({os.getxattr(folder, layout) for folder in folders}) == 1

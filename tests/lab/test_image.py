@@ -28,7 +28,7 @@ UNWANTED = re.compile(
     r"|etc/apt/apt.conf.d/50build|etc/apt/sources.list.d/build.list"
 )
 REBUILT = re.compile(
-    r"usr/sbin/glusterfsd|.*/rpc-transport/socket\.so|.*/xlator/(cluster/(afr|dht)|features/locks|mgmt/glusterd|mount/fuse|performance/md-cache|storage/posix)\.so"
+    r"usr/sbin/glusterfsd|.*/rpc-transport/socket\.so|.*/xlator/(cluster/(afr|dht)|features/locks|mgmt/glusterd|mount/fuse|performance/md-cache|protocol/(client|server)|storage/posix)\.so"
 )
 
 
@@ -84,7 +84,7 @@ def test_every_file_of_a_package_is_as_debian_made_it_but_for_the_rebuilt_ones(i
             continue  # manuals and translations are left out
         if hashlib.md5(content).hexdigest() != digest:
             different.append(path)
-    assert len(different) == 9, different
+    assert len(different) == 11, different
     assert all(REBUILT.fullmatch(path) for path in different), different
 
 
