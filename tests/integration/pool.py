@@ -44,6 +44,7 @@ from gluster_sidecar.settings import Settings
 from lab import rootfs
 from lab import tools as lab_tools
 from lab.waiting import looks
+from tests.integration import api
 
 ROOT = Path(__file__).resolve().parents[2]
 TOKEN = "integration"
@@ -67,7 +68,7 @@ mount --bind {root}/sidecar/gluster_sidecar usr/lib/python3/dist-packages/gluste
 mount --bind {folder}/hosts etc/hosts
 mkdir -p run/gluster run/secrets/kubernetes.io/serviceaccount
 cp {pki}/ca.crt {pki}/token run/secrets/kubernetes.io/serviceaccount/ 2>/dev/null || true
-export PYTHONDONTWRITEBYTECODE=1 KUBERNETES_SERVICE_HOST={hub} KUBERNETES_SERVICE_PORT=6443
+export KUBERNETES_SERVICE_HOST={hub} KUBERNETES_SERVICE_PORT=6443
 export GLUSTER_SIDECAR_NODE_NUMBER={node} GLUSTER_SIDECAR_POD_NAME={pod}
 export GLUSTER_SIDECAR_SLEEP_SECONDS=2 GLUSTER_SIDECAR_UNHEALTHY_SECONDS=3 GLUSTER_SIDECAR_ACCESS=open
 export {environment}
@@ -204,8 +205,15 @@ class Pool:
         )
         wait_for("the API server", lambda: self._answers("get", "--raw", "/readyz"))
         wait_for("the namespace", lambda: self._answers("get", "namespace", "default"))
+        self._spawn("proxy", *self.kubectl_program(), "proxy", f"--unix-socket={self._proxy}")
+        wait_for("the proxy", lambda: "Starting to serve" in (self.folder / "proxy.log").read_text())
         kinds = {STATUS_NAME: Kind.STATUS, SETTLED_NAME: Kind.SETTLED}
         self.apply(*(declared("ConfigMap", name, {KIND_LABEL: kind}) for name, kind in kinds.items()))
+
+    @property
+    def _proxy(self) -> Path:
+        """Not in `folder`: the path of a socket has at most 107 bytes."""
+        return Path(f"/run/{self.name}-api.sock")
 
     def _keys(self) -> None:
         pki = self.folder / "pki"
@@ -234,6 +242,7 @@ class Pool:
             if process.poll() is None:
                 process.kill()
             process.wait()
+        self._proxy.unlink(missing_ok=True)
         for netns in run("ip", "netns", "list").split():
             if netns.startswith(f"{self.name}-"):
                 run("ip", "netns", "del", netns)
@@ -300,9 +309,7 @@ class Pool:
         return self.kubectl("get", kind, "-l", selector, "-o", "jsonpath={.items[*].metadata.name}").split()
 
     def data(self, name: str) -> dict[str, str]:
-        text = self.kubectl("get", "configmap", name, "--ignore-not-found", "-o", "jsonpath={.data}")
-        found: dict[str, str] = json.loads(text or "{}")
-        return found
+        return dict(api.get(self._proxy, f"configmaps/{name}").get("data", {}))
 
     def settled(self, *nodes: int) -> None:
         wait_for(f"nodes {nodes} settled", lambda: self.is_settled(*nodes))
@@ -350,6 +357,7 @@ class Pool:
                 stderr=log,
                 stdin=subprocess.DEVNULL,
             )
+        wait_for("it has booted", lambda: self._has_booted(node))
 
     def cut_power(self, *nodes: int) -> None:
         """Of all these at once, with what their disks have not been told to keep: what is in the page cache
@@ -406,7 +414,14 @@ class Pool:
         return Path(f"/proc/{self._init(node)}/root")
 
     def _init(self, node: int) -> str:
-        return run("pgrep", "-P", str(self.processes[f"n{node}"].pid)).split()[0]
+        """Id of the machine's first process; empty in the moment before it has one."""
+        pid = self.processes[f"n{node}"].pid
+        return Path(f"/proc/{pid}/task/{pid}/children").read_text().strip()
+
+    def _has_booted(self, node: int) -> bool:
+        """Before that, a command for the machine would run on the files of this one."""
+        assert self.processes[f"n{node}"].poll() is None, (self.folder / f"n{node}/init.log").read_text()
+        return bool(self._init(node)) and (self.files(node) / "run/daemon.pid").exists()
 
     def inside(self, node: int, *command: str) -> str:
         return run("nsenter", *self.into(node), *command)

@@ -21,7 +21,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with bare(tmp_path_factory.mktemp("servers"), 1, 2, 3) as pool:
         for node in (2, 3):
             pool.gluster(1, "peer", "probe", host(node))
-        wait_for("all know all", lambda: pool.gluster(1, "pool", "list").count("Connected") == 3)
+        wait_for("all know all", lambda: all(peers_in_cluster(pool, node) == 2 for node in (1, 2, 3)))
         pool.gluster(1, "volume", "create", "data", "replica", "2", *bricks("brick"), "force")
         pool.gluster(1, "volume", "start", "data")
         yield pool
@@ -47,7 +47,11 @@ def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool:
 
 def both_know_each_other(pool: Pool) -> bool:
     living = all(answers(pool, node) for node in (1, 2))
-    return living and all(pool.gluster(n, "pool", "list").count("Connected") == 2 for n in (1, 2))
+    return living and all(peers_in_cluster(pool, n) == 1 for n in (1, 2))
+
+
+def peers_in_cluster(pool: Pool, node: int) -> int:
+    return pool.shell(node, "gluster --mode=script peer status || true").count("Peer in Cluster (Connected)")
 
 
 def graph(pool: Pool) -> str:
