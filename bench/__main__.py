@@ -10,28 +10,22 @@ All of them where none is named, on a machine that does nothing else. Volumes ne
 from __future__ import annotations
 
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar import planner
-from gluster_sidecar.model import Brick, Notes, Volume
 from gluster_sidecar.profiles import COMMON
-from gluster_sidecar.settings import Settings
 
-from bench import claim, driver, encryption, fio, many, pauses, pool, profiles, repairs, sidecars
+from bench import claim, driver, encryption, fio, many, observation, pauses, pool, profiles, repairs, sidecars
 from bench.preview import compare
 from lab import rootfs
 from lab.errors import LabError
-from tests.sidecar.world import World, host
 
-NODES, ROUNDS = 1000, 20
+NODES: Final = 1000
 VOLUME_ROUNDS: Final = 3
 DRIVER_ROUNDS: Final = 12
 
@@ -42,31 +36,6 @@ with open("/proc/self/status") as status:
 """
 
 
-def plan_milliseconds() -> float:
-    """Median of planning for a steady pool of `NODES` in pairs, as its actor sees it."""
-    world = World(Settings())
-    nodes = tuple(range(1, NODES + 1))
-    world.add_nodes(*nodes)
-    world.peers = set(nodes)
-    bricks = tuple(Brick(host(n), "/data/brick") for n in nodes)
-    world.volume = Volume("data", True, 2, bricks)
-    names = frozenset(brick.id for brick in bricks)
-    world.notes = Notes(balanced=names, whole=names)
-    world.want(*nodes)
-    while (decision := planner.plan(world.cluster(1), world.settings)).rule == "set_options":
-        for step in decision.steps:
-            world.apply(step)
-    cluster = world.cluster(1)
-    rule = planner.plan(cluster, world.settings).rule
-    assert rule == "steady", rule
-    took = []
-    for _ in range(ROUNDS):
-        started = time.perf_counter()
-        planner.plan(cluster, world.settings)
-        took.append(time.perf_counter() - started)
-    return 1000 * statistics.median(took)
-
-
 def resident_megabytes() -> float:
     """Of a process that has loaded all of the sidecar and looked at nothing yet."""
     done = subprocess.run([sys.executable, "-c", RESIDENT], check=True, capture_output=True, text=True)
@@ -74,7 +43,7 @@ def resident_megabytes() -> float:
 
 
 def sidecar() -> None:
-    say(f"a plan for {NODES} nodes: {plan_milliseconds():.0f} ms (wanted: under 50)")
+    observation.report(say)
     say(f"resident memory of the loaded sidecar: {resident_megabytes():.0f} MB (wanted: 40 or less at rest)")
 
 

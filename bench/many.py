@@ -11,12 +11,14 @@ from collections.abc import Callable
 from typing import Final
 
 from bench.sidecars import AS_SHIPPED, processor_seconds, scratch
+from tests.integration.copies import await_alike
 from tests.integration.pool import Pool, unstarted, wait_for
-from tests.integration.seen import all_well, answers, bricks, replaced, spread_over
+from tests.integration.seen import SUM, all_well, answers, bricks, fill, replaced, spread_over
 
 NODES: Final = 64
 LATER: Final = 4
 """So many of them join later."""
+FILES: Final = 200
 PATIENCE: Final = 3600
 
 
@@ -35,20 +37,26 @@ def report(say: Callable[[str], None]) -> None:
             begin()
             wait_for(what, done, PATIENCE)
             all_well(made)
-            cpu = _processor_seconds(made) - spent
+            # The count of a sidecar that was restarted began at 0 again.
+            pairs = zip(spent, _processor_seconds(made), strict=True)
+            cpu = sum(now - before if now >= before else now for before, now in pairs)
             say(f"{what}: {time.monotonic() - began:.0f} s, {cpu:.0f} s on the processor by all sidecars")
 
         first = nodes[:-LATER]
         measured(
             f"a volume of {len(first)} nodes", lambda: made.want(*first), lambda: made.is_settled(*first)
         )
+        fill(made, FILES)
+        written = made.shell(1, SUM)
         measured(f"growth to {NODES}", lambda: made.want(*nodes), lambda: spread_over(made, NODES))
         lost, path = nodes[len(nodes) // 2], bricks(made)[nodes[len(nodes) // 2]][0]
         measured(
             "a lost disk is replaced", lambda: replaced(made, lost), lambda: bricks(made)[lost][0] != path
         )
+        await_alike(made)
+        assert made.shell(1, SUM) == written
+        say(f"{FILES} files are as they were written, and all copies are alike")
 
 
-def _processor_seconds(made: Pool) -> float:
-    """Of all sidecars that run. A restart sets a sidecar's count back to 0."""
-    return sum(processor_seconds(made, node) for node in range(1, NODES + 1))
+def _processor_seconds(made: Pool) -> list[float]:
+    return [processor_seconds(made, node) for node in range(1, NODES + 1)]

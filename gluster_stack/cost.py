@@ -9,6 +9,7 @@ from typing import Final
 from gluster_sidecar import contract
 from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey, removal
 from gluster_sidecar.contract.amounts import about, size
+from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.contract.removal import Disk
 
 from gluster_stack.args import GlusterClusterArgs
@@ -48,7 +49,7 @@ def reported(maps: Sequence[Object]) -> Reported:
         match item["metadata"]["labels"][KIND_LABEL]:
             case Kind.STATUS:
                 for number, brick, _ in map(
-                    contract.parse_brick, data.get(StatusKey.BRICKS, "").splitlines()
+                    contract.parse_brick, brick_lines(data.get(StatusKey.BRICKS, ""))
                 ):
                     sets.setdefault(number, []).append(contract.node_of_host(brick.partition(":")[0]))
             case Kind.PLAN:

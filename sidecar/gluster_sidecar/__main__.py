@@ -28,7 +28,7 @@ from .report.observed import Publisher
 from .report.users import Users
 from .report.writer import Writer
 from .settings import MACHINES, Identity, Settings
-from .world import logs
+from .world import logs, threads
 from .world.gluster import Cli
 from .world.kubernetes import Api, Object
 from .world.mirror import Mirror
@@ -113,6 +113,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         return _dry_run(loop, settings)
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: loop.request_stop())
+    threads.end_process_with_any_thread()
     health_server.serve(loop.health)
     logs.keep_bounded(loop.stop)
     outbox.start()

@@ -14,6 +14,7 @@ from .heals import Heals
 from .model import Cluster, Peer, TaskState, Volume
 from .planner.removal import with_found
 from .planner.spread import awaits_spread, judges_rebalance
+from .unchanged import Last
 from .world.gluster import Gluster
 
 log = logging.getLogger(__name__)
@@ -27,6 +28,7 @@ LOOK_SECONDS: Final = 0.2
 class Details:
     gluster: Gluster
     _heals: Heals = field(init=False)
+    _status: Last[Volume] = field(default_factory=lambda: Last(parse.with_status), init=False)
     _stay_halfway: frozenset[str] = field(default=frozenset(), init=False)
     """Hosts of peers that are waited for no more."""
 
@@ -35,6 +37,14 @@ class Details:
 
     def added_to(self, cluster: Cluster) -> Cluster:
         """What glusterd does not say stays as it was, that is: not known."""
+        cluster = self._with_status(cluster)
+        pool = cluster.pool
+        if pool and pool.volume and pool.volume.detailed and planner.needs_heals(cluster):
+            return replace(cluster, pool=replace(pool, volume=self._heals.added_to(cluster, pool.volume)))
+        self._heals.forget()
+        return cluster
+
+    def _with_status(self, cluster: Cluster) -> Cluster:
         pool = cluster.pool
         if pool is None or pool.volume is None or not pool.volume.started:
             return cluster
@@ -42,16 +52,12 @@ class Details:
         try:
             self._await_peers(pool.peers)
             status = self.gluster.ask("volume", "status", volume.name)
-            volume = self._with_removal(cluster, parse.with_status(volume, status))
+            volume = self._with_removal(cluster, self._status(volume, status))
         except (ActionError, ObservationError) as error:
             log.warning("volume %s: %s", volume.name, error)
             return cluster
         volume = self._with_clients(cluster, self._with_failures(cluster, volume))
-        cluster = replace(cluster, pool=replace(pool, volume=volume))
-        if planner.needs_heals(cluster):
-            volume = self._heals.added_to(cluster, volume)
-            cluster = replace(cluster, pool=replace(pool, volume=volume))
-        return cluster
+        return replace(cluster, pool=replace(pool, volume=volume))
 
     def _await_peers(self, peers: Mapping[str, Peer]) -> None:
         """Whoever takes the pool's lock at the moment in which a peer is let in may leave it locked for three

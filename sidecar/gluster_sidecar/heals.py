@@ -1,73 +1,115 @@
-"""What waits to be healed, as the leader asks for it.
+"""What waits to be healed, as the leader learns it.
 
-`heal info` walks every entry that waits, at 2 ms each (measured on 11.1): 30,000 of them take a minute. So
-the copies' own reports come first, and glusterd is asked in the loop only where by these nothing waits.
+The copies' own reports come first. `heal info` confirms that nothing waits in a set, and counts entries in
+split-brain. It walks every entry that waits, at 2 ms each (measured on 11.1), and hangs with any brick: so it
+runs in a worker beside the loop.
 """
 
 from __future__ import annotations
 
 import logging
 import threading
-import time
-import xml.etree.ElementTree as ET
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from . import parse
 from .errors import ActionError, ObservationError
-from .model import Cluster, Volume
+from .model import Brick, Cluster, Volume
+from .planner.encryption import renewing
 from .planner.heal import entries_waiting
-from .world.gluster import READ_SECONDS, Gluster
+from .world.clock import now
+from .world.gluster import Gluster
 
 log = logging.getLogger(__name__)
 
+FEW: Final = 1000
+"""Entries that `heal info` walks in a moment."""
+LEAST_SECONDS: Final = 60
+ENTRIES_A_SECOND: Final = 100
 LONGEST_SECONDS: Final = 3600
+"""Its deadline grows with the entries, from the least to the longest. There is one worker: while it hangs,
+nothing is confirmed."""
+WAIT_SECONDS: Final = 10.0
+"""How long the loop waits for the worker if no copy reports anything. The answer takes a second then."""
+FRESH_SECONDS: Final = 30.0
+"""An answer that no observation has used within this time confirms nothing."""
 REST: Final = 20
-"""The answer is asked for again after so many times as long as it took, and not before `LEAST_REST`."""
+"""An answer that is dear, or that no rule waits for, is asked for again after so many times as long as it
+took, and not before `LEAST_REST`."""
 LEAST_REST: Final = 60.0
+SHORT_REST: Final = 15.0
+"""After a cheap answer that a rule waits for, while another set is sick: that may last for days."""
+
+Starts = tuple[tuple[str, str], ...]
+"""The bricks of a set, each with its process."""
 
 
 @dataclass(slots=True)
 class Heals:
-    """Asks for what a look of the leader needs to know."""
+    """Asks for what an observation of the leader needs to know."""
 
     gluster: Gluster
-    clock: Callable[[], float] = time.monotonic
+    clock: Callable[[], float] = now
+    wait: float = WAIT_SECONDS
     _worker: threading.Thread = field(default_factory=threading.Thread)
-    _again: float = float("-inf")
+    _clear: frozenset[Starts] = frozenset()
+    """Sets that have reported nothing to heal at every observation since the worker began."""
+    _answer: tuple[float, Mapping[str, int | None]] | None = None
+    """When the worker ended, and the entries by brick. One observation uses it."""
+    _ended: float = float("-inf")
+    _rest: float = LEAST_REST
     _split_brain: int | None = None
+
+    def forget(self) -> None:
+        """For an observation that does not call `added_to`: it may have missed that a copy was behind."""
+        self._clear = frozenset()
 
     def added_to(self, cluster: Cluster, volume: Volume) -> Volume:
         """With what waits and what is in split-brain, as far as that is known."""
-        waiting = entries_waiting(cluster, volume)
-        if waiting is not None:
-            known = self._counted(volume.name) if any(waiting.values()) else None
-            return replace(volume, pending=waiting, split_brain=known)
-        try:
-            answer = self._ask(volume.name, 3 * READ_SECONDS)
-        except (ActionError, ObservationError) as error:
-            log.warning("heals: %s", error)
-            return volume
-        self._split_brain = parse.split_brain(answer)
-        return replace(volume, pending=parse.heals(answer), split_brain=self._split_brain)
-
-    def _counted(self, volume: str) -> int | None:
-        """Entries in split-brain when they were counted last, beside the loop; None if they never were."""
-        if not self._worker.is_alive() and self.clock() >= self._again:
-            self._worker = threading.Thread(target=self._count, args=(volume,), daemon=True)
+        waiting, sets = entries_waiting(cluster, volume)
+        clear = frozenset(tuple((brick.id, cluster.process_of(brick)) for brick in one) for one in sets)
+        self._clear &= clear
+        entries, all_clear = sum(filter(None, waiting.values())), len(sets) == len(volume.sets)
+        idle = not self._worker.is_alive()  # before its answer is read, so that none is left for the next one
+        confirmed = self._confirmed()
+        wanted = all_clear or _is_awaited(cluster, sets)
+        rested = self.clock() - self._ended >= (SHORT_REST if wanted and entries <= FEW else self._rest)
+        due = all_clear or ((wanted or entries) and rested)
+        if idle and due and not confirmed:
+            self._clear = clear
+            seconds = min(LEAST_SECONDS + entries // ENTRIES_A_SECOND, LONGEST_SECONDS)
+            self._worker = threading.Thread(target=self._ask, args=(volume.name, seconds), daemon=True)
             self._worker.start()
-        return self._split_brain
+            if all_clear:
+                self._worker.join(self.wait)
+                confirmed = self._confirmed()
+        split_brain = self._split_brain if entries or confirmed else None
+        return replace(volume, pending=waiting | confirmed, split_brain=split_brain)
 
-    def _count(self, volume: str) -> None:
+    def _confirmed(self) -> dict[str, int | None]:
+        if self._answer is None:
+            return {}
+        (ended, counts), self._answer = self._answer, None
+        if self.clock() - ended > FRESH_SECONDS:
+            return {}
+        return {brick: counts.get(brick) for one in self._clear for brick, _ in one}
+
+    def _ask(self, volume: str, seconds: int) -> None:
         began = self.clock()
         try:
-            self._split_brain = parse.split_brain(self._ask(volume, LONGEST_SECONDS))
+            answer = self.gluster.ask("volume", "heal", volume, "info", "summary", seconds=seconds)
+            self._split_brain = parse.split_brain(answer)
+            self._answer = self.clock(), parse.heals(answer)
         except (ActionError, ObservationError) as error:
-            log.warning("entries in split-brain are not known: %s", error)
+            log.warning("heal info: %s", error)
             self._split_brain = None
         finally:
-            self._again = self.clock() + max(LEAST_REST, REST * (self.clock() - began))
+            self._ended = self.clock()
+            self._rest = min(max(LEAST_REST, REST * (self._ended - began)), LONGEST_SECONDS)
 
-    def _ask(self, volume: str, seconds: int) -> ET.Element:
-        return self.gluster.ask("volume", "heal", volume, "info", "summary", seconds=seconds)
+
+def _is_awaited(cluster: Cluster, sets: Iterable[tuple[Brick, ...]]) -> bool:
+    """A rule waits to hear that one of these sets is in sync, whatever the other sets lack."""
+    restarts = {pod.node for pod in cluster.pods if cluster.outdated(pod)} | renewing(cluster)
+    return any(brick.id not in cluster.notes.whole or brick.node in restarts for one in sets for brick in one)

@@ -123,7 +123,7 @@ def _awaits_scan(cluster: Cluster, volume: Volume) -> bool:
     after they have come."""
     mine = volume.bricks_of(cluster.host(cluster.me))
     said = cluster.own.blames or {}
-    for other in next((one for one in volume.sets if mine and mine[0] in one), ()):
+    for other in volume.set_of(mine[0]) if mine else ():
         if other == mine[0]:
             continue
         holder = cluster.holder(other)

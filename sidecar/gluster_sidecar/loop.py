@@ -14,7 +14,7 @@ from typing import Final
 from . import gauges, idle, planner, report
 from .actions import Action, Note, Wait
 from .codec import encode
-from .contract import MemberKey, Stage, member_name
+from .contract import STATUS_NAME, MemberKey, Stage, member_name
 from .errors import ActionError, ApiError, Conflict, ObservationError, SidecarError
 from .execute import Executor
 from .health import Health
@@ -25,14 +25,15 @@ from .model import Cluster
 from .observe import Observer, Seen
 from .own_node import OwnNode
 from .planner.encryption import own_stage
+from .planner.replaced import fenced, own_replaced
 from .planner.unclean import may_start, other_is_right, to_mark
 from .report import trouble
 from .report.announcer import Announcer
 from .report.writer import Writer
 from .settings import Settings
 from .wording import words
-from .world import disk, hosts
-from .world.run_files import MARK_FILE, OTHER_IS_RIGHT, START_FILE, put
+from .world import clock, disk, hosts
+from .world.run_files import MARK_FILE, OTHER_IS_RIGHT, REPLACED_FILE, START_FILE, put
 
 log = logging.getLogger(__name__)
 
@@ -56,7 +57,7 @@ class Loop:
     start_file: Path = Path(START_FILE)
     wake: threading.Event = field(default_factory=threading.Event)
     stop: threading.Event = field(default_factory=threading.Event)
-    clock: Callable[[], float] = time.monotonic
+    clock: Callable[[], float] = clock.now
     publish: Callable[[Cluster, planner.Decision, bool], None] = lambda cluster, decision, last: None
     """As `observed.Publisher.take`; called while this sidecar leads."""
     encrypt: Callable[[Stage | None], bool] = lambda stage: True
@@ -69,8 +70,8 @@ class Loop:
     """The last cycle did not fail to see the cluster."""
     _told: float = float("-inf")
     """When it told last during a rest how full its disk is."""
-    _asked: str = "[]"
-    """What the daemon was told to mark last."""
+    _asked: dict[str, str] = field(default_factory=dict)
+    """What it wrote last for the other container, by file."""
     _failed: str = ""
     """What went wrong with the last step of the cluster; told, never decided on."""
 
@@ -173,9 +174,10 @@ class Loop:
         known = report.addresses(cluster)
         if hosts.write({cluster.host(node): address for node, address in known.items()}):
             log.info("hosts file: %s", ", ".join(f"{n}={a}" for n, a in sorted(known.items())))
+        self._ask(REPLACED_FILE, "".join(f"{brick}\n" for brick in fenced(cluster)))
         if self.encrypt(own_stage(cluster)):
             self._let_glusterd_start(cluster, cluster.me in known)
-        self._have_marked(cluster)
+        self._ask(MARK_FILE, json.dumps(encode(to_mark(cluster))))
         ready, pending = self._report_own(seen)
         self.announcer.tell_ended(seen)
         acted = False
@@ -220,11 +222,10 @@ class Loop:
         said = {MemberKey.UUID: uuid, MemberKey.OP_VERSION: version, OTHER_IS_RIGHT: other_is_right(cluster)}
         put(self.start_file, json.dumps(said))
 
-    def _have_marked(self, cluster: Cluster) -> None:
-        asked = json.dumps(encode(to_mark(cluster)))
-        if asked != self._asked:
-            put(self.start_file.with_name(Path(MARK_FILE).name), asked)
-            self._asked = asked
+    def _ask(self, file: str, text: str) -> None:
+        if self._asked.get(file) != text:
+            put(self.start_file.with_name(Path(file).name), text)
+            self._asked[file] = text
 
     def _report_own(self, seen: Seen) -> tuple[report.Readiness, int | None]:
         cluster = seen.cluster
@@ -234,7 +235,9 @@ class Loop:
         pending = disk.pending_heals(brick.path) if brick else None
         name = member_name(cluster.me)
         if name in seen.documents:
-            place = disk.next_brick(self.settings.disk, {brick.path} if brick else ())
+            place = disk.next_brick(
+                self.settings.disk, {*own_replaced(cluster), *([brick.path] if brick else ())}
+            )
             usage = seen.usage and seen.usage.rounded
             known = report.addresses(cluster).keys()
             version = self._node.op_version(self.executor.gluster) if cluster.pool else ""
@@ -251,6 +254,8 @@ class Loop:
 
     def _carry_out(self, seen: Seen, decision: planner.Decision) -> bool:
         done = False
+        if any(isinstance(step, Note) for step in decision.steps):
+            self.executor.notebook.rely_on(seen.documents.get(STATUS_NAME, {}))
         for step in decision.steps:
             if isinstance(step, Wait):
                 continue
@@ -268,6 +273,7 @@ class Loop:
             if not isinstance(step, Note):
                 self.announcer.announce(seen, None, decision.rule, words(step))
             done = True
+            self.health.turned_at = time.monotonic()  # many slow steps are no loop that hangs
             # A long command must not let the lease run out under the ones that follow.
             self.lease.contend(self.clock())
         return done

@@ -33,6 +33,8 @@ class Memory:
     _heals_since: datetime | None = None
     _late_since: datetime | None = None
     _unclean_since: datetime | None = None
+    _away: dict[tuple[int, datetime], datetime] = field(default_factory=dict)
+    """When each entry of `Notes.away` was first seen."""
     _paces: Paces = field(default_factory=Paces)
     _watch: str = ""
     _watched: datetime | None = None
@@ -60,6 +62,7 @@ class Memory:
         if cluster.unwell != self._unwell:
             self._unwell, self._unwell_since = cluster.unwell, cluster.at if cluster.unwell else None
         self._unclean_since = (self._unclean_since or cluster.at) if cluster.own.unclean else None
+        self._away = {noted: self._away.get(noted, cluster.at) for noted in cluster.notes.away.items()}
         volume = cluster.pool.volume if cluster.pool else None
         if not planner.acts(cluster):
             self._watched = None
@@ -83,6 +86,7 @@ class Memory:
             resting=self._tries.resting(cluster.at),
             heals_wait_since=self._heals_since,
             clients_late_since=self._late_since,
+            away_seen={node: seen for (node, _), seen in self._away.items()},
             pace=self._paces.last,
         )
         return replace(cluster, own=own)

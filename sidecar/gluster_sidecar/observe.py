@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
-from . import documents, encryption, idle, keys, parse, planner
+from . import documents, encryption, idle, keys, parse
 from .codec import decode
 from .contract import (
     ENCRYPTION_FOLDER,
@@ -17,6 +17,7 @@ from .contract import (
     RUN_DIRECTORY,
     STATUS_NAME,
     member_name,
+    parse_left,
     parse_marked,
     volume_name,
 )
@@ -25,6 +26,7 @@ from .details import Details
 from .errors import ActionError, ObservationError
 from .model import Cluster, Guarded, Own, Pool, Service, Unclean, Volume
 from .settings import Identity, Settings
+from .unchanged import Each, Last
 from .world import disk
 from .world.gluster import Gluster
 from .world.kubernetes import Object
@@ -38,6 +40,7 @@ from .world.run_files import (
     RESTART_FILE,
     SERVICE_FILE,
     START_FILE,
+    STRANDED_FILE,
     UNCLEAN_FILE,
     UNMOVED_FILE,
 )
@@ -54,6 +57,17 @@ class Seen:
     """Our ConfigMaps by name."""
     usage: disk.Usage | None = None
     """Of this node's disk; None if it cannot be read."""
+
+
+class _Parsers:
+    """Each remembers what it read last: of a thousand nodes, few change between two observations."""
+
+    def __init__(self) -> None:
+        self.members, self.pods = Each(documents.member), Each(documents.pod)
+        self.controllers, self.claims = Each(documents.guarded), Each(documents.guarded)
+        self.coordination = Each(idle.coordination)
+        self.plan, self.notes = Last(documents.plan), Last(documents.notes)
+        self.uuid, self.peers, self.volume = Last(parse.own_uuid), Last(parse.peers), Last(parse.volume)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +88,7 @@ class Observer:
     """A PersistentVolume by name; asked for only while a claim waits for it. None if it cannot be had."""
     blames: evidence.Blames = field(default_factory=evidence.Blames)
     details: Details = field(init=False)
+    _read: _Parsers = field(default_factory=_Parsers, init=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "details", Details(self.gluster))
@@ -89,12 +104,21 @@ class Observer:
         objects = sorted((meta["name"], meta["resourceVersion"]) for meta in metas)
         documents = sorted(self.documents(), key=lambda item: str(item["metadata"]["name"]))
         mine = member_name(self.identity.node)
-        told_by_daemon = (BRICKS_FILE, SERVICE_FILE, PROBLEM_FILE, UNCLEAN_FILE, MARKED_FILE, UNMOVED_FILE)
+        told_by_daemon = (
+            BRICKS_FILE,
+            SERVICE_FILE,
+            PROBLEM_FILE,
+            UNCLEAN_FILE,
+            MARKED_FILE,
+            UNMOVED_FILE,
+            STRANDED_FILE,
+        )
         notes = [daemon_note(self.run_directory, name) for name in told_by_daemon]
         told = self._told()
         since = disk.mark(f"{self.run_directory}/glusterd.socket")  # made anew by each start of glusterd
-        own = [idle.coordination(item) for item in documents if item["metadata"]["name"] == mine]
-        others = [idle.coordination(item) for item in documents if item["metadata"]["name"] != mine]
+        coordination = self._read.coordination.again()
+        own = [coordination(item) for item in documents if item["metadata"]["name"] == mine]
+        others = [coordination(item) for item in documents if item["metadata"]["name"] != mine]
         return idle.Mark(
             (on_disk, self.mountinfo.read_text(), since, told and told.blamed, *notes, *own),
             (*objects, *others),
@@ -109,19 +133,19 @@ class Observer:
     def look(self, holds_lease: bool) -> Seen:
         """Raises ApiError if Kubernetes is not known; a glusterd that does not answer is a value."""
         maps = {item["metadata"]["name"]: item for item in self.documents()}
-        members, unreadable = documents.members(maps.values())
+        members, unreadable = documents.members(maps.values(), self._read.members.again())
         try:
-            plan = documents.plan(maps.get(PLAN_NAME))
+            plan = self._read.plan(maps.get(PLAN_NAME))
         except documents.Unreadable as error:
             plan = documents.as_it_is(members)
             unreadable.insert(0, str(error))  # what `up` waits for is said first
-        notes, wrong = documents.notes(maps.get(STATUS_NAME))
+        notes, wrong = self._read.notes(maps.get(STATUS_NAME))
         cluster = Cluster(
             at=datetime.now(UTC),  # noqa: TID251
             me=self.identity.node,
             namespace=self.settings.namespace,
             domain=self.settings.cluster_domain,
-            pods=tuple(p for item in self.pods() if (p := documents.pod(item)) is not None),
+            pods=tuple(filter(None, self._read.pods.of(self.pods()))),
             members=members,
             plan=plan,
             notes=notes,
@@ -143,16 +167,16 @@ class Observer:
         cluster = replace(
             cluster, own=replace(cluster.own, blames=blames, unhealed=unhealed, oldest_heal=oldest)
         )
-        if planner.acts(cluster):
-            controllers, claims = _guarded(self.controllers), _guarded(self.claims)
-            claims = claims and {n: self._bound(n, claim) for n, claim in claims.items()}
+        if holds_lease:
+            controllers = _guarded(self.controllers, self._read.controllers)
+            claims = _guarded(self.claims, self._read.claims)
+            if claims:
+                claims |= {n: self._bound(n, claim) for n, claim in claims.items() if claim.released}
             cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
         return Seen(cluster, maps, usage)
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:
-        """With what its volume says, if it has yet to get one."""
-        if not claim.released:
-            return claim
+        """A claim that has yet to get its volume, with what that volume says."""
         volume = self.volume(volume_name(node, self.settings.namespace)) or {}
         return replace(claim, released=(volume.get("status") or {}).get("phase") == "Released")
 
@@ -160,8 +184,8 @@ class Observer:
         """What every sidecar asks of its own glusterd: local answers only, no lock in the pool."""
         try:
             answer = self.gluster.ask("pool", "list")
-            uuid, peers = parse.own_uuid(answer), parse.peers(answer)
-            volume = parse.volume(self.gluster.ask("volume", "info", "all"), self.settings.volume_name)
+            uuid, peers = self._read.uuid(answer), self._read.peers(answer)
+            volume = self._read.volume(self.gluster.ask("volume", "info", "all"), self.settings.volume_name)
         except (ActionError, ObservationError) as error:
             log.warning("glusterd: %s", error)
             return None
@@ -188,6 +212,7 @@ class Observer:
             was_cut=unclean is not None,
             marked=parse_marked(daemon_note(self.run_directory, MARKED_FILE) or ""),
             unmoved=tuple(json.loads(daemon_note(self.run_directory, UNMOVED_FILE) or "[]")),
+            stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),
             service=served,
             end_asked=daemon_note(self.run_directory, END_FILE) or "",
             writable=disk.writable(self.settings.disk, self.mountinfo.read_text()),
@@ -247,6 +272,8 @@ def daemon_note(run_directory: Path, name: str) -> str | None:
         return None
 
 
-def _guarded(mirror: Mirror | None) -> dict[int, Guarded] | None:
+def _guarded(
+    mirror: Mirror | None, read: Each[Object, tuple[int, Guarded] | None]
+) -> dict[int, Guarded] | None:
     items = mirror.known() if mirror else None
-    return None if items is None else dict(filter(None, map(documents.guarded, items)))
+    return None if items is None else dict(filter(None, read.of(items)))

@@ -42,7 +42,7 @@ class Cluster:
 
 
 def lines(file: Path) -> list[str]:
-    return [line for line in file.read_text().splitlines() if not line.startswith("#")]
+    return [line.rstrip() for line in file.read_text().splitlines() if not line.startswith("#")]
 
 
 @pytest.fixture

@@ -10,8 +10,8 @@ import sys
 from tests.integration.pool import ROOT, Pool
 
 
-def kubectl_gluster(pool: Pool, *words: str, status: int = 0) -> str:
-    """What it prints. Raises AssertionError if it ends with another status."""
+def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:
+    """What it prints. Raises AssertionError if it ends with another status; None: any will do."""
     program = pool.folder / "bin/kubectl"
     program.parent.mkdir(exist_ok=True)
     program.write_text(_kubectl(pool))
@@ -26,7 +26,7 @@ def kubectl_gluster(pool: Pool, *words: str, status: int = 0) -> str:
         check=False,
         timeout=300,
     )
-    assert done.returncode == status, f"{' '.join(words)}: {done.stdout}{done.stderr}"
+    assert status in (None, done.returncode), f"{' '.join(words)}: {done.stdout}{done.stderr}"
     return done.stdout
 
 

@@ -6,6 +6,7 @@ import re
 import subprocess
 
 from gluster_sidecar.contract import HEALTH_PORT
+from gluster_sidecar.contract.lists import brick_lines, parse_bricks
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.pool import Pool, wait_for
@@ -27,8 +28,17 @@ def fill(pool: Pool, files: int = 80) -> None:
 
 
 def bricks(pool: Pool) -> dict[int, tuple[str, bool]]:
-    """Path of each node's brick, and whether it is online, as the actor last said."""
-    lines = pool.data("gluster-status").get("bricks", "").splitlines()
+    """Path of each node's brick, and whether it is online, as the leader said last.
+
+    Waits while it names none, as it does for a moment when its glusterd restarts.
+    """
+    lines = list[str]()
+
+    def named() -> bool:
+        lines.extend(brick_lines(pool.data("gluster-status").get("bricks", "")))
+        return bool(lines)
+
+    wait_for("the leader names the bricks", named)
     found = (re.fullmatch(r"\d+ gluster-(\d+)\.[^:]*:(\S+) (\w+)", line) for line in lines)
     return {int(m[1]): (m[2], m[3] == "online") for m in found if m}
 
@@ -53,7 +63,7 @@ def _names_all(pool: Pool, key: str) -> bool:
 
 
 def _named(pool: Pool, key: str) -> int:
-    return len(pool.data("gluster-status").get(key, "").split())
+    return len(parse_bricks(pool.data("gluster-status").get(key, "")))
 
 
 def all_well(pool: Pool) -> None:
@@ -106,8 +116,13 @@ def trouble(pool: Pool) -> str:
 
 def take_as_right(pool: Pool) -> None:
     """Runs the command that `trouble` names."""
-    (words,) = re.findall(r"kubectl gluster (take-as-right .*)", trouble(pool))
-    kubectl_gluster(pool, *words.split(), "--yes")
+
+    def given() -> bool:
+        """It is refused in a moment in which the leader does not see the bricks."""
+        named = re.search(r"kubectl gluster (take-as-right .*)", trouble(pool))
+        return named is not None and "Done." in kubectl_gluster(pool, *named[1].split(), "--yes", status=None)
+
+    wait_for("the copy is taken as right", given)
 
 
 def metrics(pool: Pool, node: int) -> dict[str, float]:

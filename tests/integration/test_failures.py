@@ -84,6 +84,7 @@ def test_the_disk_of_another_is_not_touched(pool: Pool, unharmed: None) -> None:
     pool.power_on(4)
     wait_for("it says so", lambda: "is the disk of" in why(pool, 4))
     assert pool.data("gluster-member-4")["state"] == "blocked"
+    wait_for("it is seen down", lambda: not bricks(pool)[4][1])
     assert pool.shell(4, "pidof glusterd || true") == ""
     pool.shell(4, f"echo '{json.dumps(note)}' > /data/gluster-node.json")
     pool.power_off(4)
@@ -98,6 +99,7 @@ def test_a_read_only_disk_is_said_and_not_tried_again_and_again(pool: Pool, unha
     pool.announce(4, ready=False)
     pool.power_on(4, flags="ro")
     wait_for("it says so", lambda: "read-only" in why(pool, 4))
+    wait_for("it is seen down", lambda: not bricks(pool)[4][1])
     pool.power_off(4)
     pool.power_on(4)
     pool.announce(4)
@@ -141,7 +143,7 @@ def test_a_spare_takes_the_place_of_one_that_stays_away(pool: Pool, unharmed: No
     pool.power_on(4)
     pool.announce(4)
     wait_for("the one that came back waits", lambda: pool.data("gluster-member-4")["state"] == "peer")
-    assert pool.shell(4, "pidof glusterfsd || true") == "", "its old data is not served"
+    wait_for("its old data is not served", lambda: pool.shell(4, "pidof glusterfsd || true") == "")
     all_well(pool)
     assert 4 not in bricks(pool)
     # Else it takes the place of the next machine that is off, and is filled from the disk that is then lost.
@@ -186,4 +188,4 @@ def test_of_two_a_copy_that_lacks_writes_is_not_relied_on_before_an_operator_say
     wait_for("a new brick", lambda: bricks(pool)[5][0] != before)
     all_well(pool)
     assert "take-as-right" not in pool.kubectl("get", "configmap", "gluster-member-3", "-o", "yaml")
-    assert trouble(pool) == ""
+    wait_for("nothing is in trouble", lambda: trouble(pool) == "")

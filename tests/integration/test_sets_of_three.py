@@ -8,8 +8,18 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.command import kubectl_gluster
+from tests.integration.copies import differences
 from tests.integration.pool import Pool, running, wait_for
-from tests.integration.seen import MOUNT, all_well, bricks, fill, replaced, spread_over
+from tests.integration.seen import (
+    MOUNT,
+    all_well,
+    bricks,
+    fill,
+    replaced,
+    spread_over,
+    take_as_right,
+    trouble,
+)
 
 pytestmark = [pytest.mark.lab]
 
@@ -140,6 +150,7 @@ def test_what_one_disk_altered_by_itself_is_healed_by_the_majority(pool: Pool, k
         rot += "printf rotten | dd of=/data/brick/f1 bs=1 seek=5000 conv=notrunc,fsync 2>/dev/null"
     brick = bricks(pool)[2][0]
     pool.shell(2, rot.replace("/data/brick", brick))
+    wait_for("`unharmed` would see it", lambda: "f1, mode and owner" in str(differences(pool)))
     assert "/f1 in set 1: " in kubectl_gluster(pool, "scrub", "/f1", status=1)
     kubectl_gluster(pool, "scrub", "--heal")
     about = "stat -c %a-%s f1; sha256sum f1"
@@ -150,6 +161,22 @@ def test_what_one_disk_altered_by_itself_is_healed_by_the_majority(pool: Pool, k
     wait_for("it is as the others have it", healed)
     all_well(pool)
     assert "the copies are alike" in kubectl_gluster(pool, "scrub")
+
+
+def test_the_last_of_three_copies_is_taken_as_right_by_an_operator(pool: Pool, unharmed: None) -> None:
+    """Issue 13, case 18: the only way out was to bring a lost disk back."""
+    all_well(pool)
+    before = bricks(pool)
+    for node in (2, 3):
+        pool.power_off(node)
+        pool.announce(node, ready=False)
+    for node in (2, 3):
+        replaced(pool, node, off=False)
+    wait_for("an operator is told", lambda: "take-as-right 1" in trouble(pool))
+    assert [bricks(pool)[node][0] for node in (2, 3)] == [before[node][0] for node in (2, 3)]
+    take_as_right(pool)
+    wait_for("both have new bricks", lambda: all(bricks(pool)[n][0] != before[n][0] for n in (2, 3)))
+    all_well(pool)
 
 
 @pytest.mark.thorough

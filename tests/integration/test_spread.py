@@ -83,7 +83,8 @@ def test_who_shrinks_is_told_which_file_is_locked_and_it_goes_on_after_that(tmp_
         hold = f'{MOUNT} python3 -c "{HOLD.format(there[0])}" > /run/held 2>&1 &'
         holder = pool.shell(1, f"{hold} until [ -s /run/held ]; do sleep 0.1; done; echo $!")
         pool.want(1, 2)
-        locked = f"did not move off nodes 3, 4 (/{there[0]}: it is locked): the leader retries at"
+        why = f"it is locked on machine {pool.shell(1, 'uname -n').strip()}"
+        locked = f"did not move off nodes 3, 4 (/{there[0]}: {why}): the leader retries at"
         wait_for("up says which", lambda: locked in pool.data(SETTLED_NAME)[SettledKey.SETTLED])
         pool.shell(1, f"kill {holder}")
         pool.settled(1, 2)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 
 from gluster_sidecar import actions as do
@@ -72,6 +73,9 @@ def _replacement(cluster: Cluster, volume: Volume | None, whole: set[str], old: 
         return "it is no brick"
     others = [brick for brick in one if brick.id != old]
     unproven = cluster.notes.unproven
+    lost = {b for b in one if b.id in unproven or ((m := cluster.holder(b)) and b.id in m.lost)}
+    if len(left := set(one) - lost) == 1 and left <= set(others) and _is_taken(cluster, *left):
+        others = list(left)  # an operator has given up what the rest had
     if not all(b.online is True and b.id not in unproven for b in others):
         return "another copy is not up, or not known to have been put into the volume to the end"
     if not _evident(cluster, volume, old, [b.id for b in others]):
@@ -171,6 +175,9 @@ def _roll(cluster: Cluster, volume: Volume | None, name: str) -> str:
     serving = [b for b in (volume.bricks if volume else ()) if b.node == pod.node and b.online is not False]
     if not serving or volume is None:
         return ""
+    lost = {b for b in volume.bricks if (m := cluster.holder(b)) and b.id in m.lost}
+    count = [one for one in volume.sets if serving[0] in one or lost.isdisjoint(one)]
+    volume = replace(volume, bricks=tuple(brick for one in count for brick in one))
     if not _all_up(volume) or volume.heals != 0:
         return "it serves, and not every copy is known to be whole"
     return _tasks(volume)

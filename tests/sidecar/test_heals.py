@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from gluster_sidecar.heals import LEAST_REST, Heals
+from gluster_sidecar.heals import FRESH_SECONDS, LEAST_REST, Heals
 from gluster_sidecar.model import Blame, Cluster, Volume
 from gluster_sidecar.planner.gates import why_unsafe
+from gluster_sidecar.planner.look import volume_of
 
 from lab.waiting import wait_for
 from tests.sidecar.test_planner_failures import formed
@@ -72,9 +73,9 @@ def test_entries_in_split_brain_are_counted_beside_the_loop_and_not_all_the_time
     heals = Heals(slow, clock=lambda: now)
     for _ in range(3):
         assert heals.added_to(*seen(1, 2)).split_brain is None
-    assert slow.asked == 1
     slow.answers.set()
     wait_for("they are counted", lambda: heals.added_to(*seen(1, 2)).split_brain == 4, 10)
+    heals._worker.join()
     assert slow.asked == 1
     now += LEAST_REST
     heals.added_to(*seen(1, 2))
@@ -95,3 +96,45 @@ def test_what_a_copy_has_not_reported_yet_is_not_known(slow: Any) -> None:
     assert found.heals is None
     assert slow.asked == 0
     assert "not known yet" in why_unsafe(cluster, found)
+
+
+def answered(heals: Heals, slow: Slow) -> None:
+    """Lets glusterd answer the question that was asked, and no later one."""
+    slow.answers.set()
+    heals._worker.join()
+    slow.answers.clear()
+
+
+def test_a_slow_confirmation_holds_up_no_observation_and_counts_once(slow: Any) -> None:
+    heals = Heals(slow, wait=0)
+    assert heals.added_to(*seen()).heals is None
+    answered(heals, slow)
+    assert [heals.added_to(*seen()).heals for _ in range(2)] == [0, None]
+    answered(heals, slow)
+
+
+@pytest.mark.parametrize("between", ["behind", "not observed", "long ago"])
+def test_a_confirmation_that_was_overtaken_counts_for_nothing(slow: Any, between: str) -> None:
+    now = 0.0
+    heals = Heals(slow, lambda: now, wait=0)
+    heals.added_to(*seen())
+    if between == "behind":
+        heals.added_to(*seen(2))
+    if between == "not observed":
+        heals.forget()
+    answered(heals, slow)
+    now += FRESH_SECONDS + 1 if between == "long ago" else 0
+    assert heals.added_to(*seen()).heals is None
+    answered(heals, slow)
+
+
+def test_one_set_is_confirmed_while_nothing_is_known_of_another(slow: Any) -> None:
+    world = formed(1, 2, 3, 4)
+    world.blames = {one: {brick(3 - one): Blame(process(3 - one), blamed=False)} for one in (1, 2)}
+    world.notes = replace(world.notes, whole=frozenset())
+    cluster, heals = world.cluster(1), Heals(slow)
+    volume = volume_of(cluster)
+    assert volume
+    heals.added_to(cluster, volume)
+    answered(heals, slow)
+    assert list(map(heals.added_to(cluster, volume).heals_of, volume.sets)) == [0, None]

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+import socket
+import ssl
+import subprocess
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -16,6 +19,11 @@ from gluster_sidecar.world.kubernetes import Api
 class Server(HTTPServer):
     status = 200
     token = "first"
+    tls: ssl.SSLContext | None = None
+
+    def get_request(self) -> tuple[socket.socket, object]:
+        plain, address = super().get_request()
+        return self.tls.wrap_socket(plain, server_side=True) if self.tls else plain, address
 
 
 class Answer(BaseHTTPRequestHandler):
@@ -74,3 +82,20 @@ def test_a_conflict_is_told_from_other_refusals(server: Server, api: Api) -> Non
 def test_a_server_that_is_away_is_an_error_of_ours(tmp_path: Path) -> None:
     with pytest.raises(ApiError, match="does not answer"):
         Api("http://127.0.0.1:9", token_file=None, context=None).get("/x")
+
+
+def test_an_authority_that_was_rotated_is_read_again(server: Server, tmp_path: Path) -> None:
+    token, key, trusted = tmp_path / "token", tmp_path / "key", tmp_path / "ca.crt"
+    token.write_text(server.token)
+
+    def rotate() -> None:
+        new = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=api -addext subjectAltName=IP:127.0.0.1"
+        subprocess.run([*new.split(), "-keyout", key, "-out", trusted], check=True, capture_output=True)
+        server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        server.tls.load_cert_chain(trusted, key)
+
+    rotate()
+    api = Api(f"https://127.0.0.1:{server.server_port}", token_file=token, context=trusted)
+    assert api.get("/x")["message"]
+    rotate()
+    assert api.get("/x")["message"]

@@ -163,3 +163,18 @@ def test_a_copy_whose_thread_has_ended_is_not_believed(script: Script, mirror: M
     thread.join(30)
     with pytest.raises(ApiError, match="nobody follows it"):
         mirror.objects()
+
+
+def test_after_an_error_event_each_pause_has_another_length(
+    script: Script, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """All sidecars get it at the same moment."""
+    mirror, pauses = Mirror(script, "/things", {}, lambda: None, retry_seconds=2), list[float]()
+    monkeypatch.setattr(mirror._stop, "wait", pauses.append)
+    monkeypatch.setattr(mirror._stop, "is_set", lambda: len(pauses) == 3)
+    for _ in range(3):
+        script.lists.put([])
+        script.events.put({"type": "ERROR"})
+    mirror._follow()
+    assert len(set(pauses)) == 3
+    assert min(pauses) >= 1

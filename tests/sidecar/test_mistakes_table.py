@@ -6,7 +6,9 @@ import ast
 import re
 from pathlib import Path
 
-from tests import mutations
+from tests.mutations import ALL
+from tests.mutations.mistakes import MISTAKES
+from tests.mutations.mutant import ROOT, file_of
 
 TESTS = Path(__file__).parents[1]
 ROWS = [line for line in (TESTS / "MISTAKES.md").read_text().splitlines() if line.startswith("| ")]
@@ -32,9 +34,9 @@ def test_every_mistake_has_its_row_with_a_test_or_says_what_is_missing() -> None
 
 def test_each_mistake_is_put_into_the_code_by_make_mutants() -> None:
     firsts = {m[1]: m[2] for row in ROWS if (m := re.match(r"\| (\d+) \|[^`]*`([\w/]+\.py::\w+)`", row))}
-    assert {one.row: one.test for one in mutations.MISTAKES} == firsts
+    assert {one.row: one.test for one in MISTAKES} == firsts
 
 
 def test_what_the_mutants_change_stands_in_the_code() -> None:
-    for one in (*mutations.MISTAKES, *mutations.LAWS, *mutations.CLIENTS):
-        assert isinstance(mutations.file_of(one, mutations.ROOT), Path), one.row
+    for one in ALL:
+        assert isinstance(file_of(one, ROOT), Path), one.row

@@ -7,6 +7,7 @@ from typing import Any, cast
 import pytest
 from gluster_sidecar import actions as do
 from gluster_sidecar import documents
+from gluster_sidecar.errors import Conflict
 from gluster_sidecar.execute import Executor
 from gluster_sidecar.model import Notes
 from gluster_sidecar.settings import Settings
@@ -24,8 +25,17 @@ class Status:
 
     def __init__(self) -> None:
         self.data: dict[str, str] = {}
+        self.meanwhile: dict[str, str] = {}
+        """What somebody else writes right after the next read."""
+
+    def get(self, _: str = "") -> dict[str, Any]:
+        found = {"metadata": {"resourceVersion": str(self.data)}, "data": dict(self.data)}
+        self.data |= self.meanwhile
+        return found
 
     def merge(self, _: str, patch: dict[str, Any]) -> None:
+        if patch.get("metadata", {}).get("resourceVersion") not in (None, str(self.data)):
+            raise Conflict("the object has been modified", 409)
         self.data |= patch["data"]
 
 
@@ -47,3 +57,18 @@ def test_what_is_noted_is_read(step: do.Note, read: Notes) -> None:
     Executor(Settings(), Cli(), cast(Api, status)).apply(step)
     assert documents.notes({"data": status.data}) == (read, [])
     assert noted(Notes(), step) == read
+
+
+@pytest.mark.parametrize("when", ["data", "meanwhile"])
+def test_nothing_is_noted_over_the_notes_of_a_later_leader(when: str) -> None:
+    status = Status()
+    executor = Executor(Settings(), Cli(), cast(Api, status))
+    executor.notebook.rely_on(status.get())
+    status.data["doing"] = "its own report"
+    executor.apply(do.NoteBalanced(SOME))
+    status.meanwhile["told"] = "no note either"
+    executor.apply(do.NoteReplaced(SOME))
+    getattr(status, when)["whole"] = brick(1)
+    with pytest.raises(Conflict):
+        executor.apply(do.NoteHealth(SOME, {}))
+    assert status.data["whole"] == brick(1)

@@ -10,7 +10,7 @@ from gluster_sidecar import report
 from gluster_sidecar.model import Cluster, Pool
 from gluster_sidecar.planner import Decision
 from gluster_sidecar.report import trouble
-from gluster_sidecar.world import disk, hosts
+from gluster_sidecar.world import disk
 
 from tests.sidecar.world import World, brick, host
 
@@ -173,17 +173,6 @@ def test_clients_are_sent_to_members_with_a_running_brick_only() -> None:
     assert seen(brick=True, connected=True) == both, "the last copy is not Ready after a restart"
     assert seen(brick=None, connected=True) == seen(brick=False, connected=True) == both[:1]
     assert seen(brick=True, connected=False) == both[:1]
-
-
-def test_the_hosts_file_is_changed_in_our_block_only() -> None:
-    before = "127.0.0.1 localhost\n# kept\n"
-    once = hosts.merged(before, {host(2): "10.0.0.2", host(1): "10.0.0.20"})
-    assert once.endswith(before)
-    assert f"10.0.0.20\t{host(1)}" in once.splitlines()
-    assert hosts.merged(once, {host(2): "10.0.0.2", host(1): "10.0.0.20"}) == once
-    moved = hosts.merged(once, {host(1): "10.0.0.3"})
-    assert host(2) not in moved
-    assert moved.count(host(1)) == 1
 
 
 def test_a_folder_that_was_a_brick_is_not_one_again(tmp_path: Path) -> None:

@@ -126,3 +126,23 @@ def test_a_removal_that_runs_is_stopped_for_a_lost_brick() -> None:
     world.apply(start)
     lose(world, 2)
     assert do.StopRemoval("data", (brick(3), brick(4))) in world.decide().steps
+
+
+def rolled(world: World) -> list[str]:
+    world.retemplate("new")
+    world.want(*world.living)
+    world.run()
+    return [step.name for step in world.done if isinstance(step, do.DeletePod)]
+
+
+def test_a_set_that_has_lost_a_disk_holds_up_the_roll_of_its_own_pods_only() -> None:
+    world = formed(1, 2, 3, 4)
+    world.notes = replace(world.notes, whole=frozenset())  # so the disk is not replaced
+    lose(world, 4)
+    assert rolled(world) == ["gluster-2-x", "gluster-1-x"]
+
+
+def test_a_brick_that_is_down_for_no_known_reason_holds_up_the_whole_roll() -> None:
+    world = formed(1, 2, 3, 4)
+    world.down.add(4)
+    assert rolled(world) == []

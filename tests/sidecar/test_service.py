@@ -13,10 +13,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.daemon import disk_probe, glusterd, service, threads
+from gluster_sidecar.daemon import disk_probe, glusterd, service
 from gluster_sidecar.daemon.disk_probe import DiskProbe
 from gluster_sidecar.daemon.service import Kind, Part, Said, Watcher
 from gluster_sidecar.model import Service
+from gluster_sidecar.world import threads
 
 from lab.waiting import wait_for
 

@@ -78,7 +78,7 @@ def test_it_names_the_copy_as_it_runs_and_says_what_is_given_up(
 ) -> None:
     assert command.main(["take-as-right", "3", "--yes"]) == 0
     assert stored.annotated == {OVERRIDE_ANNOTATION: COPY}
-    assert "Given up for good: writes that only the lost disk had" in capsys.readouterr().out
+    assert "Given up for good: writes that reached only node 4" in capsys.readouterr().out
     assert command.main(["take-as-right", "3", "--yes"]) == 2
     assert "done already" in capsys.readouterr().err
 
@@ -135,13 +135,13 @@ def test_a_copy_that_was_never_complete_gives_nothing_back_either() -> None:
     for item in objects.maps:
         item["metadata"]["resourceVersion"] = "1"
     chosen = take.choice(objects, 3)
-    assert (chosen.copy, chosen.lost) == (COPY, 4)
+    assert (chosen.copy, chosen.lost) == (COPY, (4,))
     assert "The copy of node 4 was never complete" in next(take.price(chosen))
 
 
-def test_of_three_copies_none_is_taken_as_right() -> None:
+def test_of_three_copies_none_is_taken_as_right_while_a_majority_has_its_disks() -> None:
     objects = Written(three_with_a_lost_disk_and_no_memory()).objects()
-    assert refused(objects, 1).startswith("node 1 holds one of 3 copies")
+    assert refused(objects, 2).startswith("not needed: node 3 has not lost its disk")
 
 
 def test_a_node_that_is_silent_may_have_been_restarted() -> None:

@@ -67,9 +67,18 @@ class History:
         for number, document in self.cluster.documents.items():
             for words in self.cluster.troubles():
                 if f"kubectl gluster take-as-right {number} " in words:
+                    assert self.replication == 2 or self._is_last_of_three(number), words
                     document.override, found = document.member().copy, True
                     self.cluster.log.append(f"-- copy of node {number} is taken as right")
         return found
+
+    def _is_last_of_three(self, number: int) -> bool:
+        """The others of its set have lost their disks, or stand half made in the place of a copy that is
+        gone."""
+        volume = self.gluster.main.volume if self.gluster.main else None
+        (one,) = (one for one in (volume.sets if volume else ()) if number in map(node_of, one))
+        others = (brick for brick in one if node_of(brick) != number)
+        return all(self.gluster.data(b) is None or b.id in self.cluster.notes.unproven for b in others)
 
     # -- what happens
 

@@ -119,16 +119,16 @@ class Looks(Objects):
         hangs = any(node.hung and node.serves and node.number in there for node in gluster.nodes.values())
         if not planner.needs_heals(cluster):
             return seen
-        if (waiting := entries_waiting(cluster, seen)) is not None:
+        waiting, clear = entries_waiting(cluster, seen)
+        if not clear or hangs or self.chance() < 0.05:
             return replace(seen, pending=waiting)
-        if hangs or self.chance() < 0.05:
-            return seen
-        pending = {
-            b.id: gluster.pending(index, plain) if b.online else None
+        confirmed = {
+            brick.id: gluster.pending(index, brick)
             for index, one in enumerate(volume.sets)
-            for plain, b in zip(one, seen.sets[index], strict=True)
+            if seen.sets[index] in clear
+            for brick in one
         }
-        return replace(seen, pending=pending, split_brain=0)
+        return replace(seen, pending=waiting | confirmed, split_brain=0)
 
 
 def _judged(task: Task | None, failures: int) -> Task | None:

@@ -33,16 +33,16 @@ def converged(history: History) -> str:
 
 
 def hopeless(history: History) -> set[int]:
-    """Sets of which a majority of the disks is gone, or both of two: nothing but their return helps.
+    """Sets that have lost every disk with contents: nothing but their return helps. Where one copy is left,
+    an operator decides (`History.decide`).
 
-    Of three copies, one that was being replaced when the next disk was lost, and is not known to have been
-    replaced to the end, is gone as well. Of two, an operator decides about it.
+    Of three copies, one that is not known to have been put into the volume to the end is gone as well.
     """
     gluster, shared, found = history.gluster, history.gluster.main, set[int]()
-    for index, one in enumerate(shared.volume.sets if shared and shared.volume else ()):
-        partly = history.cluster.notes.unproven if len(one) > 2 else frozenset[str]()
-        gone = [brick for brick in one if gluster.data(brick) is None or brick.id in partly]
-        if 2 * len(gone) > len(one):
+    volume = shared.volume if shared else None
+    partly = history.cluster.notes.unproven if volume and volume.replica > 2 else frozenset[str]()
+    for index, copies in enumerate(volume.contents if volume else ()):
+        if all(gluster.data(brick) is None or brick.id in partly for brick in copies):
             found.add(index)
     return found
 
@@ -64,7 +64,7 @@ def stuck(history: History) -> str:
     """What does not hold though all machines work again; empty if nothing.
 
     A hopeless set excuses itself, and what concerns the volume as a whole: it neither grows nor shrinks, and
-    no pod is rolled, before somebody has decided about that set.
+    the roll does not end, before somebody has decided about that set.
     """
     lost = hopeless(history)
     if sick := {i: why for i, why in sick_sets(history).items() if i not in lost}:

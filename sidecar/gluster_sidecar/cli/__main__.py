@@ -166,7 +166,7 @@ def _take(options: argparse.Namespace) -> int:
             print("Nothing was changed.")
             return 1
     take.declare(reader, chosen)
-    print("Done. The leader now recreates the other copy: kubectl gluster status -w")
+    print("Done. The leader now recreates what was lost: kubectl gluster status -w")
     return 0
 
 

@@ -13,6 +13,7 @@ from typing import Any, Final, TypeVar
 
 from gluster_sidecar import documents
 from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, parse_brick
+from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.model import Brick, Cluster, Member, Plan, Pool, Task, TaskState, Volume
 
@@ -136,7 +137,7 @@ def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Vol
         return None
     shape = json.loads(text)
     bricks = list[tuple[int, Brick]]()
-    for line in said.get(StatusKey.BRICKS, "").splitlines():
+    for line in brick_lines(said.get(StatusKey.BRICKS, "")):
         try:
             number, brick, online = parse_brick(line)
         except ValueError:

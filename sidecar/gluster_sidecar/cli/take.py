@@ -13,7 +13,7 @@ from typing import Final
 from gluster_sidecar.contract import OVERRIDE_ANNOTATION, member_name
 from gluster_sidecar.model import Brick
 from gluster_sidecar.planner.gates import copy_in_doubt, gives_nothing_back, is_taken_as_right
-from gluster_sidecar.planner.look import each_brick, said_lost
+from gluster_sidecar.planner.look import each_brick, said_lost, the_nodes
 
 from .objects import Objects
 from .picture import Picture, picture
@@ -29,16 +29,16 @@ class Choice:
     """A copy that may be taken as right."""
 
     node: int
-    lost: int
-    """The node of the copy that is recreated."""
-    half_done: bool
-    """That copy was never filled: its disk is there."""
+    lost: tuple[int, ...]
+    """The nodes of the copies that are recreated."""
+    half_done: frozenset[int]
+    """Those of them whose copies were never filled: their disks are there."""
     copy: str
     """As `Member.copy`: the brick and which start of it."""
     version: str
     """`resourceVersion` of the object that named it."""
     blamed: bool
-    """The last report of the lost copy was that this one lacks writes."""
+    """The last report of a lost copy was that this one lacks writes."""
 
 
 def choice(objects: Objects, node: int) -> Choice:
@@ -51,18 +51,11 @@ def choice(objects: Objects, node: int) -> Choice:
     one, brick = next(((one, b) for one, b in each_brick(volume) if b.node == node), ((), None))
     if brick is None:
         raise Unavailable(f"node {node} holds no copy of the volume")
-    if len(one) != 2:
-        raise Unavailable(
-            f"node {node} holds one of {len(one)} copies, and only one of two can be taken as right: bring"
-            " back the other nodes that still have their disks, and the leader repairs the rest"
-        )
-    (other,) = (b for b in one if b != brick)
-    member, lost = cluster.holder(brick), cluster.holder(other)
-    if why := _why_not(seen, one, brick, other):
+    if why := _why_not(seen, one, brick):
         raise Unavailable(why)
-    assert member is not None  # `_why_not` knows its report
-    assert lost is not None  # ... and what happened to this one
-    blame = lost.blames.get(brick.id) if lost.brick == other.id else None
+    others, member = [b for b in one if b != brick], cluster.members[node]
+    reports = [m.blames for b in others if (m := cluster.holder(b)) and m.brick == b.id]
+    blamed = any(blames[brick.id].blamed for blames in reports if brick.id in blames)
     version = next(
         str(item["metadata"].get("resourceVersion") or "")
         for item in objects.maps
@@ -70,15 +63,16 @@ def choice(objects: Objects, node: int) -> Choice:
     )
     if not version:
         raise Unavailable(f"ConfigMap {member_name(node)} has no resourceVersion")
-    half_done = not said_lost(cluster, other)
-    return Choice(node, lost.node, half_done, member.copy, version, blame is not None and blame.blamed)
+    half_done = frozenset(other.node or 0 for other in others if not said_lost(cluster, other))
+    return Choice(node, tuple(other.node or 0 for other in others), half_done, member.copy, version, blamed)
 
 
-def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick, other: Brick) -> str:
+def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
     """Why it is not needed, or cannot be; empty where it decides."""
     cluster, node = seen.cluster, brick.node
     if said_lost(cluster, brick):
         return f"node {node} has lost its own disk: there is nothing on it to take as right"
+    other = min((b for b in one if b != brick), key=lambda b: gives_nothing_back(cluster, b))
     if not gives_nothing_back(cluster, other):
         return (
             f"not needed: node {other.node} has not lost its disk. If it is away, bring it back: it may have"
@@ -92,6 +86,8 @@ def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick, other: Brick) 
             f"done already: the copy of node {node} is taken as right, see `kubectl gluster explain {node}`"
         )
     if copy_in_doubt(cluster, one, other) is None:
+        if len(one) > 2:
+            return f"the brick of node {node} holds no contents of files: bring back another disk of its set"
         return (
             f"not needed: the copy of node {node} is known to have every write, and that of node {other.node}"
             " is recreated from it"
@@ -101,22 +97,24 @@ def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick, other: Brick) 
 
 def price(chosen: Choice) -> Iterator[str]:
     """What the operator gives up."""
-    if chosen.half_done:
-        yield (
-            f"The copy of node {chosen.lost} was never complete. What node {chosen.node} has now will count"
-            f" as right, and the copy of node {chosen.lost} is recreated from it."
-        )
-        yield f"Given up for good: writes that reached node {chosen.lost} alone."
-        return
-    yield (
-        f"Node {chosen.lost} lost its disk. What node {chosen.node} has now will count as right, and the copy"
-        f" of node {chosen.lost} is recreated from it."
+    lost = the_nodes(chosen.lost)
+    what = " ".join(
+        f"The copy of node {node} was never complete."
+        if node in chosen.half_done
+        else f"Node {node} lost its disk."
+        for node in chosen.lost
     )
-    known = "reported last that there are some" if chosen.blamed else "cannot be asked any more"
-    yield (
-        f"Given up for good: writes that only the lost disk had. Node {chosen.lost} {known}. If that disk can"
-        " still be brought back, do that instead."
+    copies = f"copies of {lost} are" if chosen.lost[1:] else f"copy of {lost} is"
+    yield f"{what} What node {chosen.node} has now will count as right, and the {copies} recreated from it."
+    known = (
+        "The last reports say that there are some." if chosen.blamed else "Nobody can tell if there are any."
     )
+    back = (
+        " If a lost disk can still be brought back, do that instead."
+        if set(chosen.lost) - chosen.half_done
+        else ""
+    )
+    yield f"Given up for good: writes that reached only {lost}. {known}{back}"
 
 
 def declare(reader: Reader, chosen: Choice) -> None:

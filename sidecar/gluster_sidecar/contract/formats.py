@@ -88,7 +88,7 @@ def parse_left(text: str) -> dict[str, tuple[int, tuple[str, ...]]] | None:
     try:
         found = json.loads(text)
         return {path: (int(count), tuple(map(str, names))) for path, (count, *names) in found.items()}
-    except (ValueError, TypeError, AttributeError):
+    except (ValueError, TypeError, AttributeError, OverflowError, RecursionError):
         return None
 
 

@@ -38,6 +38,9 @@ class MemberKey(StrEnum):
     """A few entries of its brick by path, one a line, that have blamed other bricks for minutes."""
     UNMOVED = "unmoved"
     """A few files that the last rebalance or removal of bricks left on this node, and why, one a line."""
+    STRANDED = "stranded"
+    """Of a node that was replaced while it was cut off: how many entries of its old brick have writes that no
+    other copy has, and the first few, as by `format_left`; empty if none."""
     PLACE = "place"
     """Where on its disk its next brick would be made; empty when not known."""
     EARLIER = "earlier"
@@ -55,7 +58,7 @@ class MemberKey(StrEnum):
     """`LIFE` of each other node for which its own brick needs no mark any more, and a word of `Marked`, one a
     line."""
     KNOWS = "knows"
-    """Numbers of the nodes whose addresses are in its hosts file."""
+    """Numbers of the nodes whose addresses are in its hosts file; many of them as ranges, `1-998,1000`."""
     DISK = "disk"
     """Why its disk takes no writes; empty if it does."""
     EXPOSED = "exposed"
@@ -181,7 +184,8 @@ class StatusKey(StrEnum):
     SHAPE = "shape"
     """The volume for programs, as by `report.shape`; empty while there is none, or it is not known."""
     BRICKS = "bricks"
-    """`SET host:path online` a line, or `offline` or `unknown`; sets are counted from 1."""
+    """`SET host:path online` a line, or `offline` or `unknown`; sets are counted from 1. From line 17 on,
+    domain and path are left out where the line above has the same."""
     DOING = "doing"
     """The rule that spoke last and what it said."""
     BALANCED = "balanced"
@@ -192,7 +196,8 @@ class StatusKey(StrEnum):
     """The id of the rebalance that was seen before it."""
     WHOLE = "whole"
     """Bricks whose set was seen with nothing to heal and that have been up at every look since: only
-    they are known to have every write. What is not noted is not known (law 4)."""
+    they are known to have every write. What is not noted is not known (law 4). Many bricks are one word,
+    `gluster-[1-998,1000].DOMAIN:PATH`; so also in `balanced` and `rebalanceBricks`."""
     UNPROVEN = "unproven"
     """Bricks that were to be put in the place of others; here from before the command until it is known to
     have succeeded. One that failed halfway leaves an empty brick in the volume that nobody knows to be so:

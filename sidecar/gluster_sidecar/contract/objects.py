@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import StrEnum
+from functools import lru_cache
 from typing import Final
 
 DOMAIN: Final = "gluster-stack.dev"
@@ -78,11 +79,13 @@ CLUSTER_DOMAIN: Final = "cluster.local"
 """Ending of the names of Services, in nearly every cluster."""
 
 
+@lru_cache(maxsize=4096)
 def host_name(node: int, namespace: str, domain: str = CLUSTER_DOMAIN) -> str:
     """Name of the node in the pool and in every brick; it outlives pod, address and machine."""
     return f"{controller_name(node)}.{namespace}.svc.{domain}"
 
 
+@lru_cache(maxsize=4096)
 def node_of_host(host: str) -> int | None:
     """The node number behind a `host_name`; None for a host that is not ours."""
     first = host.split(".", 1)[0]

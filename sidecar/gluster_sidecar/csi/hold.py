@@ -25,6 +25,7 @@ from gluster_sidecar.world.kubernetes import Api
 from gluster_sidecar.world.mirror import Mirror
 from gluster_sidecar.world.outbox import USERS_SECONDS, Outbox
 from gluster_sidecar.world.packet_filter import PacketFilter
+from gluster_sidecar.world.threads import keep_on
 
 from . import link
 from .errors import Code, Refusal
@@ -89,8 +90,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     names.refresh()
     told.refresh()
     encryption.follow(names.stage)
-    follow = (names, told, encryption, changed)
-    threading.Thread(target=_follow, args=follow, name="names", daemon=True).start()
+    keep_on("names", lambda _: _follow(names, told, encryption, changed), stop, changed.set)
     _keep_pods_apart(settings, names, stop)
     log.info("holds the mounts of %s", settings)
     hold(holder, folder, stop)
@@ -119,7 +119,7 @@ def _keep_pods_apart(settings: Settings, names: Names, stop: threading.Event) ->
 
     gate = PacketFilter(table, wanted)
     if settings.access == MACHINES:
-        threading.Thread(target=gate.run, args=(stop,), name="pods", daemon=True).start()
+        keep_on("pods", gate.run, stop, gate.distrust)
     else:
         gate.open()
 

@@ -69,14 +69,12 @@ def stage(slices: Iterable[Object]) -> Stage | None:
 
 
 def with_service(text: str, name: str, behind: Sequence[str]) -> str:
-    """A hosts file in which `name` is these addresses; without a line for it if there are none."""
-    kept, ours = [], False
-    for line in text.splitlines():
-        if line in (_BEGIN, _END):
-            ours = line == _BEGIN
-        elif not ours:
-            kept.append(line)
-    block = [_BEGIN, *(f"{address}\t{name}" for address in behind), _END] if behind else []
+    """A hosts file in which `name` has the first few of these addresses; without a line for it if there are
+    none."""
+    kept = [
+        line for line in text.splitlines() if line not in (_BEGIN, _END) and not line.endswith(f"\t{name}")
+    ]
+    block = [_BEGIN, *(f"{address}\t{name}" for address in behind[:MOST_ASKED]), _END] if behind else []
     return "\n".join([*kept, *block]) + "\n"
 
 
@@ -113,9 +111,7 @@ class Names:
             new = hosts.merged(text, {self._settings.host(n): address for n, address in self._nodes.items()})
             new = with_service(new, service_name(self._settings), self._behind)
             if new != text:
-                with self._file.open("r+") as handle:  # a mount of its own: no rename can replace it
-                    handle.write(new)
-                    handle.truncate()
+                hosts.overwrite(self._file, new)
                 log.info("members: %s; serving: %s", dict(self._nodes), list(self._behind))
 
     @property

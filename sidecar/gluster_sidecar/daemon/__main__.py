@@ -36,6 +36,7 @@ from gluster_sidecar.world.run_files import (
     YIELD,
     put,
 )
+from gluster_sidecar.world.threads import keep_on
 
 from . import evidence, healers, service
 from .closed import Closed
@@ -47,7 +48,7 @@ from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .left_by_cut import remove_half_made, withdraw_marks
 from .marking import Marker
 from .own_disk import check_disk, place_state
-from .threads import keep_on
+from .stranded import Stranded
 from .unmoved import Unmoved, log_of
 
 CONFIGURATION: Final = Path("/etc/glusterfs/glusterd.vol")
@@ -122,6 +123,9 @@ def main() -> int:
     keep_on("what serves", watcher.run, stop, watcher.take_back)
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
     keep_on("what the bricks blame", teller.run, stop, lambda: teller.file.unlink(missing_ok=True))
+    if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
+        stranded = Stranded(settings.disk, teller.bricks)
+        keep_on("what only old bricks have", stranded.run, stop, lambda: None)
     left = Unmoved(log_of(settings.volume_name))
     keep_on("what did not move", left.run, stop, lambda: None)
     keep_on("what a power cut cannot undo", durable.run, stop, lambda: None)

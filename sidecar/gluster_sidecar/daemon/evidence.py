@@ -22,6 +22,7 @@ from typing import Final
 
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.model import Blame, Brick, Cluster, Volume
+from gluster_sidecar.world.clock import now
 from gluster_sidecar.world.disk import never_ran
 from gluster_sidecar.world.entries import GFID, MARK, handle_of, leads_to_a_directory, path_of
 from gluster_sidecar.world.run_files import BLAMES_FILE, put
@@ -73,11 +74,11 @@ class Scan:
     blamed: frozenset[str] = frozenset()
     """Names of the clients (`data-client-1`) that they blame."""
     entries: frozenset[str] = frozenset()
-    """Handles of entries that blame anybody, at most `MOST_ENTRIES`."""
+    """Handles of entries that blame anybody."""
 
 
-def scan(brick: str, read: GetAttributes = attributes) -> Scan | None:
-    """None if the index cannot be read to its end."""
+def scan(brick: str, read: GetAttributes = attributes, most: int = MOST_ENTRIES) -> Scan | None:
+    """None if the index cannot be read to its end. `most`: of `Scan.entries`."""
     blamed, blaming = set[str](), set[str]()
     try:
         with os.scandir(f"{brick}/{INDEX}") as entries:
@@ -93,7 +94,7 @@ def scan(brick: str, read: GetAttributes = attributes) -> Scan | None:
                     continue  # deleted since; the heal daemon takes it out of the index
                 names = {name.removeprefix(MARK) for name, counters in found.items() if any(counters)}
                 blamed |= names
-                if names and len(blaming) < MOST_ENTRIES:
+                if names and len(blaming) < most:
                     blaming.add(gfid)
     except FileNotFoundError:
         return Scan() if never_ran(brick) else None
@@ -122,11 +123,6 @@ def _left_dirty(brick: str) -> bool:
         except OSError:
             continue  # deleted since
     return False
-
-
-def now() -> float:
-    """Seconds of a clock that all containers of a machine share, and that nobody sets."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,19 +213,19 @@ def clients(volfile: str) -> dict[str, str]:
 class Names:
     """The names of clients in the volume as it is; asked again when its bricks are others."""
 
-    _of: tuple[Brick, ...] = ()
+    _of: list[str] = field(default_factory=list)
     _known: Mapping[str, str] = field(default_factory=dict)
 
     def of(self, volume: Volume, volfile: Volfile) -> Mapping[str, str]:
         """Bricks by client; empty while glusterd does not say."""
-        bricks = tuple(Brick(b.host, b.path) for b in volume.bricks)
+        bricks = [brick.id for brick in volume.bricks]
         if bricks != self._of:
             try:
                 known = clients(volfile(volume.name))
             except ActionError as error:
                 log.info("the clients' names are not known yet: %s", error)
                 return {}
-            if set(known.values()) != {brick.id for brick in bricks}:
+            if set(known.values()) != set(bricks):
                 return {}  # changed between the two questions
             self._of, self._known = bricks, known
         return self._known
@@ -252,7 +248,8 @@ class Blames:
         """
         volume = cluster.pool.volume if cluster.pool else None
         mine = volume.bricks_of(cluster.host(cluster.me)) if volume and not cluster.outcast else ()
-        self._met = {b.id: self._meet(cluster, b) for b in volume.bricks} if volume else {}
+        own_set = volume.set_of(mine[0]) if volume and mine else ()
+        self._met = {brick.id: self._meet(cluster, brick) for brick in own_set}
         if volume is None or not mine or mine[0].path not in cluster.own.processes:
             return None
         if told is None:
@@ -264,7 +261,7 @@ class Blames:
         before = me.blames if me else {}
         clients = {brick: name for name, brick in self._names.of(volume, volfile).items()}
         found = dict[str, Blame]()
-        for other in next(one for one in volume.sets if mine[0] in one):
+        for other in own_set:
             its, since = self._met[other.id]
             if other == mine[0] or other.id not in clients:
                 continue

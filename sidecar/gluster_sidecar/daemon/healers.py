@@ -15,7 +15,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from .evidence import now
+from gluster_sidecar.world.clock import now
+
 from .service import TICKS, Kind, Part, processor_seconds
 
 log = logging.getLogger(__name__)
@@ -38,7 +39,7 @@ class Progress:
     """Whether heal daemons do anything while entries wait."""
 
     oldest: Callable[[], float | None]
-    """Since when the entry that came first has waited, in seconds of `evidence.now`; None: none waits."""
+    """Since when the entry that came first has waited, in seconds of `clock.now`; None: none waits."""
     clock: Callable[[], float] = now
     spent: Callable[[int], float] = processor_seconds
     stuck: frozenset[int] = frozenset()

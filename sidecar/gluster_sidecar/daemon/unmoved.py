@@ -28,6 +28,8 @@ REASONS: Final = {
     "it has several names": re.compile(r"Migration skipped for:(/.*): file has hardlinks"),
     "the other disks are fuller": re.compile(r".* name:\((/.*)\)\} would result in .*"),
 }
+HOLDER: Final = re.compile(r"(/.*) is locked by CTX_ID:.*-HOST:(\S+)-PC_NAME:\S+")
+"""By patches/dht-lock-holders.patch. A client has the host name of its machine."""
 
 
 def unmoved(log: str) -> list[str]:
@@ -44,6 +46,8 @@ def unmoved(log: str) -> list[str]:
         for reason, words in REASONS.items():
             if match := words.fullmatch(said):
                 why[match[1]] = reason
+        if match := HOLDER.fullmatch(said):
+            why[match[1]] = f"it is locked on machine {match[2]}"
         if match := LEFT.fullmatch(said):
             file = match[1] or match[2]
             found[file] = match[3] or why.get(file, "")

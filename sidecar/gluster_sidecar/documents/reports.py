@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from gluster_sidecar.contract import (
@@ -15,8 +15,8 @@ from gluster_sidecar.contract import (
     member_name,
     parse_left,
     parse_marked,
-    parse_nodes,
 )
+from gluster_sidecar.contract.lists import parse_ranges
 from gluster_sidecar.model import Blame, Member, Unclean
 
 from .values import Unreadable, count_of, stage_of
@@ -25,12 +25,14 @@ if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
     from gluster_sidecar.world.kubernetes import Object
 
 
-def members(items: Iterable[Object]) -> tuple[dict[int, Member], list[str]]:
-    """By node; and what is wrong with those that are set aside."""
+def members(
+    items: Iterable[Object], read: Callable[[Object], Member | None] | None = None
+) -> tuple[dict[int, Member], list[str]]:
+    """By node; and what is wrong with those that are set aside. `read`: in the place of `member`."""
     found, wrong = dict[int, Member](), list[str]()
     for item in items:
         try:
-            if (one := member(item)) is not None:
+            if (one := (read or member)(item)) is not None:
                 found[one.node] = one
         except Unreadable as error:
             wrong.append(str(error))
@@ -62,6 +64,7 @@ def member(item: Object) -> Member | None:
         blames=_blames(data.get(MemberKey.BLAMES, "")),
         unhealed=tuple(data.get(MemberKey.UNHEALED, "").splitlines()),
         unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
+        stranded=parse_left(data.get(MemberKey.STRANDED, "")) or {},
         unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
         marked=parse_marked(data.get(MemberKey.MARKED, "")),
         knows=_nodes(data.get(MemberKey.KNOWS, "")),
@@ -137,6 +140,6 @@ def _state(text: str | None) -> MemberState:
 
 def _nodes(text: str) -> frozenset[int]:
     try:
-        return parse_nodes(text)
+        return parse_ranges(text)
     except ValueError:
         return frozenset()

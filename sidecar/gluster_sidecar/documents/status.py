@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from gluster_sidecar.contract import (
     ENCRYPTED,
@@ -12,6 +13,7 @@ from gluster_sidecar.contract import (
     StatusKey,
     parse_nodes,
 )
+from gluster_sidecar.contract.lists import parse_bricks
 from gluster_sidecar.model import Notes
 
 from .values import Unreadable, stage_of
@@ -19,36 +21,35 @@ from .values import Unreadable, stage_of
 if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
     from gluster_sidecar.world.kubernetes import Object
 
+T = TypeVar("T")
+
 
 def notes(item: Object | None) -> tuple[Notes, list[str]]:
     """What the leaders noted; and what is wrong with it. Of what cannot be read, nothing is known."""
     data: dict[str, Any] = (item or {}).get("data") or {}
     marks = ((item or {}).get("metadata") or {}).get("annotations") or {}
     wrong = list[str]()
-    away, peers = dict[int, datetime](), frozenset[int]()
-    try:
-        away = _times(data.get(StatusKey.AWAY, ""))
-    except ValueError:
-        key = StatusKey.AWAY
-        wrong.append(str(Unreadable(STATUS_NAME, key, data[key], "no times by node")))
-    try:
-        peers = parse_nodes(data.get(StatusKey.PEERS, ""))
-    except ValueError:
-        key = StatusKey.PEERS
-        wrong.append(str(Unreadable(STATUS_NAME, key, data[key], "no list of node numbers")))
+
+    def read(key: StatusKey, parse: Callable[[str], T], what: str) -> T:
+        try:
+            return parse(data.get(key, ""))
+        except ValueError:
+            wrong.append(str(Unreadable(STATUS_NAME, key, data[key], f"no {what}")))
+            return parse("")
+
     found = Notes(
-        balanced=frozenset(data.get(StatusKey.BALANCED, "").split()),
-        rebalance_bricks=frozenset(data.get(StatusKey.REBALANCE_BRICKS, "").split()),
+        balanced=read(StatusKey.BALANCED, parse_bricks, "list of bricks"),
+        rebalance_bricks=read(StatusKey.REBALANCE_BRICKS, parse_bricks, "list of bricks"),
         rebalance_after=data.get(StatusKey.REBALANCE_AFTER, ""),
-        whole=frozenset(data.get(StatusKey.WHOLE, "").split()),
+        whole=read(StatusKey.WHOLE, parse_bricks, "list of bricks"),
         unproven=frozenset(data.get(StatusKey.UNPROVEN, "").split()),
         replaced=frozenset(data.get(StatusKey.REPLACED, "").split()),
         options=frozenset(data.get(StatusKey.OPTIONS, "").split()),
         encryption=stage_of(data.get(StatusKey.ENCRYPTION)),
         begins_encrypted=marks.get(ENCRYPTION_ANNOTATION) == ENCRYPTED,
         watch=data.get(StatusKey.WATCH, ""),
-        away=away,
-        peers=peers,
+        away=read(StatusKey.AWAY, _times, "times by node"),
+        peers=read(StatusKey.PEERS, parse_nodes, "list of node numbers"),
     )
     return found, wrong
 

@@ -57,7 +57,7 @@ def _plan_nodes(item: Object, key: PlanKey) -> frozenset[int]:
 def _options(text: str) -> Mapping[str, str]:
     try:
         found = json.loads(text)
-    except ValueError:
+    except (ValueError, RecursionError):
         raise Unreadable(PLAN_NAME, PlanKey.OPTIONS, text, "no JSON") from None
     if not isinstance(found, dict) or not all(isinstance(value, str) for value in found.values()):
         raise Unreadable(PLAN_NAME, PlanKey.OPTIONS, text, "no JSON object of texts")

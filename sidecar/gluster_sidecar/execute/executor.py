@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import assert_never
 
@@ -22,13 +22,7 @@ from gluster_sidecar.actions import (
     HoldMember,
     LaunchHeal,
     LiftFinalizer,
-    NoteBalanced,
-    NoteEncryption,
-    NoteHealth,
-    NoteOptions,
-    NoteRebalance,
-    NoteReplaced,
-    NoteUnproven,
+    Note,
     ProbePeer,
     ReleaseData,
     RemakeMember,
@@ -44,10 +38,6 @@ from gluster_sidecar.actions import (
     StopRebalance,
     StopRemoval,
 )
-from gluster_sidecar.contract import (
-    STATUS_NAME,
-    StatusKey,
-)
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.settings import Settings
 from gluster_sidecar.world.gluster import Gluster
@@ -56,6 +46,7 @@ from gluster_sidecar.world.run_files import END_FILE, RESTART_FILE, YIELD, put
 
 from .guards import Guards
 from .members import Members
+from .notebook import Notebook
 from .present import Present
 
 log = logging.getLogger(__name__)
@@ -68,6 +59,7 @@ class Executor:
     api: Api
     restart_file: Path = Path(RESTART_FILE)
     end_file: Path = Path(END_FILE)
+    notebook: Notebook = field(default_factory=Notebook)
 
     @property
     def _present(self) -> Present:
@@ -84,6 +76,9 @@ class Executor:
     def apply(self, action: Action) -> None:
         """Raises ActionError or ApiError; what came of it shows in the next look."""
         log.info("does %s", action)
+        if isinstance(action, Note):
+            self.notebook.write(self._present, action)
+            return
         change = self.gluster.change
         match action:
             case ProbePeer(host):
@@ -129,21 +124,6 @@ class Executor:
                 put(self.end_file, process)
             case GrantStart(node, asked):
                 self._members.grant_start(node, asked)
-            case NoteHealth(whole, away):
-                since = "\n".join(f"{node}={at.isoformat()}" for node, at in sorted(away.items()))
-                self._note({StatusKey.WHOLE: _words(whole), StatusKey.AWAY: since})
-            case NoteUnproven(noted):
-                self._note({StatusKey.UNPROVEN: _words(noted)})
-            case NoteRebalance(noted, after):
-                self._note({StatusKey.REBALANCE_BRICKS: _words(noted), StatusKey.REBALANCE_AFTER: after})
-            case NoteBalanced(noted):
-                self._note({StatusKey.BALANCED: _words(noted)})
-            case NoteReplaced(noted):
-                self._note({StatusKey.REPLACED: _words(noted)})
-            case NoteOptions(keys):
-                self._note({StatusKey.OPTIONS: _words(keys)})
-            case NoteEncryption(stage):
-                self._note({StatusKey.ENCRYPTION: stage or ""})
             case HoldData(node, bricks):
                 self._guards.hold(node, bricks)
             case ReleaseData(node, expected, bricks):
@@ -162,10 +142,3 @@ class Executor:
                 self._members.spend_override(node)
             case _:
                 assert_never(action)
-
-    def _note(self, data: dict[StatusKey, str]) -> None:
-        self.api.merge(f"{self._present.maps}/{STATUS_NAME}", {"data": {str(k): v for k, v in data.items()}})
-
-
-def _words(bricks: frozenset[str]) -> str:
-    return " ".join(sorted(bricks))

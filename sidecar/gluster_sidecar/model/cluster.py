@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.contract import CLUSTER_DOMAIN, MemberState, host_name
@@ -21,9 +22,10 @@ NO_HEALER: Final = "no heal daemon"
 STUCK_HEALER: Final = "a heal daemon that heals nothing"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Cluster:
-    """Everything seen in one look."""
+    """Everything seen in one observation. What goes through all nodes is computed once: rules ask for it for
+    each node."""
 
     at: datetime
     """The only clock the planner sees."""
@@ -45,15 +47,17 @@ class Cluster:
     """What is wrong with objects of ours that were set aside."""
     domain: str = CLUSTER_DOMAIN
     """Ending of the names of Services."""
-    _speakers: Mapping[int, Pod] = field(init=False, compare=False, repr=False)
-    """By node; looked up for every node, so a search of the list would cost the square of them."""
 
-    def __post_init__(self) -> None:
+    @cached_property
+    def _speakers(self) -> Mapping[int, Pod]:
         found: dict[int, Pod] = {}
-        for pod in sorted(self.pods, key=lambda pod: (pod.created, pod.name)):
-            if not pod.terminating:
+        for pod in self.pods:
+            other = found.get(pod.node)
+            if not pod.terminating and (
+                other is None or (other.created, other.name) <= (pod.created, pod.name)
+            ):
                 found[pod.node] = pod
-        object.__setattr__(self, "_speakers", found)
+        return found
 
     def holder(self, brick: Brick) -> Member | None:
         """The member whose disk a brick is on; None if it has no object, or the brick is not ours."""
@@ -76,7 +80,7 @@ class Cluster:
         peers = self.notes.peers
         return self.pool is not None and not self.pool.blank and bool(peers) and self.me not in peers
 
-    @property
+    @cached_property
     def unwell(self) -> str:
         """What a start of this node's glusterd would help, if it stays so: its brick or its heal daemon does
         not run, it is in a pool whose volume it does not know, or a peer stays halfway in it, is rejected or
@@ -84,7 +88,8 @@ class Cluster:
         pool = self.pool
         if pool is None:
             return ""
-        if any(peer.halfway for peer in pool.peers.values()):
+        outside = [peer for peer in pool.peers.values() if not peer.in_cluster]
+        if any(peer.halfway for peer in outside):
             return "halfway"
         if pool.volume is None:
             return "no volume" if not pool.blank and self.me in self.notes.peers else ""
@@ -101,7 +106,7 @@ class Cluster:
         if mine and pool.volume.heals_itself and self.own.service.healer_stuck and (beside := self._beside):
             return f"{STUCK_HEALER} beside {beside}"
         # Its own starts disconnect it every minute; that must not count as a new beginning each time.
-        if any(peer.joins for peer in pool.peers.values()):
+        if any(peer.joins for peer in outside):
             return "halfway"
         return "rejected" if self.against else ""
 
@@ -116,7 +121,7 @@ class Cluster:
         found = [self.process_of(brick) if brick.host in near else "" for brick in copies]
         return ", ".join(found) if all(found) else ""
 
-    @property
+    @cached_property
     def forgotten(self) -> frozenset[str]:
         """Hosts in the pool or with bricks of the volume that this glusterd does not have as peers."""
         if self.pool is None or self.pool.volume is None or self.outcast:
@@ -124,20 +129,19 @@ class Cluster:
         known = {brick.host for brick in self.pool.volume.bricks} | {self.host(n) for n in self.notes.peers}
         return frozenset(known - self.pool.peers.keys() - {self.host(self.me)})
 
-    @property
+    @cached_property
     def against(self) -> frozenset[int]:
         """Other nodes with bricks whose glusterd has another configuration of the volume than this one's."""
         peers = self.pool.peers if self.pool and self.pool.volume else {}
-        found = {
-            n for n in self.members if (peer := peers.get(self.host(n))) and peer.connected and peer.rejected
-        }
+        hosts = {host for host, peer in peers.items() if peer.rejected and peer.connected}
+        found = [node for node in self.members if self.host(node) in hosts] if hosts else []
         return frozenset(n for n in found if _KNOWS.get(self.members[n].state) == 0)
 
     def pod(self, node: int) -> Pod | None:
         """The pod that speaks for the node: never a terminating one, the newest of several."""
         return self._speakers.get(node)
 
-    @property
+    @cached_property
     def seniority(self) -> tuple[int, ...]:
         """Nodes that could act, the first to do so first: server1, server2, serverX...
 
@@ -148,9 +152,9 @@ class Cluster:
         `Running`; mistake 7), who stays (no glusterd can detach itself), and who holds a brick.
         """
         candidates, leaving = [], self.leaving
-        for node in {pod.node for pod in self.pods}:
-            pod, member = self.pod(node), self.members.get(node)
-            if pod is None or not pod.running:
+        for node, pod in self._speakers.items():
+            member = self.members.get(node)
+            if not pod.running:
                 continue
             if member is None and (self.plan is not None or self.members):
                 continue  # of a teardown whoever is left sees to the end
@@ -161,7 +165,7 @@ class Cluster:
             # A teardown needs no state, so whoever lives may carry it out.
             fit = (blank and self.plan is not None, not pod.ready, blank, node in leaving)
             candidates.append((*fit, knows, pod.created, node))
-        return tuple(node for *_, node in sorted(candidates))
+        return tuple([candidate[-1] for candidate in sorted(candidates)])
 
     @property
     def server1(self) -> int | None:
@@ -173,7 +177,7 @@ class Cluster:
         seniority = self.seniority
         return seniority.index(self.me) if self.me in seniority else None
 
-    @property
+    @cached_property
     def spares(self) -> frozenset[int]:
         """Nodes that hold no brick until one is needed; their own objects tell (`MemberKey.SPARE`)."""
         return frozenset(node for node, member in self.members.items() if member.spare)
@@ -183,11 +187,13 @@ class Cluster:
         """The stack is being destroyed: there is no plan, and every member is being deleted. A plan that
         is gone while a member lives is a destroy that has just begun, or a mistake of somebody's. A member
         whose node has neither controller nor claim does not count: Pulumi was killed after it had made it."""
+        if self.plan is not None:
+            return False
         known = self.controllers is not None and self.claims is not None
         living = [n for n, m in self.members.items() if not m.terminating and (self.guarded(n) or not known)]
-        return self.plan is None and not living
+        return not living
 
-    @property
+    @cached_property
     def wanted(self) -> frozenset[int]:
         """Nodes that shall hold a brick: those of the plan; all members before the first plan is written.
 
@@ -203,7 +209,7 @@ class Cluster:
         controller = (self.controllers or {}).get(pod.node)
         return controller is not None and bool(controller.template) and pod.template != controller.template
 
-    @property
+    @cached_property
     def unnamed(self) -> frozenset[int]:
         """Nodes that the plan does not name and that have anything of the cluster's: a member, a brick of the
         volume, or a disk that may hold data."""
@@ -212,10 +218,10 @@ class Cluster:
         volume = self.pool.volume if self.pool and not self.outcast else None
         bricks = {brick.node for brick in volume.bricks if brick.node is not None} if volume else set[int]()
         known = (self.controllers or {}).keys() | (self.claims or {}).keys()
-        guarded = {node for node in known if self.may_hold(node)}
+        guarded = {node for node in known - self.plan.named if self.may_hold(node)}
         return frozenset(self.members.keys() | bricks | guarded) - self.plan.named
 
-    @property
+    @cached_property
     def leaving(self) -> frozenset[int]:
         """Nodes that the plan does not name: to be drained, or so new that the stack has yet to write its
         plan."""
@@ -224,7 +230,7 @@ class Cluster:
     def guarded(self, node: int) -> tuple[Guarded, ...]:
         """The node's controller and claim, as far as they are known."""
         both = ((self.controllers or {}).get(node), (self.claims or {}).get(node))
-        return tuple(found for found in both if found is not None)
+        return tuple(filter(None, both))
 
     def may_hold(self, node: int) -> frozenset[str]:
         """Paths of bricks on the node's disk that may hold data, by its controller and its claim."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 
 from gluster_sidecar.contract import Marked, MemberState, Stage
 
@@ -71,6 +72,8 @@ class Member:
     """As `MemberKey.UNHEALED`."""
     unmoved: tuple[str, ...] = ()
     """As `MemberKey.UNMOVED`."""
+    stranded: Mapping[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
+    """As `MemberKey.STRANDED`, by brick folder."""
     unclean: Unclean | None = None
     """As `MemberKey.UNCLEAN`."""
     marked: Mapping[str, Marked] = field(default_factory=dict)
@@ -147,7 +150,7 @@ class Guarded:
     """Of a claim: it waits for a volume that still names an earlier claim, which has gone."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Plan:
     """What the stack asks of the cluster as a whole."""
 
@@ -167,7 +170,7 @@ class Plan:
     version: str = ""
     """Another one whenever the plan was written."""
 
-    @property
+    @cached_property
     def named(self) -> frozenset[int]:
         """All nodes that it names."""
         return self.nodes | self.spares

@@ -112,4 +112,9 @@ class Own:
     """Since when clients have not been seen to know of new bricks (`spread.late_clients`); None if all do."""
     heals_wait_since: datetime | None = None
     """Since when the entries that wait to be healed have not become fewer; None if none are known."""
+    away_seen: Mapping[int, datetime] = field(default_factory=dict)
+    """When this sidecar first saw each entry of `Notes.away`, by its own clock."""
+    stranded: Mapping[str, tuple[int, tuple[str, ...]]] | None = None
+    """By brick folder that does not run: how many of its entries blame another copy, and the first few. None
+    until the daemon has reported it."""
     pace: Pace = Pace()

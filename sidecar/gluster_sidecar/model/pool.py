@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.contract import node_of_host
@@ -61,17 +62,17 @@ class Brick:
     host: str
     path: str
     online: bool | None = None
+    id: str = field(init=False, compare=False, repr=False)
+    """`host:path`."""
+    node: int | None = field(init=False, compare=False, repr=False)
+    """None on a host that is not ours."""
 
-    @property
-    def id(self) -> str:
-        return f"{self.host}:{self.path}"
-
-    @property
-    def node(self) -> int | None:
-        return node_of_host(self.host)
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "id", f"{self.host}:{self.path}")
+        object.__setattr__(self, "node", node_of_host(self.host))
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Volume:
     name: str
     started: bool
@@ -106,28 +107,35 @@ class Volume:
         """The same of one set."""
         return _sum(self.pending.get(brick.id) for brick in bricks)
 
-    @property
+    @cached_property
     def sets(self) -> tuple[tuple[Brick, ...], ...]:
         """The replica sets, as glusterd orders them."""
         return tuple(self.bricks[i : i + self.replica] for i in range(0, len(self.bricks), self.replica))
 
-    @property
+    @cached_property
     def contents(self) -> tuple[tuple[Brick, ...], ...]:
         """Of each set the bricks that hold content: all but an arbiter."""
         return tuple(one[:-1] if self.arbiter else one for one in self.sets)
 
-    def bricks_of(self, host: str) -> tuple[Brick, ...]:
-        return tuple(brick for brick in self.bricks if brick.host == host)
+    def set_of(self, brick: Brick) -> tuple[Brick, ...]:
+        """The replica set that has this brick. Raises ValueError if none has."""
+        return self.sets[[one.id for one in self.bricks].index(brick.id) // self.replica]
 
-    @property
+    def bricks_of(self, host: str) -> tuple[Brick, ...]:
+        return tuple([brick for brick in self.bricks if brick.host == host])
+
+    @cached_property
     def all_online(self) -> bool:
         return self.detailed and all(brick.online is True for brick in self.bricks)
 
 
 def _sum(counts: Iterable[int | None]) -> int | None:
-    found = list(counts)
-    known = [count for count in found if count is not None]
-    return sum(known) if len(known) == len(found) else None
+    total = 0
+    for count in counts:
+        if count is None:
+            return None
+        total += count
+    return total
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,6 +54,9 @@ def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ..
     time between them.
     """
     others = tuple(other for other in one if other != brick)
+    if (last := copy_in_doubt(cluster, one, brick)) and is_taken_as_right(cluster, last):
+        # One that is only partly in the volume is replaced first: nobody blames it, so a heal would trust it.
+        others = tuple(other for other in others if other == last or other.id in cluster.notes.unproven)
     if down := not_up(others):
         return f"the other copies must run, and glusterd does not see {the_bricks(down)} running"
     if not _is_evident(cluster, volume, others, brick) and (unknown := unknown_to_memory(cluster, others)):
@@ -128,8 +131,7 @@ def entries_missing(cluster: Cluster, brick: Brick) -> int | None:
     volume, process = pool_of(cluster).volume, cluster.own.processes.get(brick.path)
     if volume is None or not process:
         return None
-    (its_set,) = (one for one in volume.sets if brick.id in {other.id for other in one})
-    return entries_lacked(cluster, volume, its_set, brick, process)
+    return entries_lacked(cluster, volume, volume.set_of(brick), brick, process)
 
 
 def entries_lacked(
@@ -172,21 +174,32 @@ def is_taken_as_right(cluster: Cluster, brick: Brick) -> bool:
 
 
 def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
-    """Its disk is lost; or a replacement by it was left half done, and no node starts such a brick again."""
-    return said_lost(cluster, brick) or (brick.id in cluster.notes.unproven and brick.online is False)
+    """Its disk is lost; or a replacement by it was left half done, and it can have no write of its own: no
+    node starts such a brick again, and with quorum one that runs takes none alone."""
+    if brick.id in cluster.notes.unproven:
+        volume = volume_of(cluster)
+        if brick.online is False or (volume is not None and needs_quorum(volume)):
+            return True
+    return said_lost(cluster, brick)
 
 
 def copy_in_doubt(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> Brick | None:
-    """The other copy of two, where `brick` gives nothing back and neither evidence nor memory says that the
-    other has every write: an operator must decide."""
-    volume = volume_of(cluster)
-    (other,) = (b for b in one if b != brick) if len(one) == 2 else (None,)
-    if volume is None or other is None or not gives_nothing_back(cluster, brick):
+    """The only copy that is left of a set in which `brick` gives nothing back, if neither evidence nor memory
+    says that it has every write: an operator must decide.
+
+    Of three copies that is never known: the two that are gone were a majority.
+    """
+    if not gives_nothing_back(cluster, brick):
         return None
-    if other.online is not True or said_lost(cluster, other):
+    volume, left = volume_of(cluster), [b for b in one if not gives_nothing_back(cluster, b)]
+    if volume is None or len(left) != 1 or left[0].online is not True:
         return None
-    known = other.id in cluster.notes.whole or _is_evident(cluster, volume, (other,), brick)
-    return None if known else other
+    (last,) = left
+    if len(one) > 2:
+        is_empty = last.id in cluster.notes.unproven or (volume.arbiter and last == one[-1])
+        return None if is_empty else last
+    known = last.id in cluster.notes.whole or _is_evident(cluster, volume, (last,), brick)
+    return None if known else last
 
 
 def answered(cluster: Cluster, brick: Brick) -> bool:

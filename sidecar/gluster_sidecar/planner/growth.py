@@ -110,9 +110,9 @@ def start_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 def expand(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Full sets of waiting nodes get their bricks together."""
     volume = volume_of(cluster)
-    if volume is None or why_unsafe(cluster, volume, heals_matter=False):
+    if volume is None or not (joining := nodes_joining(cluster, volume, settings)):
         return
-    if joining := nodes_joining(cluster, volume, settings):
+    if not why_unsafe(cluster, volume, heals_matter=False):
         bricks = bricks_on(cluster, joining)
         if cluster.notes.unproven & set(bricks):  # of a replacement that was refused
             yield NoteUnproven(cluster.notes.unproven - set(bricks))

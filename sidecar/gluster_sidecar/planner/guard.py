@@ -17,6 +17,7 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.settings import Settings
 
 from .engine import rests, retry
+from .look import is_ready
 
 
 def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -57,7 +58,13 @@ def hold_data(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     or the cluster is older than the guard. What fails for one node keeps no other unguarded."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume and not cluster.torn_down:
-        for step in hold(cluster, (brick.id for brick in volume.bricks)):
+        unguarded = [
+            brick.id
+            for objects in (cluster.controllers or {}, cluster.claims or {})
+            for brick in volume.bricks
+            if (found := objects.get(brick.node or 0)) and brick.path not in found.bricks
+        ]
+        for step in hold(cluster, unguarded):
             if rests(cluster, step):
                 yield Wait(
                     f"to protect the controller and claim of node {step.node} from deletion: Kubernetes"
@@ -114,6 +121,8 @@ def why_kept(cluster: Cluster, node: int, *, in_sync: bool) -> str:
     if cluster.controllers is None or cluster.claims is None:
         return "Kubernetes has yet to list its controller and claim"
     member, held = cluster.members.get(node), cluster.may_hold(node)
+    if member is not None and member.stranded:
+        return f"its old brick {min(member.stranded)} has writes that no other copy has"
     walked = member is not None and cluster.plan is not None and member.left_plan == cluster.plan.version
     left = member.left if member and walked else None
     for path in sorted(held | (left or {}).keys()):
@@ -121,6 +130,8 @@ def why_kept(cluster: Cluster, node: int, *, in_sync: bool) -> str:
         if f"{cluster.host(node)}:{path}" in cluster.notes.replaced:
             if not in_sync:
                 return f"the brick that replaced its brick {path} is not known to be in sync"
+            if left is None and is_ready(cluster.pod(node)):
+                return f"it has yet to report whether its old brick {path} has writes that the volume lacks"
         elif left is None:
             return f"it has yet to report whether files are left in its brick {path}"
         elif count:

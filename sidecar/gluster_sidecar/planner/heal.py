@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from datetime import timedelta
 from typing import Final
 
@@ -19,19 +19,21 @@ PATIENCE: Final = timedelta(seconds=10)
 way come and go."""
 
 
-def entries_waiting(cluster: Cluster, volume: Volume) -> Mapping[str, int | None] | None:
+def entries_waiting(
+    cluster: Cluster, volume: Volume
+) -> tuple[dict[str, int | None], list[tuple[Brick, ...]]]:
     """By brick, how many entries of it others of its set lack, as its own node reported it; None for a brick
-    of which that is not known.
+    of which that is not known. And the sets in which nothing waits by every report.
 
-    None at all if by every report nothing waits: glusterd must confirm that, for a report is seconds old, and
-    a copy may have been out of reach since. So of a set of which only this is reported, nothing is known.
+    Nothing is known of those until glusterd has confirmed it, for a report is seconds old, and a copy may
+    have been out of reach since.
     """
-    found, clear = dict[str, int | None](), True
+    found, clear = dict[str, int | None](), list[tuple[Brick, ...]]()
     for one in volume.sets:
         counts = [_reported(cluster, one, brick) for brick in one]
-        clear = clear and not any(counts) and None not in counts
+        clear += [one] if not any(counts) and None not in counts else []
         found |= {brick.id: count if any(counts) else None for brick, count in zip(one, counts, strict=True)}
-    return None if clear else found
+    return found, clear
 
 
 def _reported(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> int | None:

@@ -19,11 +19,11 @@ def needs_heals(cluster: Cluster) -> bool:
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not acts(cluster) or not volume.started:
         return False
-    untrusted = {brick.id for brick in volume.bricks} - cluster.notes.whole
+    bricks = {brick.id for brick in volume.bricks}
+    untrusted, spreading = not bricks <= cluster.notes.whole, bricks != cluster.notes.balanced
     unready = any(brick.node and not is_ready(cluster.pod(brick.node)) for brick in volume.bricks)
     accusing = any(_accuses(cluster, brick) for brick in volume.bricks)
     changing = cluster.leaving or any(map(cluster.outdated, cluster.pods)) or renewing(cluster)
-    spreading = {brick.id for brick in volume.bricks} != cluster.notes.balanced
     return bool(untrusted or unready or accusing or changing or spreading)
 
 
@@ -37,6 +37,8 @@ def note_health(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _whole(cluster: Cluster, volume: Volume) -> frozenset[str]:
+    if all(_stays_in_sync(cluster, volume, brick) for brick in volume.bricks):  # nearly always
+        return frozenset(brick.id for brick in volume.bricks)
     found = set[str]()
     for one in volume.sets:
         unproven = cluster.notes.unproven & {brick.id for brick in one}
@@ -59,6 +61,13 @@ def _whole(cluster: Cluster, volume: Volume) -> frozenset[str]:
             noted += [b.id for b in one if b.id in cluster.notes.whole and _is_last(cluster, one, b)]
             found |= set(noted) - unproven
     return frozenset(found)
+
+
+def _stays_in_sync(cluster: Cluster, volume: Volume, brick: Brick) -> bool:
+    noted = brick.id in cluster.notes.whole and brick.id not in cluster.notes.unproven
+    return (
+        noted and brick.online is True and not volume.pending.get(brick.id) and _has_caught_up(cluster, brick)
+    )
 
 
 def _is_last(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> bool:
@@ -99,7 +108,7 @@ def _away(cluster: Cluster, volume: Volume) -> Mapping[int, datetime]:
     """Nodes with a brick whose machine does not answer in any way, since the first such look."""
     return {
         brick.node: cluster.notes.away.get(brick.node, cluster.at)
-        for brick in sorted(volume.bricks, key=lambda brick: brick.id)
+        for brick in volume.bricks
         if brick.node is not None and not brick.online and _silent(cluster, brick.node)
     }
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Final
 
 from gluster_sidecar.contract import MemberState, node_of_host
@@ -18,9 +18,17 @@ def nodes_starting(cluster: Cluster) -> list[int]:
     return [n for n, m in sorted(cluster.members.items()) if m.starts_anew and not is_gone(cluster, n)]
 
 
+def away_since(cluster: Cluster, node: int) -> datetime | None:
+    """By this machine's clock; None if the node is not noted as away.
+
+    The note has the time of whoever led then, and two clocks may differ by more than the grace.
+    """
+    return cluster.own.away_seen.get(node, cluster.notes.away.get(node))
+
+
 def is_gone(cluster: Cluster, node: int) -> bool:
     """It stays away: for longer than a start of its glusterd takes."""
-    since = cluster.notes.away.get(node)
+    since = away_since(cluster, node)
     return since is not None and cluster.at - since >= GONE_AFTER
 
 

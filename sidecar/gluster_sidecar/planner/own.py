@@ -143,7 +143,7 @@ def start_asked(cluster: Cluster) -> str:
 
     Never twice the same, so that leave is given for one start only.
     """
-    if not (_stuck(cluster) or _needs_healer(cluster)) or not may_restart(cluster):
+    if not may_restart(cluster) or not (_stuck(cluster) or _needs_healer(cluster)):
         return ""
     times = (cluster.own.unwell_since, cluster.own.restarted)
     return max(time for time in times if time is not None).isoformat()

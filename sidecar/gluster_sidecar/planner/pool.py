@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from gluster_sidecar.actions import ForgetMember, GrantStart, HoldMember, ProbePeer, RemakeMember, Step, Wait
 from gluster_sidecar.contract import MemberState
@@ -13,6 +14,9 @@ from .configuration import has_older
 from .encryption import understands
 from .engine import acts, rests, retry
 from .look import in_a_pool, nodes_starting, pool_of, remember_a_volume, the_nodes, volume_of
+
+MOST_PROBES: Final = 16
+"""A probe takes a second or more, and the leader neither observes nor reports while it probes."""
 
 
 def stand_by(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -85,13 +89,19 @@ def see_the_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def invite(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Probes each waiting member, one after the other, once it would know who calls."""
+    """Probes each waiting member once it would know who calls, `MOST_PROBES` in one cycle."""
+    steps = list(_invitations(cluster))
+    yield from (step for step in steps if isinstance(step, Wait))
+    yield from [step for step in steps if not isinstance(step, Wait)][:MOST_PROBES]
+
+
+def _invitations(cluster: Cluster) -> Iterator[Step]:
     pool = pool_of(cluster)
     known = {peer.uuid for peer in pool.peers.values()}
     for node, member in sorted(cluster.members.items()):
-        pod = cluster.pod(node)
-        if node == cluster.me or node in cluster.leaving or cluster.host(node) in pool.peers:
+        if cluster.host(node) in pool.peers or node == cluster.me or node in cluster.leaving:
             continue
+        pod = cluster.pod(node)
         # A peer under another name, as a look-up of its address gave it, gets its own by a probe.
         misnamed = member.uuid is not None and member.uuid in known
         if pod is None or not (misnamed or (pod.ready and member.state is MemberState.WAITING)):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
+from typing import Final
 
 from gluster_sidecar.actions import (
     NoteBalanced,
@@ -22,8 +23,12 @@ from gluster_sidecar.settings import Settings
 from . import guard
 from .engine import rests, retry
 from .gates import is_taken_as_right, why_unsafe, why_unsafe_to_replace
-from .look import each_brick, is_well, pool_of, volume_of
+from .look import away_since, each_brick, is_well, pool_of, volume_of
+from .room import why_no_room
 from .sets import bricks_on, leaving_sets, waiting_nodes
+
+MOST_REPLACED: Final = 20
+"""Bricks of one node in `Notes.replaced`. One that is forgotten must be empty before its disk may go."""
 
 
 def replace_lost(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -31,10 +36,10 @@ def replace_lost(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     is not known to have been done to its end."""
     volume = volume_of(cluster)
     for one, brick in each_brick(volume):
+        if brick.online and brick.id not in cluster.notes.unproven:
+            continue
         member = cluster.holder(brick)
-        unproven = brick.id in cluster.notes.unproven and brick.online is not None
-        down = brick.online is False or unproven
-        if volume is None or member is None or not down or not is_lost(cluster, brick):
+        if volume is None or member is None or brick.online is None or not is_lost(cluster, brick):
             continue
         if unsafe := _why_not(cluster, volume, one, brick, onto=brick.node):
             yield Wait(f"to replace the lost brick of node {brick.node}: {unsafe}", alone=True)
@@ -53,8 +58,8 @@ def replace_away(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     for one, brick in each_brick(volume):
         if volume is None or brick.online is not False or not is_overdue(cluster, brick):
             continue
-        waiting = waiting_nodes(cluster, volume)
-        if unsafe := _why_not(cluster, volume, one, brick):
+        waiting = successors(cluster, volume, brick)
+        if unsafe := _why_not(cluster, volume, one, brick) or lacks_room(cluster, volume, brick):
             yield Wait(
                 f"to replace node {brick.node}, which is away, by node {waiting[0]}: {unsafe}", alone=True
             )
@@ -64,12 +69,25 @@ def replace_away(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         return
 
 
+def successors(cluster: Cluster, volume: Volume, brick: Brick) -> list[int]:
+    """Nodes that wait for a brick, those first that have room for a copy of this one."""
+    return sorted(waiting_nodes(cluster, volume), key=lambda n: bool(why_no_room(cluster, volume, brick, n)))
+
+
+def lacks_room(cluster: Cluster, volume: Volume, brick: Brick) -> str:
+    """Why none of the nodes that wait has room for a copy of this brick; empty if one has, or none waits."""
+    waiting = successors(cluster, volume, brick)
+    return why_no_room(cluster, volume, brick, waiting[0]) if waiting else ""
+
+
 def can_replace(cluster: Cluster, volume: Volume) -> bool:
     """A brick that was lost, or whose node stays away, could be replaced if no data was being moved."""
     still = replace(volume, rebalance=None, removal=None)
     return any(
         brick.online is False
-        and (is_lost(cluster, brick) or is_overdue(cluster, brick))
+        and (
+            is_lost(cluster, brick) or (is_overdue(cluster, brick) and not lacks_room(cluster, still, brick))
+        )
         and not _why_not(cluster, still, one, brick)
         for one, brick in each_brick(still)
     )
@@ -101,7 +119,7 @@ def is_lost(cluster: Cluster, brick: Brick) -> bool:
 
 def is_overdue(cluster: Cluster, brick: Brick) -> bool:
     """Its node stays away past its grace, and another waits that could take its place."""
-    since, plan = cluster.notes.away.get(brick.node or 0), cluster.plan
+    since, plan = away_since(cluster, brick.node or 0), cluster.plan
     if since is None or plan is None or plan.grace_seconds is None:
         return False
     over = cluster.at - since >= timedelta(seconds=plan.grace_seconds)
@@ -118,13 +136,17 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         for brick in one:
             if brick.node not in gone:
                 continue
-            waiting = waiting_nodes(cluster, volume)
+            waiting = successors(cluster, volume, brick)
             if not waiting:
                 yield Wait(
                     f"to drain node {brick.node}: its set stays, so another node must take its place, and"
                     " none is free"
                 )
-            elif unsafe := why_unsafe(cluster, volume) or _why_not(cluster, volume, one, brick):
+            elif unsafe := (
+                why_unsafe(cluster, volume)
+                or _why_not(cluster, volume, one, brick)
+                or lacks_room(cluster, volume, brick)
+            ):
                 # Not alone: the waiting nodes are for this brick, and not for growth.
                 yield Wait(f"to move the brick of node {brick.node} to node {waiting[0]}: {unsafe}")
             else:
@@ -138,12 +160,20 @@ def _replace(cluster: Cluster, volume: Volume, brick: Brick, new: str) -> Iterat
     unproven = cluster.notes.unproven & {b.id for b in volume.bricks}
     yield from guard.hold(cluster, [new])
     yield NoteUnproven(unproven | {new})  # and the old one: it may yet not be replaced
-    yield NoteReplaced(cluster.notes.replaced | {brick.id})
+    yield NoteReplaced(_with_replaced(cluster, brick))
     yield ReplaceBrick(volume.name, brick.id, new)
     yield NoteUnproven(unproven - {brick.id})
-    for other in next(one for one in volume.sets if brick in one):
+    for other in volume.set_of(brick):
         if other != brick and other.node is not None and is_taken_as_right(cluster, other):
             yield SpendOverride(other.node)
     balanced = cluster.notes.balanced
     if brick.id in balanced:
         yield NoteBalanced(balanced - {brick.id} | {new})
+
+
+def _with_replaced(cluster: Cluster, brick: Brick) -> frozenset[str]:
+    noted = cluster.notes.replaced | {brick.id}
+    by_age = sorted(
+        (old for old in noted if old.startswith(f"{brick.host}:")), key=lambda old: (len(old), old)
+    )
+    return noted - set(by_age[:-MOST_REPLACED])

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
 from gluster_sidecar.actions import DeletePod, Step, Wait
-from gluster_sidecar.model import Cluster
+from gluster_sidecar.model import Cluster, Volume
 from gluster_sidecar.settings import Settings
 
 from .encryption import renewing
 from .gates import why_unsafe
-from .look import is_ready, volume_of
+from .look import is_ready, said_lost, volume_of
 
 SUCCESSOR_AFTER: Final = timedelta(seconds=60)
 """How long the roll waits for a new pod that replaces one which did not serve, before it replaces the
@@ -26,6 +27,9 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     One that serves goes when every pod is ready and all copies are in sync, so a template that does not work
     stops the roll after one pod. One that does not serve costs nothing and goes first, for a bad template may
     be why; the next one after a pause, should the successor not become ready.
+
+    A set that has lost a disk holds up its own pods only. Any other pod that is not ready holds up all: the
+    template may be the reason.
     """
     volume = volume_of(cluster)
     serving = {b.node for b in volume.bricks if b.online is not False} if volume else set()
@@ -36,10 +40,13 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     pods = [pod for pod in map(cluster.pod, stay) if pod is not None]
     outdated = [pod for pod in pods if cluster.outdated(pod) or pod.node in renewed]
     idle = [pod for pod in outdated if pod.node not in serving and not pod.ready]
-    rest = sorted((pod for pod in outdated if pod not in idle), key=lambda pod: pod.node == cluster.me)
     if not outdated:
         return
-    first = (idle or rest)[0]
+    apart = _beside_a_lost_disk(cluster, volume)
+    first = idle[0] if idle else min(outdated, key=lambda pod: (pod.node in apart, pod.node == cluster.me))
+    if volume and not idle and first.node not in apart:
+        stay = [node for node in stay if node not in apart]
+        volume = replace(volume, bricks=tuple(brick for brick in volume.bricks if brick.node not in apart))
     if young := _successors(cluster, stay):
         yield Wait(
             f"to replace the pod of node {first.node}: the new pod of node {young[0]} is not ready yet"
@@ -52,6 +59,12 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"to replace the pod of node {first.node}: {unsafe}")
     else:
         yield DeletePod(first.name, first.uid)
+
+
+def _beside_a_lost_disk(cluster: Cluster, volume: Volume | None) -> set[int | None]:
+    """All nodes of the sets that have lost one."""
+    sets = volume.sets if volume else ()
+    return {brick.node for one in sets if any(said_lost(cluster, b) for b in one) for brick in one}
 
 
 def _successors(cluster: Cluster, among: list[int]) -> list[int]:

@@ -32,6 +32,31 @@ def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, .
     return "a node has yet to report how full its disk is" if found is None else found.too_much
 
 
+def why_no_room(cluster: Cluster, volume: Volume, brick: Brick, node: int) -> str:
+    """Why the disk of `node` cannot take the place of `brick`, with the way out; empty if it can.
+
+    All disks have one size, so only old bricks can be in the way. Other disks may have those too: the
+    emptiest complete copy tells how much the set holds.
+    """
+    member = cluster.members[node]
+    if not member.earlier:
+        return ""
+    copies = next(copies for one, copies in zip(volume.sets, volume.contents, strict=True) if brick in one)
+    complete = [copy for copy in copies if copy.id in cluster.notes.whole] or copies
+    holders = [holder for copy in complete if (holder := cluster.holder(copy))]
+    used = [holder.used for holder in holders] if brick in copies else []  # an arbiter has no contents
+    for what, needed, free in (
+        ("space", used, member.free),
+        ("inodes", [holder.inodes_used for holder in holders], member.inodes_free),
+    ):
+        if free is not None and free < min((count for count in needed if count is not None), default=0):
+            return (
+                f"the disk of node {node} lacks the {what} for that copy: delete its old brick"
+                f" {', '.join(sorted(member.earlier))} (docs/failures.md), or enlarge the disks"
+            )
+    return ""
+
+
 def _disk(cluster: Cluster, brick: Brick) -> removal.Disk:
     member = cluster.holder(brick)
     return removal.Disk(member.used, member.free) if member else removal.Disk(None, None)

@@ -63,6 +63,8 @@ def bricks_on(cluster: Cluster, nodes: Iterable[int]) -> tuple[str, ...]:
 
 def leaving_sets(cluster: Cluster, volume: Volume) -> tuple[tuple[Brick, ...], ...]:
     """As `contract.removal.leaving_sets`."""
+    if not cluster.leaving:
+        return ()
     sets = [[brick.node for brick in one] for one in volume.sets]
     going = removal.leaving_sets(sets, len(cluster.wanted), cluster.leaving)
     return tuple(one for i, one in enumerate(volume.sets) if i in going)

@@ -14,7 +14,7 @@ from typing import Final
 from gluster_sidecar.contract import Marked
 from gluster_sidecar.model import Cluster, Marking, Member
 
-from .look import is_gone, is_ready
+from .look import GONE_AFTER, is_ready
 
 PATIENCE: Final = timedelta(minutes=3)
 """How long a glusterd waits for a copy whose node is not Ready: it may have lost power, too, or be gone for
@@ -48,13 +48,19 @@ def awaited(cluster: Cluster) -> list[int]:
         for other in others
         if (is_ready(cluster.pod(other.node)) or not late)
         and waited < LONGEST
-        and not (other.lost or is_gone(cluster, other.node))
+        and not (other.lost or _went_earlier(cluster, other.node))
     ]
     silent = [other.node for other in living if unclean.life not in other.marked]
     said = {other.marked.get(unclean.life) for other in others}
     told = me in _right(cluster, me, others) or bool(said & {Marked.RIGHT, Marked.JOINED})
     # Where each leaves it to another, one of them has not heard yet that the other lost its power.
     return silent if silent or told or late else [other.node for other in living]
+
+
+def _went_earlier(cluster: Cluster, node: int) -> bool:
+    """By the leader's note, for this sidecar has only just started. All of this module needs clocks that
+    agree (`daemon.marking.MARGIN_SECONDS`)."""
+    return cluster.at - cluster.notes.away.get(node, cluster.at) >= GONE_AFTER
 
 
 def may_start(cluster: Cluster) -> bool:
@@ -98,7 +104,12 @@ def other_is_right(cluster: Cluster) -> bool:
     """Where the copies differ, this node's, which lost power, is not right."""
     found, unclean = copies(cluster), cluster.own.unclean
     said = {other.marked.get(unclean.life) for other in found[1]} if found and unclean else set()
-    return Marked.RIGHT in said
+    # The marks of a brick that was replaced are all that tells which writes only it has.
+    return Marked.RIGHT in said and not (found and _was_replaced(cluster, *found))
+
+
+def _was_replaced(cluster: Cluster, me: Member, others: list[Member]) -> bool:
+    return me.brick in cluster.notes.replaced and not any(me.brick in other.blames for other in others)
 
 
 def _right(cluster: Cluster, me: Member, others: list[Member]) -> list[Member]:

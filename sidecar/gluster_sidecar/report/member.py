@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from gluster_sidecar.contract import MemberKey, MemberState, format_left, format_marked, format_nodes
+from gluster_sidecar.contract import MemberKey, MemberState, format_left, format_marked
+from gluster_sidecar.contract.lists import format_ranges
 from gluster_sidecar.documents import format_blames, format_unclean
 from gluster_sidecar.model import Brick, Cluster, Pool
 from gluster_sidecar.planner.own import start_asked
+from gluster_sidecar.planner.replaced import stranded
 from gluster_sidecar.planner.unclean import marked
 from gluster_sidecar.world.disk import Usage
 
@@ -46,12 +48,13 @@ def own_member(
     pool, brick = cluster.pool, own_brick(cluster)
     said = {
         MemberKey.WHY: ready.why,
-        MemberKey.KNOWS: format_nodes(known),
+        MemberKey.KNOWS: format_ranges(frozenset(known)),
         MemberKey.CAUGHT_UP: (cluster.notes.watch or NO_WATCH) if caught_up else "",
         MemberKey.UNCLEAN: format_unclean(cluster.own.unclean),
         MemberKey.MARKED: format_marked(marked(cluster)),
         MemberKey.UNHEALED: "\n".join(map(shown, cluster.own.unhealed)),
         MemberKey.UNMOVED: "\n".join(map(shown, cluster.own.unmoved)),
+        MemberKey.STRANDED: format_left(found) if (found := stranded(cluster)) else "",
         MemberKey.PLACE: place or "",
         MemberKey.EARLIER: " ".join(sorted({*ran} - {brick.path if brick else ""})),
         MemberKey.DISK: cluster.own.service.disk,

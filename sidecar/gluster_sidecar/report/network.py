@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Final
 
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.look import is_well
+
+MOST_ENDPOINTS: Final = 100
+"""As many as Kubernetes puts into one EndpointSlice by default. It refuses one with more than 1,000."""
 
 
 def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
@@ -24,6 +27,8 @@ def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
         serves = member.joined and pod is not None and (pod.ready or node in online)
         if serves and pod is not None and pod.address:
             found.append({"addresses": [pod.address], "conditions": {"ready": True}})
+        if len(found) == MOST_ENDPOINTS:
+            break
     return found
 
 

@@ -54,8 +54,11 @@ def said(decision: Decision) -> tuple[str, ...]:
 def slim(cluster: Cluster) -> Cluster:
     """Without what no decision depends on, and with the beginnings of names that are random."""
     me, pool = frozenset({cluster.me}), cluster.pool
+    # Inodes count only for the room beside an old brick.
+    counted = any(member.earlier for member in cluster.members.values())
+    inodes: dict[str, Any] = {} if counted else {"inodes_used": None, "inodes_free": None}
     members = {
-        node: replace(m, knows=m.knows & me, uuid=m.uuid and m.uuid[:8], inodes_used=None, inodes_free=None)
+        node: replace(m, knows=m.knows & me, uuid=m.uuid and m.uuid[:8], **inodes)
         for node, m in cluster.members.items()
     }
     if pool is not None:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from typing import Final
 
 from gluster_sidecar.actions import SetOption
 from gluster_sidecar.contract import MemberKey, SettledKey, format_nodes
+from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.model import Cluster, Plan
 from gluster_sidecar.planner import Decision, guard
 from gluster_sidecar.planner.encryption import is_changing
@@ -13,6 +15,9 @@ from gluster_sidecar.planner.gates import in_sync
 from gluster_sidecar.planner.growth import taken_back
 from gluster_sidecar.planner.removal import to_search
 from gluster_sidecar.tries import trial
+
+MOST_REASONS: Final = 16_000
+"""Bytes."""
 
 
 def settled_document(cluster: Cluster, decision: Decision, failed: str = "") -> dict[str, str]:
@@ -25,7 +30,10 @@ def settled_document(cluster: Cluster, decision: Decision, failed: str = "") -> 
     if not missing:
         return {str(SettledKey.PLAN): plan.mark, str(SettledKey.SETTLED): plan.mark}
     reasons = (missing, decision.waits_for, f"the last step failed: {failed}" if failed else "")
-    return {str(SettledKey.PLAN): "", str(SettledKey.SETTLED): "; ".join(filter(None, reasons))}
+    return {
+        str(SettledKey.PLAN): "",
+        str(SettledKey.SETTLED): clipped("; ".join(filter(None, reasons)), MOST_REASONS),
+    }
 
 
 def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
@@ -106,4 +114,7 @@ def member_order(cluster: Cluster, decision: Decision, node: int) -> dict[str, s
         said = "; ".join(filter(None, (why, decision.waits_for)))
     elif cluster.members[node].terminating and cluster.plan and node in cluster.plan.named:
         said = "its deletion is pending, but the plan names it: it stays until the plan does not"
-    return {str(MemberKey.ORDER): said, str(MemberKey.SEARCH): to_search(cluster, node)}
+    return {
+        str(MemberKey.ORDER): clipped(said, MOST_REASONS),
+        str(MemberKey.SEARCH): to_search(cluster, node),
+    }

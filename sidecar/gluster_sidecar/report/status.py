@@ -4,15 +4,21 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
+from typing import Final
 
 from gluster_sidecar import pace
-from gluster_sidecar.contract import StatusKey, format_brick, format_nodes, node_of_host
+from gluster_sidecar.contract import StatusKey, format_nodes, node_of_host
+from gluster_sidecar.contract.lists import clipped, format_brick_lines
 from gluster_sidecar.model import Cluster, Volume
 from gluster_sidecar.planner import Decision
 from gluster_sidecar.planner.look import remember_a_volume
 from gluster_sidecar.settings import Settings
 
 from .trouble import Trouble
+
+MOST_DOING: Final = 4_000
+MOST_TROUBLE: Final = 12_000
+"""Bytes. Every sidecar is sent the whole object at each change of it."""
 
 
 def status_document(
@@ -26,8 +32,8 @@ def status_document(
         described = f"{word}, {len(volume.sets)} sets of {volume.replica}"
         if volume.replica != settings.replication:
             described += f" (replication {settings.replication} is set, but a volume keeps its kind)"
-    bricks = "\n".join(
-        format_brick(number, brick.id, brick.online)
+    bricks = format_brick_lines(
+        (number, brick.id, brick.online)
         for number, one in enumerate(volume.sets if volume else (), start=1)
         for brick in one
     )
@@ -37,8 +43,8 @@ def status_document(
         str(StatusKey.VOLUME): f"{settings.volume_name}: {described}",
         str(StatusKey.SHAPE): shape(volume),
         str(StatusKey.BRICKS): bricks,
-        str(StatusKey.DOING): doing,
-        str(StatusKey.TROUBLE): "\n".join(trouble.words for trouble in troubles),
+        str(StatusKey.DOING): clipped(doing, MOST_DOING),
+        str(StatusKey.TROUBLE): clipped("\n".join(trouble.words for trouble in troubles), MOST_TROUBLE),
         str(StatusKey.SPLIT_BRAIN): _split_brain(volume),
         str(StatusKey.PACE): pace.text(cluster.own.pace),
         **({str(StatusKey.WATCH): cluster.own.watch} if cluster.own.watch else {}),

@@ -8,15 +8,21 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from gluster_sidecar.contract import CLIENT, OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, member_name
+from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.model import Brick, Cluster, Volume
 from gluster_sidecar.planner import look
 from gluster_sidecar.planner.encryption import is_changing, still_plain
-from gluster_sidecar.planner.gates import copy_in_doubt, is_taken_as_right
+from gluster_sidecar.planner.gates import copy_in_doubt, gives_nothing_back, is_taken_as_right
+from gluster_sidecar.planner.replacement import is_overdue, lacks_room
 from gluster_sidecar.world.disk import is_full
+
+from .member import shown
 
 UNMENDED: Final = timedelta(minutes=5)
 """How long entries wait without getting fewer before they are told: heals are launched all that time."""
 NAMED: Final = 5
+NAMES_BYTES: Final = 500
+"""Of file names in one line. Users choose them, and long ones must not crowd out other lines."""
 
 
 class Kind(StrEnum):
@@ -27,6 +33,9 @@ class Kind(StrEnum):
     UNREADABLE = "unreadable_object"
     UNHEALED = "unhealed"
     COPY_IN_DOUBT = "copy_in_doubt"
+    NO_COPY = "no_copy_left"
+    STRANDED = "stranded_writes"
+    NO_ROOM = "no_room"
     GUARD = "object_missing"
     EXPOSED = "exposed"
     PLAIN = "not_encrypted"
@@ -54,6 +63,9 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
         (Kind.UNREADABLE, _unreadable(cluster)),
         (Kind.UNHEALED, _unhealed(cluster, volume)),
         (Kind.COPY_IN_DOUBT, _copies_in_doubt(cluster, volume)),
+        (Kind.NO_COPY, _no_copy_left(cluster, volume)),
+        (Kind.STRANDED, _stranded(cluster)),
+        (Kind.NO_ROOM, _no_room(cluster, volume)),
         (Kind.GUARD, _guard_troubles(cluster, volume)),
         (Kind.EXPOSED, _exposed(cluster)),
         (Kind.PLAIN, _plain(cluster)),
@@ -137,7 +149,8 @@ def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             by_name.setdefault(name, []).append(node)
     for name, nodes in list(by_name.items())[:NAMED]:
         yield (
-            f"{name} has waited for minutes to be healed by {look.the_nodes(nodes)}: a large file takes"
+            f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by"
+            f" {look.the_nodes(nodes)}: a large file takes"
             " long, else the reason is in glustershd.log there; see"
             f" `gluster volume heal {volume.name} info`"
         )
@@ -150,18 +163,51 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
                 f"annotation {OVERRIDE_ANNOTATION} of node {node} says {member.override!r}, but its copy is"
                 f" {member.copy or 'not running'}: the leader ignores the annotation"
             )
-    for one, brick in look.each_brick(volume):
-        doubted = copy_in_doubt(cluster, one, brick)
+    for one in volume.sets if volume else ():
+        gone = [brick for brick in one if gives_nothing_back(cluster, brick)]
+        doubted = copy_in_doubt(cluster, one, gone[0]) if gone else None
         holder = cluster.holder(doubted) if doubted else None
         if doubted and holder and not is_taken_as_right(cluster, doubted):
-            what, back = f"node {brick.node} lost its disk", "bring the disk back, or "
-            if not look.said_lost(cluster, brick):
-                what, back = f"the brick on node {brick.node} is only partly in the volume", ""
+            what = ", ".join(
+                f"node {brick.node} lost its disk"
+                if look.said_lost(cluster, brick)
+                else f"the brick on node {brick.node} is only partly in the volume"
+                for brick in gone
+            )
+            back = "bring the disk back, or " if any(look.said_lost(cluster, b) for b in gone) else ""
             yield (
                 f"{what}, and nobody can tell whether the only copy that is left, {doubted.id}, has every"
                 f" write: {back}take that copy as right: kubectl gluster take-as-right {holder.node}"
                 f" -n {cluster.namespace}"
             )
+
+
+def _no_copy_left(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
+    for number, copies in enumerate(volume.contents if volume else (), start=1):
+        if all(gives_nothing_back(cluster, brick) for brick in copies):
+            yield (
+                f"set {number} has no copy of its files left: bring back a disk of"
+                f" {look.the_nodes(brick.host for brick in copies)}, or a snapshot of it (docs/operations.md)"
+            )
+
+
+def _stranded(cluster: Cluster) -> Iterator[str]:
+    for node, member in sorted(cluster.members.items()):
+        for path, (count, names) in member.stranded.items():
+            some = clipped(shown(", ".join(names)), NAMES_BYTES)
+            yield (
+                f"node {node} was replaced, and at least {count} entries of its old brick {path} have writes"
+                f" that the volume lacks, such as {some}: copy what you need into the volume,"
+                " then delete that folder (docs/failures.md)"
+            )
+
+
+def _no_room(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
+    if volume is None or not cluster.notes.away:
+        return
+    for brick in volume.bricks:
+        if is_overdue(cluster, brick) and (why := lacks_room(cluster, volume, brick)):
+            yield f"node {brick.node} stays away and is not replaced, for {why}"
 
 
 def _guard_troubles(cluster: Cluster, volume: Volume | None) -> Iterator[str]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import logging
 import xml.etree.ElementTree as ET
+from functools import lru_cache
 from typing import Final, Protocol
 
 from gluster_sidecar.errors import ActionError
@@ -21,6 +22,12 @@ log = logging.getLogger(__name__)
 
 READ_SECONDS: Final = 20
 CHANGE_SECONDS: Final = 120
+
+
+@lru_cache(maxsize=4)
+def _tree(answer: str) -> ET.Element:
+    """The same one for the same answer (`unchanged`), so nobody may change it."""
+    return ET.fromstring(answer)
 
 
 class Gluster(Protocol):
@@ -63,7 +70,7 @@ class Cli:
     def _run(self, words: tuple[str, ...], seconds: int) -> ET.Element:
         answer = self._plain(("--xml", *words), seconds)
         try:
-            root = ET.fromstring(answer)
+            root = _tree(answer)
         except ET.ParseError as error:
             raise ActionError(f"gluster {' '.join(words)}: no XML in its answer: {answer[:200]!r}") from error
         if root.findtext("opRet", "0") != "0":

@@ -8,40 +8,73 @@ glusterd at once (facts/lab). Without it a slow or dead cluster DNS costs every 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import lru_cache
 from pathlib import Path
 from typing import Final
+
+from gluster_sidecar.contract import node_of_host
 
 FILE: Final = Path("/etc/hosts")
 _BEGIN: Final = "# gluster-sidecar: the nodes of the pool"
 _END: Final = "# gluster-sidecar: end"
+_FREE: Final = "#"
+PAGE: Final = 4096
+"""Bytes that a resolver reads at a time (glibc's stdio). The file may change between two of its reads."""
+LEAST_WIDTH: Final = 128
 
 
 def merged(text: str, addresses: Mapping[str, str]) -> str:
-    """`text` with our block of addresses by name replaced, and first.
+    """`text` with our block of addresses by name brought up to date, and first.
 
     glusterd names a peer by the first name that a look-up of its address gives, and a pod on the
     machine's network gets the machine's own hosts file, which may know that address by another name.
+
+    The file is written in place while others read it. So each name keeps its line, no line crosses the end of
+    a `PAGE`, and the block only grows, by whole pages: a reader finds each name with its old or new address.
     """
-    kept, ours = [], False
+    slots, others = _split(text)
+    new = iter(sorted(addresses.keys() - set(slots)))
+    slots = [name if name in addresses else next(new, "") for name in slots] + list(new)
+    lines = [f"{addresses[name]}\t{name}" if name else _FREE for name in slots]
+    width = max(LEAST_WIDTH, 1 << max(map(len, lines), default=0).bit_length())
+    lines += [_FREE] * (-(len(lines) + 2) % (PAGE // width))
+    return "\n".join([*(line.ljust(width - 1) for line in (_BEGIN, *lines, _END)), *others]) + "\n"
+
+
+def _split(text: str) -> tuple[list[str], list[str]]:
+    """The name in each line of our block, empty for a free one; and all other lines.
+
+    Any line that is not ours ends the block: its end mark may have been lost.
+    """
+    slots, others, ours = list[str](), list[str](), False
     for line in text.splitlines():
-        if line in (_BEGIN, _END):
-            ours = line == _BEGIN
-        elif not ours:
-            kept.append(line)
-    block = [f"{address}\t{name}" for name, address in sorted(addresses.items())]
-    return "\n".join([_BEGIN, *block, _END, *kept]) + "\n"
+        line_is = line.rstrip()
+        name = line_is.partition("\t")[2]
+        if line_is in (_BEGIN, _END):
+            ours = line_is == _BEGIN
+        elif ours := ours and (line_is == _FREE or node_of_host(name) is not None):
+            slots.append(name)
+        else:
+            others.append(line)
+    return slots, others
 
 
 def write(addresses: Mapping[str, str], file: Path = FILE) -> bool:
-    """Brings the file up to date; True if it was not. kubelet rewrites it when a container starts.
-
-    Written in place, for it is a mount of its own and cannot be replaced by a rename.
-    """
+    """Brings the file up to date; True if it was not. kubelet rewrites it when a container starts."""
     text = file.read_text()
-    new = merged(text, addresses)
-    if new == text:
-        return False
-    with file.open("r+") as handle:
-        handle.write(new)
+    new = _merged_before(text, tuple(addresses.items()))
+    if new != text:
+        overwrite(file, new)
+    return new != text
+
+
+@lru_cache(maxsize=1)
+def _merged_before(text: str, addresses: tuple[tuple[str, str], ...]) -> str:
+    return merged(text, dict(addresses))
+
+
+def overwrite(file: Path, text: str) -> None:
+    """In place, for it is a mount of its own and cannot be replaced by a rename. Raises OSError."""
+    with file.open("r+b") as handle:
+        handle.write(text.encode())
         handle.truncate()
-    return True

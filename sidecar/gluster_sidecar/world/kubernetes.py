@@ -34,33 +34,60 @@ class Silence(ApiError):
     """A watch said nothing for `SILENCE_SECONDS`: nothing happened, or its connection has died."""
 
 
+def _connections(context: ssl.SSLContext | None) -> urllib3.PoolManager:
+    return urllib3.PoolManager(ssl_context=context, retries=False, maxsize=6)
+
+
 class Api:
     """A caller of one API server with the pod's own token."""
 
-    def __init__(self, server: str, *, token_file: Path | None, context: ssl.SSLContext | None) -> None:
+    def __init__(
+        self, server: str, *, token_file: Path | None, context: ssl.SSLContext | Path | None
+    ) -> None:
+        """`context`: or a file with the authorities to trust, which is read again whenever it changes."""
         self._server = server
         self._token_file = token_file
+        self._context = context
+        self._trusted = ""
         self.tally = Tally()
         """Counts the requests (`metrics.METRICS`)."""
-        self._pool = urllib3.PoolManager(ssl_context=context, retries=False, maxsize=6)
+        self._pool = _connections(None if isinstance(context, Path) else context)
+        self._follow_authorities()
 
     @classmethod
     def in_cluster(cls, environ: Mapping[str, str]) -> Api:
         """From what kubelet puts into every pod. Raises ApiError outside of one."""
         try:
             host, port = environ["KUBERNETES_SERVICE_HOST"], environ["KUBERNETES_SERVICE_PORT"]
-            context = ssl.create_default_context(cafile=str(SERVICE_ACCOUNT / "ca.crt"))
-        except (KeyError, OSError) as error:
+            host = f"[{host}]" if ":" in host else host
+            return cls(
+                f"https://{host}:{port}",
+                token_file=SERVICE_ACCOUNT / "token",
+                context=SERVICE_ACCOUNT / "ca.crt",
+            )
+        except (KeyError, ApiError) as error:
             raise ApiError(f"not in a pod of Kubernetes with a service account: {error}") from error
+
+    def _follow_authorities(self) -> None:
+        """A cluster's authority is rotated while its pods run. Raises ApiError."""
+        if not isinstance(self._context, Path):
+            return
+        try:
+            text = self._context.read_text()
+            if text and text == self._trusted:
+                return
+            context = ssl.create_default_context(cafile=self._context)
+        except (OSError, ValueError) as error:
+            raise ApiError(f"{self._context} cannot be read: {error}") from error
         # Python 3.13 asks more of certificates than Kubernetes' own clients do, such as a key identifier
         # that the authorities of older clusters do not write.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        host = f"[{host}]" if ":" in host else host
-        return cls(f"https://{host}:{port}", token_file=SERVICE_ACCOUNT / "token", context=context)
+        self._pool, self._trusted = _connections(context), text
 
     def _open(
         self, method: str, path: str, *, body: object, content: str, query: Mapping[str, str], seconds: float
     ) -> urllib3.BaseHTTPResponse:
+        self._follow_authorities()
         headers = {"Accept": "application/json", "Content-Type": content}
         if self._token_file is not None:
             # Read anew for each request: bound tokens are replaced within the hour (mistake 5).

@@ -53,6 +53,13 @@ UNMOVED_FILE: Final = f"{_FOLDER}/unmoved.json"
 """From the daemon: files that the last move of data left on this node, and why: a list of sentences. Only its
 container has the log."""
 
+STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
+"""From the daemon: `Own.stranded`, as by `format_left`."""
+
+REPLACED_FILE: Final = f"{_FOLDER}/replaced"
+"""From the sidecar: `planner.replaced.fenced`, one brick a line. The brick reads it whenever a client
+connects."""
+
 MACHINES_FILE: Final = f"{_FOLDER}/machines"
 """From the sidecar: addresses of the cluster's machines, one a line."""
 

@@ -1,264 +1,17 @@
-"""`make mutants`: each mistake of the original put into the code, and the test that must then fail.
-
-A mutant is a copy of the product and its tests with one text replaced; the file at hand is never touched.
-Prints a line for each and ends with 1 if a test passed all the same, or if the text is no longer there.
-"""
+"""Mistakes that break a law of the sidecar."""
 
 from __future__ import annotations
 
-import shutil
-import subprocess
-import sys
-import tempfile
-from dataclasses import dataclass
-from pathlib import Path
 from typing import Final
 
-ROOT: Final = Path(__file__).resolve().parents[1]
-COPIED: Final = ("gluster_stack", "sidecar", "lab", "tests", "pyproject.toml", "Pulumi.yaml", "__main__.py")
-SIDECAR: Final = "sidecar/gluster_sidecar"
-SECONDS: Final = 600
-
-
-@dataclass(frozen=True)
-class Mutant:
-    row: str
-    """Of `MISTAKES.md`, or the law that it breaks."""
-    file: str
-    was: str
-    """Stands in the file, or in the package, exactly once."""
-    becomes: str
-    test: str
-    """As pytest names it, below `tests/`."""
-
-
-def mutant(row: str, module: str, was: str, becomes: str, test: str) -> Mutant:
-    """Of a module of the sidecar, or of whichever module of a package of it has the text."""
-    return Mutant(row, f"{SIDECAR}/{module}", was, becomes, f"sidecar/{test}")
-
-
-def file_of(one: Mutant, folder: Path) -> Path | str:
-    """The file that has the mutant's text; else why there is none."""
-    place = folder / one.file
-    files = [place] if place.is_file() else sorted(place.glob("*.py")) or [place.with_suffix(".py")]
-    counts = {file: file.read_text().count(one.was) for file in files}
-    if sum(counts.values()) != 1:
-        return f"its text stands {sum(counts.values())} times in {one.file}"
-    return max(files, key=lambda file: counts[file])
-
-
-MISTAKES: Final = (
-    mutant(
-        "1",
-        "settings",
-        'text = environ.get(variable, "")',
-        "text = environ[variable]",
-        "test_settings.py::test_without_an_environment_the_originals_defaults_hold",
-    ),
-    mutant(
-        "2",
-        "settings",
-        "        return int(text)\n\n    return read",
-        "        return text  # type: ignore[return-value]\n\n    return read",
-        "test_settings.py::test_numbers_are_numbers",
-    ),
-    mutant(
-        "3",
-        "settings",
-        'node: int = field(metadata={"variable": PREFIX + "NODE_NUMBER", "read": _integer(1, 100_000)})',
-        'node: int = field(kw_only=True, default=1, metadata={"variable": PREFIX + "NODE_NUMBER",'
-        ' "read": _integer(1, 100_000)})',
-        "test_settings.py::test_a_sidecar_must_be_told_which_node_it_is",
-    ),
-    mutant(
-        "4",
-        "settings",
-        'pod_name: str = field(metadata={"variable": PREFIX + "POD_NAME", "read": _SET})',
-        'pod_name: str = _setting("POD_NAME", _SET, "the-machine")',
-        "test_settings.py::test_a_sidecar_must_be_told_which_node_it_is",
-    ),
-    mutant(
-        "5",
-        "world/kubernetes",
-        'f"Bearer {self._token_file.read_text().strip()}"',
-        'self.__dict__.setdefault("kept", f"Bearer {self._token_file.read_text().strip()}")',
-        "test_kubernetes.py::test_a_token_that_was_replaced_is_read_anew",
-    ),
-    mutant(
-        "6",
-        "world/gluster",
-        '"--mode=script", f"--timeout={seconds}", *words]',
-        "*words]",
-        "test_gluster.py::test_no_command_asks_a_question_or_waits_for_ever",
-    ),
-    mutant(
-        "7",
-        "model",
-        "not pod.ready, blank, node in leaving)",
-        "False, blank, node in leaving)",
-        "test_planner.py::test_a_dead_server1_is_followed_by_the_next_though_its_pod_still_runs",
-    ),
-    mutant(
-        "8",
-        "planner",
-        "return cluster.holds_lease and cluster.server1 == cluster.me",
-        "return cluster.holds_lease or cluster.server1 == cluster.me",
-        "test_planner.py::test_only_the_holder_of_the_lease_acts_and_only_as_server1",
-    ),
-    mutant(
-        "9",
-        "planner",
-        "    know_the_pool,\n    guard.hold_data,\n",
-        "    guard.hold_data,\n",
-        "test_planner.py::test_a_blank_pool_is_not_built_anew_over_nodes_that_remember_one",
-    ),
-    mutant(
-        "10",
-        "world/gluster",
-        'if root.findtext("opRet", "0") != "0":',
-        'if root.findtext("opRet", "0") != "0" and "exist" not in (root.findtext("opErrstr") or "exist"):',
-        "test_gluster.py::test_a_refusal_is_an_error_in_glusters_own_words",
-    ),
-    mutant(
-        "11",
-        "parse",
-        'if _text(element, "name") != name:',
-        'if name not in _text(element, "name"):',
-        "test_parse.py::test_a_volume_is_found_by_its_whole_name",
-    ),
-    mutant(
-        "12",
-        "planner",
-        "elif bricks := bricks_on(cluster, sets_of(cluster, candidates, settings.replication)):",
-        "elif bricks := bricks_on(cluster, sets_of(cluster, candidates, 2)[:2]):",
-        "test_planner.py::test_all_nodes_at_once_become_one_volume_in_full_sets",
-    ),
-    mutant(
-        "13",
-        "planner",
-        "return peer.connected and peer.in_cluster",
-        "return peer.connected",
-        "test_mistakes.py::test_a_peer_is_well_only_if_connected_and_in_the_cluster",
-    ),
-    mutant(
-        "14",
-        "planner",
-        "misnamed = member.uuid is not None and member.uuid in known",
-        "misnamed = False",
-        "test_planner_failures.py::test_a_peer_under_a_wrong_name_gets_its_own",
-    ),
-    mutant(
-        "15",
-        "planner",
-        "    take_out,\n    revive_bricks,\n    restart_by_leave,\n",
-        "    take_out,\n    restart_by_leave,\n",
-        "test_planner_failures.py::test_a_dead_brick_is_brought_back_by_its_own_node_without_force",
-    ),
-    Mutant(
-        "16",
-        "gluster_stack/client.py",
-        'cluster_ip="None",',
-        'cluster_ip="None",\n            selector=labels,',
-        "stack/test_cluster.py::test_the_clients_entry_is_filled_by_the_sidecars_alone",
-    ),
-    mutant(
-        "17",
-        "planner",
-        "    sets = {(node - 1) // replication for node in candidates}\n",
-        "    return candidates[: -(-len(candidates) // replication) * replication]\n"
-        "    sets = {(node - 1) // replication for node in candidates}\n",
-        "test_planner.py::test_one_node_of_a_pair_waits_for_the_other",
-    ),
-    mutant(
-        "18",
-        "planner",
-        "    if bricks == notes.balanced:\n        return\n",
-        "    if bricks == notes.balanced or bricks == notes.rebalance_bricks:\n        return\n",
-        "test_planner.py::test_a_rebalance_that_never_started_is_started_by_the_next_actor",
-    ),
-    mutant(
-        "19",
-        "planner",
-        "    if volume.replica != settings.replication:\n        return []  #",
-        "    if False:\n        return []  #",
-        "test_mistakes.py::test_another_replication_changes_no_volume_that_exists",
-    ),
-    mutant(
-        "20",
-        "planner",
-        "if node == cluster.me or node in cluster.leaving or cluster.host(node) in pool.peers:",
-        "if node in cluster.leaving or cluster.host(node) in pool.peers:",
-        "test_mistakes.py::test_nobody_probes_itself",
-    ),
-    mutant(
-        "21",
-        "planner",
-        "over = cluster.at - since >= timedelta(seconds=plan.grace_seconds)",
-        "over = True",
-        "test_planner_failures.py::test_a_node_within_its_grace_is_waited_for",
-    ),
-    mutant(
-        "22",
-        "planner",
-        "if node == cluster.me or (peer and is_well(peer)):\n            found.append(node)",
-        "if node == cluster.me or peer is None:\n            found.append(node)",
-        "test_planner_failures.py::test_a_spare_takes_the_place_of_one_that_stays_away",
-    ),
-    mutant(
-        "23",
-        "planner",
-        "if unknown := [other.id for other in others if other.id not in cluster.notes.whole]:",
-        "if unknown := [other.id for other in others if not other.online]:",
-        "test_planner_failures.py::test_the_last_good_copy_is_never_left_alone",
-    ),
-    mutant(
-        "24",
-        "parse",
-        "int(count) if count.isdecimal() else None",
-        "int(count) if count.isdecimal() else 0",
-        "test_parse.py::test_heals_of_a_brick_that_does_not_answer_are_unknown_not_zero",
-    ),
-    mutant(
-        "25",
-        "planner",
-        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
-        "    if not all(peer.connected for peer in pool.peers.values()):\n"
-        '        yield RestartGlusterd("a peer is gone")\n'
-        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
-        "test_mistakes.py::test_a_peer_that_is_gone_and_comes_back_takes_no_command",
-    ),
-    mutant(
-        "26",
-        "planner",
-        "    pool = pool_of(cluster)\n    known = ",
-        "    pool = pool_of(cluster)\n"
-        "    if not all(map(_well, pool.peers.values())):\n"
-        '        yield Wait("a peer is gone")\n'
-        "    known = ",
-        "test_mistakes.py::test_a_dead_node_without_a_spare_keeps_nobody_from_being_invited",
-    ),
-    mutant(
-        "27",
-        "parse",
-        "host = next((name for name in names if node_of_host(name) is not None), names[0])",
-        "host = names[0]",
-        "test_parse.py::test_a_peer_has_its_nodes_name_whichever_name_comes_first",
-    ),
-    Mutant(
-        "28",
-        "gluster_stack/membership.py",
-        "depends_on=[*after], custom_timeouts",
-        "depends_on=[], custom_timeouts",
-        "stack/test_cluster.py::test_deletion_goes_plan_member_controller_claim_disk",
-    ),
-)
+from tests.mutations.mutant import mutant
 
 LAWS: Final = (
     mutant(
         "heals: what copies report of nothing is confirmed",
         "planner",
-        "    return None if clear else found\n",
-        "    return dict.fromkeys(found, 0) if clear else found\n",
+        "    return found, clear\n",
+        "    return dict.fromkeys(found, 0), []\n",
         "test_heals.py::test_that_nothing_waits_glusterd_must_confirm",
     ),
     mutant(
@@ -369,8 +122,8 @@ LAWS: Final = (
     mutant(
         "guard: a plan that somebody deleted is no teardown",
         "model",
-        "return self.plan is None and not living",
-        "return self.plan is None",
+        "return not living",
+        "return True",
         "test_planner.py::test_without_a_plan_a_member_is_released_and_what_it_depends_on_stays_guarded",
     ),
     mutant(
@@ -881,8 +634,8 @@ LAWS: Final = (
     mutant(
         "law 4: a brick of unknown state is replaced",
         "planner",
-        "in cluster.notes.unproven and brick.online is not None",
-        "in cluster.notes.unproven",
+        " or brick.online is None or not is_lost",
+        " or not is_lost",
         "test_unproven.py::test_one_whose_state_is_not_known_is_left_alone",
     ),
     mutant(
@@ -942,93 +695,3 @@ LAWS: Final = (
         "test_planner_gaps.py::test_what_a_brick_lacks_is_told_by_the_others_of_its_set",
     ),
 )
-
-CLIENTS: Final = (
-    mutant(
-        "a file system that hangs is asked by one process",
-        "world/filesystem",
-        "holds=[held])",
-        "holds=[])",
-        "test_filesystem.py::test_one_that_hangs_is_asked_by_one_process_only",
-    ),
-    Mutant(
-        "a place is given back when the wait is over",
-        f"{SIDECAR}/csi/patience.py",
-        "            self._free.release()",
-        "            pass",
-        "csi/test_patience.py::test_a_call_waits_long_while_there_are_workers_to_spare",
-    ),
-    Mutant(
-        "no second client beside one that does not end",
-        f"{SIDECAR}/csi/client.py",
-        "self._left = None if _killed(process) else process",
-        "_killed(process)",
-        "csi/test_client.py::test_no_second_client_is_started_beside_one_that_does_not_end",
-    ),
-    Mutant(
-        "an odd entry of the record is kept as it is",
-        f"{SIDECAR}/csi/record.py",
-        "json.dump({**aside, **",
-        "json.dump({**",
-        "csi/test_record.py::test_an_entry_that_does_not_parse_is_set_aside_and_the_others_go_on",
-    ),
-    Mutant(
-        "clients are spread over those that serve",
-        f"{SIDECAR}/csi/names.py",
-        "self._lot.sample(nodes, min(len(nodes), MOST_ASKED - 1))",
-        "nodes[: MOST_ASKED - 1]",
-        "csi/test_names.py::test_of_a_thousand_members_a_start_asks_few_and_starts_are_spread",
-    ),
-    Mutant(
-        "a mount that a container hangs on stays",
-        f"{SIDECAR}/csi/layers.py",
-        "or one.shared in followed]",
-        "]",
-        "csi/test_layers.py::test_the_lowest_and_those_that_somebody_follows_stay",
-    ),
-)
-"""Of the clients' side: what hangs, grows or does not parse."""
-
-
-def survives(one: Mutant, folder: Path) -> str:
-    """Why the mutant is not caught; empty if its test fails, as it must."""
-    file = file_of(one, folder)
-    if isinstance(file, str):
-        return file
-    before = file.read_text()
-    file.write_text(before.replace(one.was, one.becomes))
-    try:
-        command = [sys.executable, "-m", "pytest", "-q", "-x", "-p", "no:cacheprovider", f"tests/{one.test}"]
-        done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=SECONDS)
-    finally:
-        file.write_text(before)
-    # 1: tests ran and some failed. Anything else, such as a test that is not found, proves nothing.
-    return "" if done.returncode == 1 else f"pytest ended with {done.returncode}: {done.stdout[-300:]}"
-
-
-def main(rows: list[str]) -> int:
-    """`rows`: only those, by the beginning of their names."""
-    chosen = [
-        m for m in (*MISTAKES, *LAWS, *CLIENTS) if not rows or any(m.row.startswith(row) for row in rows)
-    ]
-    failed = 0
-    with tempfile.TemporaryDirectory(prefix="mutants-") as name:
-        folder = Path(name)
-        for part in COPIED:
-            ignored = shutil.ignore_patterns("__pycache__")
-            source, target = ROOT / part, folder / part
-            if source.is_dir():
-                shutil.copytree(source, target, ignore=ignored)
-            else:
-                shutil.copy(source, target)
-        for one in chosen:
-            why = survives(one, folder)
-            failed += bool(why)
-            line = f"SURVIVES {one.row}: {one.test}: {why}" if why else f"caught {one.row}: {one.test}"
-            print(line, flush=True)
-    print(f"{len(chosen) - failed} of {len(chosen)} caught")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -1,8 +1,9 @@
-"""Threads beside glusterd that nothing ends unseen."""
+"""No thread ends unseen: it is restarted, or it ends its process."""
 
 from __future__ import annotations
 
 import logging
+import os
 import threading
 from collections.abc import Callable
 from typing import Final
@@ -16,7 +17,7 @@ def keep_on(
     name: str, run: Callable[[threading.Event], None], stop: threading.Event, forget: Callable[[], None]
 ) -> None:
     """Runs `run` in a thread. An error that nobody thought of must not end it unseen: by `forget` what it
-    told is taken back, and it begins again. It must not end the daemon either, and the bricks with it."""
+    told is taken back, and it begins again. For processes whose end would take bricks or mounts along."""
 
     def persist() -> None:
         while not stop.is_set():
@@ -28,3 +29,13 @@ def keep_on(
                 stop.wait(RESTART_SECONDS)
 
     threading.Thread(target=persist, name=name, daemon=True).start()
+
+
+def end_process_with_any_thread() -> None:
+    """From now on an error that ends a thread ends the process, with status 1. The kubelet restarts it."""
+
+    def end(ended: threading.ExceptHookArgs) -> None:
+        log.critical("thread %s has ended", ended.thread and ended.thread.name, exc_info=ended.exc_value)
+        os._exit(1)
+
+    threading.excepthook = end

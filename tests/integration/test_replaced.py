@@ -1,0 +1,98 @@
+"""Two copies and a spare: a node is cut off, takes writes alone, is replaced, and comes back.
+
+Issue 13, cases 17 and 18. The tests go on with what the one before has left.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from gluster_sidecar.world.run_files import REPLACED_FILE
+
+from tests.integration.copies import await_alike
+from tests.integration.pool import Pool, running, wait_for
+from tests.integration.seen import MOUNT, all_well, bricks, fill, state, trouble
+
+pytestmark = [pytest.mark.lab]
+
+STAYS, CUT, SPARE = 1, 2, 3
+LOG = "/var/log/glusterfs/run-t.log"
+NO_NEWS = """nft -f - <<end
+table inet test {
+  chain out { type filter hook output priority 0; tcp sport 24007 oifname eth0 drop; }
+}
+end"""
+"""Its glusterd cannot be told of a newer volume, and so it cannot tell its clients."""
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
+    with running(tmp_path_factory.mktemp("pool"), STAYS, CUT, SPARE) as pool:
+        pool.want(STAYS, CUT, spares=(SPARE,), grace=3600)
+        pool.settled(STAYS, CUT)
+        fill(pool)
+        yield pool
+
+
+def connections(pool: Pool) -> int:
+    """Of the client on the node that is cut off."""
+    return pool.shell(CUT, "cat /run/t/.meta/graphs/active/*-client-*/private").count("connected = 1")
+
+
+def test_what_only_a_replaced_brick_has_is_named_and_the_copies_stay_alike(pool: Pool) -> None:
+    """Without protocol-replaced-bricks.patch its client and its heal daemon change the copy that stayed and
+    not the spare's, and leave no mark."""
+    all_well(pool)
+    pool.shell(CUT, "mkdir /run/t && mount -t glusterfs localhost:/data /run/t")
+    wait_for("its client has both copies", lambda: connections(pool) == 2)
+    pool.cut(CUT)
+    pool.announce(CUT, ready=False)
+    pool.shell(CUT, "echo alone > /run/t/alone && sync /run/t/alone")
+    pool.want(STAYS, CUT, spares=(SPARE,), grace=1)
+    wait_for("the spare has a brick", lambda: SPARE in bricks(pool))
+    pool.want(STAYS, CUT, spares=(SPARE,), grace=3600)
+    all_well(pool)
+    wait_for("the old brick is fenced", lambda: pool.shell(STAYS, f"cat {REPLACED_FILE}") != "")
+
+    pool.shell(CUT, NO_NEWS)
+    pool.mend(CUT)
+    wait_for(
+        "its client calls", lambda: connections(pool) == 2 or "was replaced" in pool.shell(CUT, f"cat {LOG}")
+    )
+    pool.shell(CUT, "echo late > /run/t/late && sync /run/t/late")
+    assert not (pool.files(STAYS) / "data/brick/late").exists()
+    pool.shell(CUT, "nft delete table inet test")
+    pool.announce(CUT)
+
+    wait_for("an operator is told", lambda: "/alone, /late" in trouble(pool))
+    assert pool.shell(CUT, "python3 -m gluster_sidecar.daemon.stranded /data/brick") == "/\n/alone\n/late\n"
+    restore = "cp /data/brick/alone /run/t/restored && echo done || true"
+    wait_for("its client uses the volume again", lambda: pool.shell(CUT, restore) == "done\n")
+    await_alike(pool)
+    assert pool.shell(SPARE, f"cat {bricks(pool)[SPARE][0]}/restored") == "alone\n"
+
+
+def test_an_old_brick_that_leaves_no_room_for_a_new_one_is_named(pool: Pool) -> None:
+    wait_for("it waits as the spare did", lambda: state(pool, CUT) == "peer")
+    pool.shell(STAYS, f"{MOUNT} head -c 200M /dev/urandom > /run/t/large && sync /run/t/large")
+    pool.shell(CUT, "fallocate -l 850M /data/brick/old")
+    said = ((CUT, "freeBytes", False), (STAYS, "usedBytes", True), (SPARE, "usedBytes", True))
+    wait_for(
+        "all have reported how full they are",
+        lambda: all(
+            (int(pool.data(f"gluster-member-{n}")[key]) > 150 << 20) is much for n, key, much in said
+        ),
+    )
+    all_well(pool)
+    pool.power_off(SPARE)
+    pool.announce(SPARE, ready=False)
+    pool.want(STAYS, CUT, spares=(SPARE,), grace=1)
+    wait_for("it is decided", lambda: "lacks the space" in trouble(pool) or CUT in bricks(pool))
+    assert CUT not in bricks(pool)
+    pool.shell(CUT, "rm -r /data/brick")
+    wait_for("it has a brick again", lambda: CUT in bricks(pool))
+    assert bricks(pool)[CUT][0] != "/data/brick", "clients that name that one are refused"
+    all_well(pool)
+    wait_for("nothing is in trouble", lambda: trouble(pool) == "")
+    await_alike(pool)

@@ -1,0 +1,40 @@
+"""What no sidecar can mend is named: a file that takes no heal, and a disk without inodes (issue 13, case
+16)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.integration.copies import await_alike
+from tests.integration.pool import Pool, running, wait_for
+from tests.integration.seen import MOUNT, all_well, fill, trouble
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
+    with running(tmp_path_factory.mktemp("pool"), 1, 2) as pool:
+        pool.want(1, 2)
+        pool.settled(1, 2)
+        fill(pool)
+        all_well(pool)
+        yield pool
+
+
+def test_a_file_that_no_heal_can_mend_is_named(pool: Pool) -> None:
+    pool.shell(2, "chattr +i /data/brick/f1")
+    pool.shell(1, f"{MOUNT} echo more >> /run/t/f1")
+    wait_for("it is named", lambda: "/f1 has waited for minutes to be healed by node 1" in trouble(pool))
+    pool.shell(2, "chattr -i /data/brick/f1")
+    await_alike(pool)
+    wait_for("nothing is in trouble", lambda: trouble(pool) == "")
+
+
+def test_a_disk_without_inodes_is_named(pool: Pool) -> None:
+    pool.shell(2, "mkdir /data/empty && cd /data/empty && seq $(stat -f -c %d .) | xargs touch || true")
+    wait_for("it is named", lambda: "the disk of node 2 has no inodes left" in trouble(pool))
+    pool.shell(2, "rm -r /data/empty")
+    wait_for("nothing is in trouble", lambda: trouble(pool) == "")

@@ -1,0 +1,9 @@
+"""Mistakes that `make mutants` puts into the code."""
+
+from tests.mutations.bounds import BOUNDS
+from tests.mutations.clients import CLIENTS
+from tests.mutations.laws import LAWS
+from tests.mutations.mistakes import MISTAKES
+from tests.mutations.repairs import REPAIRS
+
+ALL = (*MISTAKES, *LAWS, *REPAIRS, *BOUNDS, *CLIENTS)

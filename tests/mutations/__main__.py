@@ -1,0 +1,62 @@
+"""`make mutants`: each mistake of the original put into the code, and the test that must then fail.
+
+A mutant is a copy of the product and its tests with one text replaced; the file at hand is never touched.
+Prints a line for each and ends with 1 if a test passed all the same, or if the text is no longer there.
+"""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Final
+
+from tests.mutations import ALL
+from tests.mutations.mutant import ROOT, Mutant, file_of
+
+COPIED: Final = ("gluster_stack", "sidecar", "lab", "tests", "pyproject.toml", "Pulumi.yaml", "__main__.py")
+SECONDS: Final = 600
+
+
+def survives(one: Mutant, folder: Path) -> str:
+    """Why the mutant is not caught; empty if its test fails, as it must."""
+    file = file_of(one, folder)
+    if isinstance(file, str):
+        return file
+    before = file.read_text()
+    file.write_text(before.replace(one.was, one.becomes))
+    try:
+        command = [sys.executable, "-m", "pytest", "-q", "-x", "-p", "no:cacheprovider", f"tests/{one.test}"]
+        done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=SECONDS)
+    finally:
+        file.write_text(before)
+    # 1: tests ran and some failed. Anything else, such as a test that is not found, proves nothing.
+    return "" if done.returncode == 1 else f"pytest ended with {done.returncode}: {done.stdout[-300:]}"
+
+
+def main(rows: list[str]) -> int:
+    """`rows`: only those, by the beginning of their names."""
+    chosen = [m for m in ALL if not rows or any(m.row.startswith(row) for row in rows)]
+    failed = 0
+    with tempfile.TemporaryDirectory(prefix="mutants-") as name:
+        folder = Path(name)
+        for part in COPIED:
+            ignored = shutil.ignore_patterns("__pycache__")
+            source, target = ROOT / part, folder / part
+            if source.is_dir():
+                shutil.copytree(source, target, ignore=ignored)
+            else:
+                shutil.copy(source, target)
+        for one in chosen:
+            why = survives(one, folder)
+            failed += bool(why)
+            line = f"SURVIVES {one.row}: {one.test}: {why}" if why else f"caught {one.row}: {one.test}"
+            print(line, flush=True)
+    print(f"{len(chosen) - failed} of {len(chosen)} caught")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

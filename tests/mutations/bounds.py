@@ -1,0 +1,115 @@
+"""Mistakes that show only in a large pool, or after a long time."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from tests.mutations.mutant import mutant
+
+BOUNDS: Final = (
+    mutant(
+        "bounds: all list again at once",
+        "world/mirror",
+        " * (0.5 + random.random())",
+        "",
+        "test_mirror.py::test_after_an_error_event_each_pause_has_another_length",
+    ),
+    mutant(
+        "bounds: trouble without a limit",
+        "report",
+        "MOST_TROUBLE: Final = 12_000",
+        "MOST_TROUBLE: Final = 999_000",
+        "test_bounds.py::test_objects_of_a_thousand_nodes_are_small_also_when_all_are_in_trouble",
+    ),
+    mutant(
+        "bounds: every node is an endpoint",
+        "report",
+        "len(found) == MOST_ENDPOINTS",
+        "False",
+        "test_bounds.py::test_objects_of_a_thousand_nodes_are_small_also_when_all_are_in_trouble",
+    ),
+    mutant(
+        "bounds: lists are written out",
+        "contract",
+        "PLAIN: Final = 16",
+        "PLAIN: Final = 9999",
+        "test_bounds.py::test_objects_of_a_thousand_nodes_are_small_also_when_all_are_in_trouble",
+    ),
+    mutant(
+        "bounds: a path is left out though it differs",
+        "contract",
+        " and rest == above",
+        "",
+        "test_bounds.py::test_short_lists_are_read_as_they_were_meant",
+    ),
+    mutant(
+        "bounds: a range of any length",
+        "contract",
+        "MOST_NODES - len(found)",
+        "MOST_NODES * 99",
+        "test_bounds.py::test_a_range_that_is_none_is_set_aside",
+    ),
+    mutant(
+        "bounds: a changed object is not parsed again",
+        "unchanged",
+        " or not all(map(is_, arguments, self._last[0]))",
+        "",
+        "test_bounds.py::test_only_what_has_changed_is_parsed_again",
+    ),
+    mutant(
+        "bounds: all are probed in one cycle",
+        "planner",
+        "[:MOST_PROBES]",
+        "",
+        "test_bounds.py::test_one_cycle_invites_few_nodes_and_the_volume_waits_for_all",
+    ),
+    mutant(
+        "bounds: replaced bricks are noted for ever",
+        "planner",
+        " - set(by_age[:-MOST_REPLACED])",
+        "",
+        "test_bounds.py::test_the_oldest_replaced_bricks_of_a_node_are_forgotten",
+    ),
+    mutant(
+        "bounds: lines of the hosts file move",
+        "world/hosts",
+        "line.ljust(width - 1)",
+        "line",
+        "test_hosts.py::test_a_reader_that_is_overtaken_by_a_change_misses_no_name",
+    ),
+    mutant(
+        "bounds: a lost end mark takes other lines along",
+        "world/hosts",
+        " and (line_is == _FREE or node_of_host(name) is not None)",
+        "",
+        "test_hosts.py::test_a_missing_end_mark_costs_no_other_line",
+    ),
+    mutant(
+        "bounds: lines of the hosts file are not reused",
+        "world/hosts",
+        'next(new, "")',
+        '""',
+        "test_hosts.py::test_nodes_that_come_and_go_do_not_make_it_grow",
+    ),
+    mutant(
+        "bounds: the authority is read once",
+        "world/kubernetes",
+        "text and text == self._trusted",
+        "self._trusted",
+        "test_kubernetes.py::test_an_authority_that_was_rotated_is_read_again",
+    ),
+    mutant(
+        "bounds: a thread ends unseen",
+        "world/threads",
+        "os._exit(1)",
+        "pass",
+        "test_process.py::test_a_thread_that_fails_ends_the_process",
+    ),
+    mutant(
+        "bounds: a clock that stops with the machine",
+        "loop",
+        "= clock.now",
+        "= time.monotonic",
+        "test_process.py::test_a_lease_runs_out_while_the_machine_is_suspended",
+    ),
+)

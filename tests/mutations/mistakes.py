@@ -1,0 +1,213 @@
+"""The mistakes of the original, by their rows in `MISTAKES.md`."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from tests.mutations.mutant import Mutant, mutant
+
+MISTAKES: Final = (
+    mutant(
+        "1",
+        "settings",
+        'text = environ.get(variable, "")',
+        "text = environ[variable]",
+        "test_settings.py::test_without_an_environment_the_originals_defaults_hold",
+    ),
+    mutant(
+        "2",
+        "settings",
+        "        return int(text)\n\n    return read",
+        "        return text  # type: ignore[return-value]\n\n    return read",
+        "test_settings.py::test_numbers_are_numbers",
+    ),
+    mutant(
+        "3",
+        "settings",
+        'node: int = field(metadata={"variable": PREFIX + "NODE_NUMBER", "read": _integer(1, 100_000)})',
+        'node: int = field(kw_only=True, default=1, metadata={"variable": PREFIX + "NODE_NUMBER",'
+        ' "read": _integer(1, 100_000)})',
+        "test_settings.py::test_a_sidecar_must_be_told_which_node_it_is",
+    ),
+    mutant(
+        "4",
+        "settings",
+        'pod_name: str = field(metadata={"variable": PREFIX + "POD_NAME", "read": _SET})',
+        'pod_name: str = _setting("POD_NAME", _SET, "the-machine")',
+        "test_settings.py::test_a_sidecar_must_be_told_which_node_it_is",
+    ),
+    mutant(
+        "5",
+        "world/kubernetes",
+        'f"Bearer {self._token_file.read_text().strip()}"',
+        'self.__dict__.setdefault("kept", f"Bearer {self._token_file.read_text().strip()}")',
+        "test_kubernetes.py::test_a_token_that_was_replaced_is_read_anew",
+    ),
+    mutant(
+        "6",
+        "world/gluster",
+        '"--mode=script", f"--timeout={seconds}", *words]',
+        "*words]",
+        "test_gluster.py::test_no_command_asks_a_question_or_waits_for_ever",
+    ),
+    mutant(
+        "7",
+        "model",
+        "not pod.ready, blank, node in leaving)",
+        "False, blank, node in leaving)",
+        "test_planner.py::test_a_dead_server1_is_followed_by_the_next_though_its_pod_still_runs",
+    ),
+    mutant(
+        "8",
+        "planner",
+        "return cluster.holds_lease and cluster.server1 == cluster.me",
+        "return cluster.holds_lease or cluster.server1 == cluster.me",
+        "test_planner.py::test_only_the_holder_of_the_lease_acts_and_only_as_server1",
+    ),
+    mutant(
+        "9",
+        "planner",
+        "    know_the_pool,\n    guard.hold_data,\n",
+        "    guard.hold_data,\n",
+        "test_planner.py::test_a_blank_pool_is_not_built_anew_over_nodes_that_remember_one",
+    ),
+    mutant(
+        "10",
+        "world/gluster",
+        'if root.findtext("opRet", "0") != "0":',
+        'if root.findtext("opRet", "0") != "0" and "exist" not in (root.findtext("opErrstr") or "exist"):',
+        "test_gluster.py::test_a_refusal_is_an_error_in_glusters_own_words",
+    ),
+    mutant(
+        "11",
+        "parse",
+        'if _text(element, "name") != name:',
+        'if name not in _text(element, "name"):',
+        "test_parse.py::test_a_volume_is_found_by_its_whole_name",
+    ),
+    mutant(
+        "12",
+        "planner",
+        "elif bricks := bricks_on(cluster, sets_of(cluster, candidates, settings.replication)):",
+        "elif bricks := bricks_on(cluster, sets_of(cluster, candidates, 2)[:2]):",
+        "test_planner.py::test_all_nodes_at_once_become_one_volume_in_full_sets",
+    ),
+    mutant(
+        "13",
+        "planner",
+        "return peer.connected and peer.in_cluster",
+        "return peer.connected",
+        "test_mistakes.py::test_a_peer_is_well_only_if_connected_and_in_the_cluster",
+    ),
+    mutant(
+        "14",
+        "planner",
+        "misnamed = member.uuid is not None and member.uuid in known",
+        "misnamed = False",
+        "test_planner_failures.py::test_a_peer_under_a_wrong_name_gets_its_own",
+    ),
+    mutant(
+        "15",
+        "planner",
+        "    take_out,\n    revive_bricks,\n    restart_by_leave,\n",
+        "    take_out,\n    restart_by_leave,\n",
+        "test_planner_failures.py::test_a_dead_brick_is_brought_back_by_its_own_node_without_force",
+    ),
+    Mutant(
+        "16",
+        "gluster_stack/client.py",
+        'cluster_ip="None",',
+        'cluster_ip="None",\n            selector=labels,',
+        "stack/test_cluster.py::test_the_clients_entry_is_filled_by_the_sidecars_alone",
+    ),
+    mutant(
+        "17",
+        "planner",
+        "    sets = {(node - 1) // replication for node in candidates}\n",
+        "    return candidates[: -(-len(candidates) // replication) * replication]\n"
+        "    sets = {(node - 1) // replication for node in candidates}\n",
+        "test_planner.py::test_one_node_of_a_pair_waits_for_the_other",
+    ),
+    mutant(
+        "18",
+        "planner",
+        "    if bricks == notes.balanced:\n        return\n",
+        "    if bricks == notes.balanced or bricks == notes.rebalance_bricks:\n        return\n",
+        "test_planner.py::test_a_rebalance_that_never_started_is_started_by_the_next_actor",
+    ),
+    mutant(
+        "19",
+        "planner",
+        "    if volume.replica != settings.replication:\n        return []  #",
+        "    if False:\n        return []  #",
+        "test_mistakes.py::test_another_replication_changes_no_volume_that_exists",
+    ),
+    mutant(
+        "20",
+        "planner",
+        "in pool.peers or node == cluster.me or",
+        "in pool.peers or",
+        "test_mistakes.py::test_nobody_probes_itself",
+    ),
+    mutant(
+        "21",
+        "planner",
+        "over = cluster.at - since >= timedelta(seconds=plan.grace_seconds)",
+        "over = True",
+        "test_planner_failures.py::test_a_node_within_its_grace_is_waited_for",
+    ),
+    mutant(
+        "22",
+        "planner",
+        "if node == cluster.me or (peer and is_well(peer)):\n            found.append(node)",
+        "if node == cluster.me or peer is None:\n            found.append(node)",
+        "test_planner_failures.py::test_a_spare_takes_the_place_of_one_that_stays_away",
+    ),
+    mutant(
+        "23",
+        "planner",
+        "if unknown := [other.id for other in others if other.id not in cluster.notes.whole]:",
+        "if unknown := [other.id for other in others if not other.online]:",
+        "test_planner_failures.py::test_the_last_good_copy_is_never_left_alone",
+    ),
+    mutant(
+        "24",
+        "parse",
+        "int(count) if count.isdecimal() else None",
+        "int(count) if count.isdecimal() else 0",
+        "test_parse.py::test_heals_of_a_brick_that_does_not_answer_are_unknown_not_zero",
+    ),
+    mutant(
+        "25",
+        "planner",
+        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
+        "    if not all(peer.connected for peer in pool.peers.values()):\n"
+        '        yield RestartGlusterd("a peer is gone")\n'
+        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
+        "test_mistakes.py::test_a_peer_that_is_gone_and_comes_back_takes_no_command",
+    ),
+    mutant(
+        "26",
+        "planner",
+        "    pool = pool_of(cluster)\n    known = ",
+        "    pool = pool_of(cluster)\n"
+        "    if not all(map(_well, pool.peers.values())):\n"
+        '        yield Wait("a peer is gone")\n'
+        "    known = ",
+        "test_mistakes.py::test_a_dead_node_without_a_spare_keeps_nobody_from_being_invited",
+    ),
+    mutant(
+        "27",
+        "parse",
+        "host = next((name for name in names if node_of_host(name) is not None), names[0])",
+        "host = names[0]",
+        "test_parse.py::test_a_peer_has_its_nodes_name_whichever_name_comes_first",
+    ),
+    Mutant(
+        "28",
+        "gluster_stack/membership.py",
+        "depends_on=[*after], custom_timeouts",
+        "depends_on=[], custom_timeouts",
+        "stack/test_cluster.py::test_deletion_goes_plan_member_controller_claim_disk",
+    ),
+)

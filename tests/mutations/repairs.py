@@ -1,0 +1,143 @@
+"""Mistakes in repairs: of a set beside a sick one, of a lost majority, and of a node that comes back."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from tests.mutations.mutant import mutant
+
+REPAIRS: Final = (
+    mutant(
+        "repairs: the grace by another machine's clock",
+        "planner",
+        "cluster.own.away_seen.get(node, cluster.notes.away.get(node))",
+        "cluster.notes.away.get(node)",
+        "test_replaced.py::test_the_grace_is_counted_on_the_clock_of_who_decides",
+    ),
+    mutant(
+        "repairs: no room beside an old brick",
+        "planner",
+        "if not member.earlier:",
+        "if True:",
+        "test_replaced.py::test_no_brick_is_made_beside_an_old_one_that_leaves_no_room",
+    ),
+    mutant(
+        "repairs: a brick of the volume is fenced",
+        "planner",
+        "[0] not in hosts)",
+        "[0])",
+        "test_replaced.py::test_a_brick_is_fenced_once_it_has_left_the_volume",
+    ),
+    mutant(
+        "repairs: a replaced node is released before it has reported",
+        "planner",
+        "left is None and is_ready(cluster.pod(node))",
+        "False",
+        "test_replaced.py::test_the_disk_of_a_replaced_node_that_is_back_is_kept_until_it_has_reported",
+    ),
+    mutant(
+        "repairs: a disk with stranded writes is released",
+        "planner",
+        "member is not None and member.stranded:",
+        "False:",
+        "test_replaced.py::test_stranded_writes_are_named_and_keep_their_disk",
+    ),
+    mutant(
+        "repairs: a replaced brick loses its marks",
+        "planner",
+        " and not (found and _was_replaced(cluster, *found))",
+        "",
+        "test_replaced.py::test_a_replaced_brick_keeps_its_marks_after_a_power_cut",
+    ),
+    mutant(
+        "repairs: the last of three without an operator",
+        "planner",
+        " and is_taken_as_right(cluster, last):",
+        ":",
+        "test_majority_lost.py::test_the_last_of_three_is_relied_on_only_by_the_word_of_an_operator",
+    ),
+    mutant(
+        "repairs: an arbiter is taken as right",
+        "planner",
+        "volume.arbiter and last == one[-1]",
+        "False",
+        "test_majority_lost.py::test_an_arbiter_is_never_taken_as_right",
+    ),
+    mutant(
+        "repairs: a copy that is away is given up",
+        "planner",
+        "if not gives_nothing_back(cluster, b)]",
+        "if b.online]",
+        "test_majority_lost.py::test_a_copy_that_is_only_away_is_not_given_up",
+    ),
+    mutant(
+        "repairs: a heal from an unproven brick",
+        "planner",
+        "other == last or other.id in cluster.notes.unproven",
+        "other == last",
+        "test_majority_lost.py::test_a_brick_that_is_only_partly_in_the_volume_is_replaced_first",
+    ),
+    mutant(
+        "repairs: a lost disk holds up the whole roll",
+        "planner",
+        "any(said_lost(cluster, b) for b in one)",
+        "False",
+        "test_scopes.py::test_a_set_that_has_lost_a_disk_holds_up_the_roll_of_its_own_pods_only",
+    ),
+    mutant(
+        "repairs: the last copy is rolled",
+        "planner",
+        " and first.node not in apart:",
+        ":",
+        "test_scopes.py::test_a_set_that_has_lost_a_disk_holds_up_the_roll_of_its_own_pods_only",
+    ),
+    mutant(
+        "repairs: a bad template reaches every set",
+        "planner",
+        "any(said_lost(cluster, b) for b in one)",
+        "not all(b.online for b in one)",
+        "test_scopes.py::test_a_brick_that_is_down_for_no_known_reason_holds_up_the_whole_roll",
+    ),
+    mutant(
+        "repairs: a confirmation counts twice",
+        "heals",
+        "= self._answer, None",
+        "= self._answer, self._answer",
+        "test_heals.py::test_a_slow_confirmation_holds_up_no_observation_and_counts_once",
+    ),
+    mutant(
+        "repairs: a confirmation from before a blame",
+        "heals",
+        "self._clear &= clear",
+        "pass",
+        "test_heals.py::test_a_confirmation_that_was_overtaken_counts_for_nothing",
+    ),
+    mutant(
+        "repairs: an old confirmation",
+        "heals",
+        "self.clock() - ended > FRESH_SECONDS",
+        "False",
+        "test_heals.py::test_a_confirmation_that_was_overtaken_counts_for_nothing",
+    ),
+    mutant(
+        "repairs: one set waits for the heals of another",
+        "heals",
+        "all_clear or _is_awaited(cluster, sets)",
+        "all_clear",
+        "test_heals.py::test_one_set_is_confirmed_while_nothing_is_known_of_another",
+    ),
+    mutant(
+        "repairs: notes over those of a later leader",
+        "execute",
+        "self._known not in (None, found)",
+        "False",
+        "test_notes.py::test_nothing_is_noted_over_the_notes_of_a_later_leader",
+    ),
+    mutant(
+        "repairs: notes without a version",
+        "execute",
+        '{"metadata": version, "data": data}',
+        '{"data": data}',
+        "test_notes.py::test_nothing_is_noted_over_the_notes_of_a_later_leader",
+    ),
+)
