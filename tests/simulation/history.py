@@ -67,18 +67,23 @@ class History:
         for number, document in self.cluster.documents.items():
             for words in self.cluster.troubles():
                 if f"kubectl gluster take-as-right {number} " in words:
-                    assert self.replication == 2 or self._is_last_of_three(number), words
+                    self._give_up_the_others(number)
                     document.override, found = document.member().copy, True
                     self.cluster.log.append(f"-- copy of node {number} is taken as right")
         return found
 
-    def _is_last_of_three(self, number: int) -> bool:
-        """The others of its set have lost their disks, or stand half made in the place of a copy that is
-        gone."""
-        volume = self.gluster.main.volume if self.gluster.main else None
+    def _give_up_the_others(self, number: int) -> None:
+        """An operator is asked only if every other copy of the set has lost its disk, or is half made.
+
+        A half-made one may have taken writes while this one was away. The command says that it gives them up.
+        """
+        gluster, unproven = self.gluster, self.cluster.notes.unproven
+        volume = gluster.main.volume if gluster.main else None
         (one,) = (one for one in (volume.sets if volume else ()) if number in map(node_of, one))
-        others = (brick for brick in one if node_of(brick) != number)
-        return all(self.gluster.data(b) is None or b.id in self.cluster.notes.unproven for b in others)
+        for brick in one:
+            if node_of(brick) != number and (data := gluster.data(brick)) is not None:
+                assert brick.id in unproven, f"an operator is asked to give up {brick.id}"
+                gluster.acked -= data - gluster.copied(without=node_of(brick))
 
     # -- what happens
 

@@ -88,3 +88,7 @@ def play(seed: int) -> None:
 def test_no_acknowledged_write_is_lost_and_the_plan_comes_to_hold(block: int) -> None:
     for seed in range(FIRST + block, FIRST + HISTORIES, BLOCKS):
         play(seed)
+
+
+def test_a_half_made_copy_that_took_writes_alone_is_left_to_an_operator() -> None:
+    play(530)
