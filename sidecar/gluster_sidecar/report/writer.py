@@ -43,14 +43,15 @@ class Writer:
         for name, data in (
             (SETTLED_NAME, settled_document(cluster, decision, failed)),
             (STATUS_NAME, status_document(cluster, decision, self.settings, troubles)),
-            *(
-                (member_name(node), member_order(cluster, decision, node))
-                for node in sorted(cluster.members)
-                if node != cluster.me  # its own object may have been written in this very cycle
-            ),
         ):
             if data and name in documents:
                 self.write(documents[name], data)
+        # Not its own object: that may have been written in this very cycle.
+        for node in sorted(cluster.members.keys() - {cluster.me}):
+            if document := documents.get(member_name(node)):
+                # No key is added just to be empty: in a new pool each such write races with the node's own.
+                order, held = member_order(cluster, decision, node), document.get("data") or {}
+                self.write(document, {key: said for key, said in order.items() if said or key in held})
         self.write_endpoints(cluster)
 
     def write(self, document: Object, data: dict[str, str]) -> None:
