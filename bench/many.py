@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
 from typing import Final
 
 from bench.sidecars import AS_SHIPPED, processor_seconds, scratch
@@ -27,9 +29,11 @@ def report(say: Callable[[str], None]) -> None:
     nodes = tuple(range(1, NODES + 1))
     with scratch() as folder, unstarted(folder, environment=AS_SHIPPED) as made:
         made.start()
+        _prefer_control_plane(made)
+        for node in nodes:  # before any sidecar runs that each of them would wake
+            made.announce(node)
         for node in nodes:
             made.power_on(node)
-            made.announce(node)
             wait_for("its glusterd answers", lambda node=node: answers(made, node), PATIENCE)  # type: ignore[misc]
 
         def measured(what: str, begin: Callable[[], object], done: Callable[[], bool]) -> None:
@@ -56,6 +60,13 @@ def report(say: Callable[[str], None]) -> None:
         await_alike(made)
         assert made.shell(1, SUM) == written
         say(f"{FILES} files are as they were written, and all copies are alike")
+
+
+def _prefer_control_plane(made: Pool) -> None:
+    """A real one has machines of its own."""
+    for process in made.processes.values():
+        with suppress(FileNotFoundError):  # a kernel without autogroup
+            Path(f"/proc/{process.pid}/autogroup").write_text("-15")
 
 
 def _processor_seconds(made: Pool) -> list[float]:

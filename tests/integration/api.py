@@ -10,6 +10,8 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
+from lab.waiting import looks
+
 SECONDS = 600
 
 
@@ -18,12 +20,19 @@ def get(proxy: Path, path: str) -> Any:
 
     `proxy`: the socket of `kubectl proxy`, which can be reached from outside the pool's network.
     """
+    for waited in looks():  # on a busy machine the proxy may lose its connection
+        status, text = _ask(proxy, path)
+        if status in (200, 404):
+            break
+        assert waited < SECONDS, text
+    return json.loads(text) if status == 200 else {}
+
+
+def _ask(proxy: Path, path: str) -> tuple[int, bytes]:
     with closing(HTTPConnection("localhost")) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
         connection.sock.settimeout(SECONDS)
         connection.sock.connect(str(proxy))
         connection.request("GET", f"/api/v1/namespaces/default/{path}")
         answer = connection.getresponse()
-        text = answer.read()
-    assert answer.status in (200, 404), text
-    return json.loads(text) if answer.status == 200 else {}
+        return answer.status, answer.read()

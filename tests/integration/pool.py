@@ -101,6 +101,22 @@ def run(*command: str, text: str | None = None) -> str:
         raise
 
 
+def _start(log: Path, *command: str) -> subprocess.Popen[bytes]:
+    """In a session of its own; it is killed if this process ends first.
+
+    Linux may share the processors among sessions (autogroup, sched(7)), and every brick makes one. In ours,
+    all glusterd and the API server together would get as much as a single brick.
+    """
+    with log.open("ab") as file:
+        return subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *command],
+            stdout=file,
+            stderr=file,
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+        )
+
+
 def wait_for(what: str, condition: Callable[[], bool], seconds: float = PATIENCE) -> None:
     """Raises AssertionError with `what` if `condition` does not hold within `seconds`."""
     for waited in looks():
@@ -229,13 +245,9 @@ class Pool:
         (pki / "token").write_text(TOKEN)
 
     def _spawn(self, name: str, *command: str) -> None:
-        with (self.folder / f"{name}.log").open("ab") as log:
-            self.processes[name] = subprocess.Popen(
-                ["ip", "netns", "exec", f"{self.name}-hub", *command],
-                stdout=log,
-                stderr=log,
-                stdin=subprocess.DEVNULL,
-            )
+        self.processes[name] = _start(
+            self.folder / f"{name}.log", "ip", "netns", "exec", f"{self.name}-hub", *command
+        )
 
     def stop(self) -> None:
         for process in reversed(self.processes.values()):
@@ -349,14 +361,10 @@ class Pool:
             environment=self.environment,
             sidecar=self.sidecar,
         )
-        with (folder / "init.log").open("ab") as log:
-            namespaces = ("--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
-            self.processes[f"n{node}"] = subprocess.Popen(
-                ["nsenter", f"--net=/run/netns/{netns}", "unshare", *namespaces, "bash", "-c", script],
-                stdout=log,
-                stderr=log,
-                stdin=subprocess.DEVNULL,
-            )
+        own = ("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
+        self.processes[f"n{node}"] = _start(
+            folder / "init.log", "nsenter", f"--net=/run/netns/{netns}", *own, "bash", "-c", script
+        )
         wait_for("it has booted", lambda: self._has_booted(node))
 
     def cut_power(self, *nodes: int) -> None:
