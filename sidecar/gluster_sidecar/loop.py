@@ -235,9 +235,8 @@ class Loop:
         pending = disk.pending_heals(brick.path) if brick else None
         name = member_name(cluster.me)
         if name in seen.documents:
-            place = disk.next_brick(
-                self.settings.disk, {*own_replaced(cluster), *([brick.path] if brick else ())}
-            )
+            taken = own_replaced(cluster).union([brick.path] if brick else ())
+            place = disk.next_brick(self.settings.disk, taken)
             usage = seen.usage and seen.usage.rounded
             known = report.addresses(cluster).keys()
             version = self._node.op_version(self.executor.gluster) if cluster.pool else ""

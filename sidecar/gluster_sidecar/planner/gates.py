@@ -174,8 +174,11 @@ def is_taken_as_right(cluster: Cluster, brick: Brick) -> bool:
 
 
 def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
-    """Its disk is lost; or a replacement by it was left half done, and it can have no write of its own: no
-    node starts such a brick again, and with quorum one that runs takes none alone."""
+    """Its disk is lost; or a replacement by it was left half done, and no wait would make a copy of it.
+
+    No node starts such a brick again. Of two copies, one that still runs may yet hand over what it took
+    alone.
+    """
     if brick.id in cluster.notes.unproven:
         volume = volume_of(cluster)
         if brick.online is False or (volume is not None and needs_quorum(volume)):

@@ -149,9 +149,8 @@ def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             by_name.setdefault(name, []).append(node)
     for name, nodes in list(by_name.items())[:NAMED]:
         yield (
-            f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by"
-            f" {look.the_nodes(nodes)}: a large file takes"
-            " long, else the reason is in glustershd.log there; see"
+            f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by {look.the_nodes(nodes)}:"
+            " a large file takes long, else the reason is in glustershd.log there; see"
             f" `gluster volume heal {volume.name} info`"
         )
 
