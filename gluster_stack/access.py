@@ -54,7 +54,7 @@ RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
         (
             "list",  # members, plan and status
             "watch",  # ... and to be told of changes instead of asking
-            "get",  # the plan is read afresh right before a finalizer is lifted
+            "get",  # the plan before a finalizer is lifted, and the notes before one is written
             "patch",  # a node's report, `settled`, the finalizer
             "create",  # a member that is missing: somebody deleted it, or a destroy that was interrupted
             "delete",  # ... which nobody wants, so that it goes once its node is drained

@@ -28,6 +28,7 @@ NEEDED = {
     ],
     "sidecar: configmaps watch": ["members_plan_and_status"],
     "sidecar: configmaps get": [
+        "a_note_in_the_status",
         *("a_drained_member_is_let_go", "a_member_is_wanted_again", "a_member_that_nobody_wants_goes"),
     ],
     "sidecar: configmaps patch": ["a_note_in_the_status", "a_drained_member_is_let_go"],
