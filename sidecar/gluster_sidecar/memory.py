@@ -8,7 +8,16 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from . import planner
-from .actions import AddBricks, LaunchHeal, RestartGlusterd, SetOptions, StartRebalance, StartRemoval, Step
+from .actions import (
+    AddBricks,
+    CommitRemoval,
+    LaunchHeal,
+    RestartGlusterd,
+    SetOptions,
+    StartRebalance,
+    StartRemoval,
+    Step,
+)
 from .idle import LOOK_SECONDS
 from .model import Cluster, Task, TaskState, Volume
 from .pace import Paces
@@ -52,6 +61,8 @@ class Memory:
             self._tries.note(trial(step), at, YIELDED)
         elif isinstance(step, AddBricks):
             self._tries.forget(trial(StartRebalance("")))  # to other bricks than those that were tried
+        elif isinstance(step, CommitRemoval):
+            self._tries.forget(trial(StartRemoval(step.name, step.bricks)))
 
     def rests(self, at: datetime) -> bool:
         """Whether anything is to be tried again later."""

@@ -57,12 +57,14 @@ class Pauses:
 
     first: timedelta
     longest: timedelta
+    lasts: timedelta = timedelta()
+    """How long the next try may take to fail. Forgotten before that, the pause would never grow."""
 
 
 REFUSED: Final = Pauses(timedelta(seconds=10), timedelta(minutes=5))
-FILES_LEFT: Final = Pauses(timedelta(seconds=30), timedelta(hours=1))
+FILES_LEFT: Final = Pauses(timedelta(seconds=30), timedelta(hours=1), timedelta(days=1))
 """Files that are open, locked or written all the time are not moved."""
-FILES_LEFT_BEHIND: Final = Pauses(timedelta(seconds=2), timedelta(hours=1))
+FILES_LEFT_BEHIND: Final = Pauses(timedelta(seconds=2), timedelta(minutes=10), timedelta(days=1))
 """On bricks that leave. The next removal moves those that were renamed during this one."""
 HEAL: Final = Pauses(timedelta(seconds=30), timedelta(minutes=10))
 TOGETHER: Final = Pauses(timedelta(hours=1), timedelta(hours=1))
@@ -81,7 +83,7 @@ class Tries:
     def note(self, what: str, at: datetime, pauses: Pauses) -> None:
         count = 1 + (self._known[what][0] if what in self._known else 0)
         pause = min(pauses.first * 2 ** min(count - 1, 20), pauses.longest)
-        self._known[what] = count, at + pause, at + 2 * pause + pauses.first
+        self._known[what] = count, at + pause, at + 2 * pause + pauses.first + pauses.lasts
 
     def forget(self, what: str) -> None:
         self._known.pop(what, None)

@@ -16,14 +16,11 @@ pytestmark = [pytest.mark.lab]
 def test_a_peer_that_joins_costs_no_write_for_the_others(tmp_path: Path) -> None:
     with bare(tmp_path, 1, 2, 3) as pool:
         become_peers(pool, 1, 2)
-        (file,) = (pool.files(1) / "data/glusterd/peers").glob("????????-*-????????????")
-        wait_for("node 1 has stored node 2", lambda: "state=3" in file.read_text())
+        (file,) = (pool.files(2) / "data/glusterd/peers").glob("????????-*-????????????")
+        wait_for("node 2 has stored node 1", lambda: "state=3" in file.read_text())
         before = file.stat().st_mtime_ns
         pool.gluster(1, "peer", "probe", host(3))
-        wait_for(
-            "all know all",
-            lambda: all(
-                pool.gluster(n, "peer", "status").count("in Cluster (Connected)") == 2 for n in (1, 2, 3)
-            ),
-        )
+        told = f"friend update from uuid: {pool.gluster(3, 'system::', 'uuid', 'get').split()[-1]}"
+        wait_for("node 3 tells node 2 of its peers", lambda: told in pool.shell(2, "cat /var/log/daemon.log"))
+        assert host(3) in pool.gluster(2, "peer", "status"), "glusterd answers once it has stored them"
         assert file.stat().st_mtime_ns == before

@@ -8,6 +8,13 @@ from tests.mutations.mutant import mutant
 
 REPAIRS: Final = (
     mutant(
+        "repairs: a long try forgets the ones before it",
+        "tries",
+        " + pauses.lasts",
+        "",
+        "test_unmoved.py::test_the_pause_grows_also_if_each_removal_takes_longer_than_it",
+    ),
+    mutant(
         "repairs: the grace by another machine's clock",
         "planner",
         "cluster.own.away_seen.get(node, cluster.notes.away.get(node))",

@@ -16,11 +16,11 @@ from gluster_sidecar.contract import MemberKey
 from gluster_sidecar.daemon.unmoved import Unmoved, unmoved
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.settings import Settings
-from gluster_sidecar.tries import trial
+from gluster_sidecar.tries import FILES_LEFT_BEHIND, Tries, trial
 
 from tests.sidecar.test_documents import config_map
 from tests.sidecar.test_planner_failures import formed
-from tests.sidecar.world import brick
+from tests.sidecar.world import START, brick
 
 STARTED = (
     "[t] I [MSGID: 100030] [glusterfsd.c:2872:main] 0-/usr/sbin/glusterfs: Started running version [..]\n"
@@ -88,7 +88,18 @@ def test_who_shrinks_is_told_which_files_are_in_the_way_and_when_they_are_tried_
     said = report.own_member(cluster, report.readiness(cluster, 0), (), 0, None)
     told = documents.member(config_map("gluster-member-4", {**said, MemberKey.NODE: "4"}))
     assert told
-    known = {**cluster.members, 4: replace(cluster.members[4], unmoved=told.unmoved)}
+    known = {**cluster.members, 4: replace(cluster.members[4], unmoved=told.unmoved, found=("a\\nb",))}
     waits = planner.plan(replace(cluster, members=known), Settings()).waits_for
     time = f"{cluster.at + timedelta(minutes=1):%H:%M:%S}"
     assert f"did not move off nodes 3, 4 (/a\\nb: it is locked): the leader retries at {time} UTC" in waits
+
+
+def test_the_pause_grows_also_if_each_removal_takes_longer_than_it() -> None:
+    """Issue 13, case 8: a removal was started and stopped every 12 s without end."""
+    tries, at, pauses = Tries(), START, []
+    for _ in range(3):
+        assert not tries.resting(at)
+        tries.note("removal", at, FILES_LEFT_BEHIND)
+        pauses.append((tries.resting(at)["removal"] - at).seconds)
+        at += timedelta(hours=1)
+    assert pauses == [2, 4, 8]

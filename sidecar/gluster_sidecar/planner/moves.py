@@ -24,5 +24,8 @@ def so_far(task: Task) -> str:
 def left_behind(cluster: Cluster, nodes: Iterable[int | None]) -> str:
     """A few files that the last move left on those nodes, and why."""
     members = [member for node in nodes if node and (member := cluster.members.get(node))]
-    found = sorted({one for member in members for one in (*member.unmoved, *member.found)})
+    logged = {line for member in members for line in member.unmoved}
+    paths = {f"/{name}" for member in members for name in member.found}
+    unexplained = {path for path in paths if not any(line.startswith(f"{path}: ") for line in logged)}
+    found = sorted(logged) + sorted(unexplained - logged)
     return f" ({', '.join(found[:NAMED])}{', ...' if len(found) > NAMED else ''})" if found else ""
