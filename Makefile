@@ -32,6 +32,9 @@ check: venv
 	.venv/bin/lint-imports
 	$(PYTHON) -m pytest -m 'not lab and not browser' -n auto --dist worksteal --durations=15
 
+# Pulumi, kubectl and the API servers collect garbage less often: processors are scarcer than memory.
+test thorough: export GOGC := 300
+
 test: check
 	$(PYTHON) -m pytest -m 'lab and not thorough' $(FIRST)
 	$(PYTHON) -m pytest -m 'lab and not thorough' -n 4 --dist loadfile --no-loadscope-reorder --durations=25 $(TOGETHER)

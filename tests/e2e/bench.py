@@ -77,7 +77,7 @@ class Stack:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
-            process_group=0,  # as under a shell
+            start_new_session=True,  # its own process group, and its own share of the processors (autogroup)
         )
 
     def set(self, **config: object) -> None:

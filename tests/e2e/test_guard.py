@@ -18,7 +18,7 @@ from gluster_sidecar.contract import disk_name
 
 from tests.e2e.bench import SAMPLE_APP, Stack, wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 HISTORIES = int(os.environ.get("LAB_HISTORIES", "1"))
 FIRST = int(os.environ.get("LAB_SEED", "0"))
@@ -106,7 +106,6 @@ def test_growth_and_an_option_that_is_refused_killed_and_taken_back(two: Stack, 
     two.pulumi("preview", "--expect-no-changes")
 
 
-@pytest.mark.thorough
 def test_a_template_taken_back_midway_deletes_no_pod_without_end(two: Stack, files: Files) -> None:
     """Case 2: as soon as one pod died its successors were deleted more than once a second."""
     two.set(sleepSeconds=SLEEPS + 1)
@@ -122,7 +121,6 @@ def test_a_template_taken_back_midway_deletes_no_pod_without_end(two: Stack, fil
     files.complete()
 
 
-@pytest.mark.thorough
 def test_growth_together_with_a_template_ends(two: Stack, files: Files) -> None:
     """Case 3: 393 deletions of pods in two minutes, without end."""
     old = two.pods()
@@ -135,7 +133,6 @@ def test_growth_together_with_a_template_ends(two: Stack, files: Files) -> None:
     files.complete()
 
 
-@pytest.mark.thorough
 def test_a_wrong_image_and_back(two: Stack, files: Files) -> None:
     """Case 4: `up` waited for a pod that nobody replaced."""
     nodes = two.settled()
@@ -149,7 +146,6 @@ def test_a_wrong_image_and_back(two: Stack, files: Files) -> None:
     files.complete()
 
 
-@pytest.mark.thorough
 def test_the_shrink_after_all_of_it_loses_nothing(two: Stack, files: Files) -> None:
     two.set(nodeCount=2, sleepSeconds=SLEEPS)
     output = two.up()
@@ -213,7 +209,6 @@ def go_on(stack: Stack, monkeypatch: pytest.MonkeyPatch) -> None:
     stack.up()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(FIRST, FIRST + HISTORIES))
 def test_an_up_ended_anywhere_beside_a_writer_loses_no_file(
     two: Stack, seed: int, monkeypatch: pytest.MonkeyPatch

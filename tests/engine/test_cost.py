@@ -10,7 +10,7 @@ from gluster_sidecar.contract import MemberKey, StatusKey
 
 from tests.engine.project import Project
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 GIB = 1 << 30
 

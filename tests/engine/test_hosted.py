@@ -16,7 +16,7 @@ from tests.engine.project import PROJECT, ZONE, Project
 from tests.stack.recording import CLUSTER
 from tests.standins.workbench import ROOT
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 PROGRAM = """
 import json, pulumi

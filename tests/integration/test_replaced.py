@@ -73,6 +73,7 @@ def test_what_only_a_replaced_brick_has_is_named_and_the_copies_stay_alike(pool:
     assert pool.shell(SPARE, f"cat {bricks(pool)[SPARE][0]}/restored") == "alone\n"
 
 
+@pytest.mark.thorough
 def test_an_old_brick_that_leaves_no_room_for_a_new_one_is_named(pool: Pool) -> None:
     wait_for("it waits as the spare did", lambda: state(pool, CUT) == "peer")
     pool.shell(STAYS, f"{MOUNT} head -c 200M /dev/urandom > /run/t/large && sync /run/t/large")

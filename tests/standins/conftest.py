@@ -1,4 +1,4 @@
-"""The real engine with the stand-ins installed, and a real API server; each made once a run."""
+"""The real engine with the stand-ins installed, and a real API server."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def installed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> t
     return home, bin_
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")  # an idle one takes a tenth of a core from the tests that follow
 def plane(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
     name = f"glst-{secrets.token_hex(3)}"
     made = ControlPlane(programs.kube, programs.etcd, tmp_path_factory.mktemp("plane"), name)

@@ -119,7 +119,7 @@ class Bench:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             # As under a shell: a group of its own, which gets the person's Ctrl-C.
-            process_group=0,
+            start_new_session=True,
         )
 
     def run(self, *argv: str) -> Done:
