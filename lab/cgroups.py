@@ -21,6 +21,9 @@ ROOT: Final = Path("/sys/fs/cgroup")
 PURE: Final = (ROOT / "cgroup.controllers").exists()
 """Whether the machine has cgroup v2 and nothing else."""
 CONTROLLERS: Final = ("cpuset", "cpu", "io", "memory", "pids")
+WEIGHTS: Final = {"cpu.shares": 8 * 1024, "cpu.weight": 8 * 100}
+"""Of a whole lab in v1 and in v2: eight times the default. By default all its machines together got as much
+of busy processors as any one session beside them, and their pods failed their probes."""
 
 
 @dataclass(frozen=True)
@@ -70,6 +73,9 @@ def ensure(lab_id: str, node: int) -> list[Path]:
             (lab / "cgroup.clone_children").write_text("1")
             for file in ("cpuset.cpus", "cpuset.mems"):
                 (lab / file).write_text((tree.path / file).read_text())
+        for file, weight in WEIGHTS.items():
+            if (lab / file).exists():
+                (lab / file).write_text(str(weight))
         (lab / node_name(node)).mkdir(exist_ok=True)
         groups.append(lab / node_name(node))
     return groups

@@ -12,17 +12,17 @@ MOST_STEP = 2.0
 """Seconds between two looks, at least and at most."""
 
 
-def looks() -> Iterator[float]:
+def looks(step: float = STEP) -> Iterator[float]:
     """Without end, one for each look at what is awaited: the seconds since the first.
 
-    Between two it rests twice as long as the last one took. Many a look is a process, and those of a few who
-    wait would leave a small machine no time for what they wait for.
+    Between two it rests twice as long as the last one took, `step` seconds at least. Many a look is a
+    process, and those of a few who wait would leave a small machine no time for what they wait for.
     """
     started = time.monotonic()
     while True:
         asked = time.monotonic()
         yield asked - started
-        time.sleep(min(max(STEP, 2 * (time.monotonic() - asked)), MOST_STEP))
+        time.sleep(min(max(step, 2 * (time.monotonic() - asked)), MOST_STEP))
 
 
 def wait_for(

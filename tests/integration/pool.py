@@ -119,7 +119,7 @@ def _start(log: Path, *command: str) -> subprocess.Popen[bytes]:
 
 def wait_for(what: str, condition: Callable[[], bool], seconds: float = PATIENCE) -> None:
     """Raises AssertionError with `what` if `condition` does not hold within `seconds`."""
-    for waited in looks():
+    for waited in looks(step=0.4):  # a question costs the API server more than it costs here
         if condition():
             return
         assert waited < seconds, f"not within {seconds:.0f} s: {what}"
