@@ -22,7 +22,7 @@ CLIENT = 3
 CUTS = int(os.environ.get("POWER_CUTS", "2"))
 
 
-@pytest.fixture(params=["ext4", "xfs"])
+@pytest.fixture(params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     """Two copies with the options that are the default, and a client on a machine whose power stays."""
     folder = tmp_path_factory.mktemp(request.param)
