@@ -78,28 +78,23 @@ def starts(pool: Pool, *nodes: int) -> dict[int, str]:
     return {node: pool.data(f"gluster-member-{node}")["process"] for node in nodes}
 
 
-def have_caught_up(pool: Pool, before: dict[int, str], *nodes: int) -> bool:
-    """They are back and have everything: what was reported before the cut says nothing."""
-    now = {node: pool.data(f"gluster-member-{node}") for node in nodes}
-    return all(said["caughtUp"] and said["process"] != before[node] for node, said in now.items())
-
-
 def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
-    wait_for("they have caught up", lambda: have_caught_up(pool, before, *nodes))
+    """Until they are back and have everything: what was reported before the cut says nothing."""
+
+    def caught_up() -> bool:
+        now = {node: pool.data(f"gluster-member-{node}") for node in nodes}
+        return all(said["caughtUp"] and said["process"] != before[node] for node, said in now.items())
+
+    wait_for("they have caught up", caught_up)
 
 
-def power_back(pool: Pool, *nodes: int) -> None:
-    """For copies that lost it together."""
+def come_back(pool: Pool, before: dict[int, str], *nodes: int) -> None:
+    """Gives copies that lost power together their power back; `before`: their `starts` before the cut."""
     for node in nodes:
         pool.announce(node, ready=False)
     for node in nodes:
         pool.power_on(node)
         pool.announce(node)
-
-
-def come_back(pool: Pool, before: dict[int, str], *nodes: int) -> None:
-    """Gives them their power back, and waits for them; `before`: their `starts` before the cut."""
-    power_back(pool, *nodes)
     await_copies(pool, before, *nodes)
 
 
