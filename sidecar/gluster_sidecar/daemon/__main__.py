@@ -43,7 +43,7 @@ from .closed import Closed
 from .disk_probe import DiskProbe
 from .durable import Durable, life
 from .glusterd import Running, configuration, end_bricks, supervise
-from .glusterd_files import is_arbiter, mend_state, renew_volume_files
+from .glusterd_files import client_name, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .left_by_cut import remove_half_made, withdraw_marks
 from .marking import Marker
@@ -70,11 +70,11 @@ def main() -> int:
         check_disk(disk, owner, Path("/proc/self/mountinfo").read_text())
         state = place_state(disk)
         renew_volume_files(state)
-        durable = Durable(disk, life())
+        durable, own_host = Durable(disk, life()), settings.host(identity.node)
         if unclean := durable.unclean():
             latest = remove_half_made(disk, unclean.since)
             # An arbiter has no contents, so it is not right where the others can be.
-            has_contents = not is_arbiter(state, settings.volume_name, settings.host(identity.node))
+            has_contents = not is_arbiter(state, settings.volume_name, own_host)
             unclean = replace(unclean, latest=latest if has_contents else 0)
     except SettingsError as error:
         for problem in error.problems:
@@ -91,6 +91,7 @@ def main() -> int:
     put(Path(UNCLEAN_FILE), json.dumps(encode(unclean)))
     if unclean:  # the word that an earlier start was given, if the machine kept it
         Path(START_FILE).unlink(missing_ok=True)
+    own_name = partial(client_name, state, settings.volume_name, own_host)
     marker = Marker(disk, settings.volume_name)
     # Already now: copies that lost power together wait for each other.
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
@@ -108,7 +109,7 @@ def main() -> int:
     closed = Closed(disk)
     closed.restore()
     keep_on("whether plain connections are refused", closed.run, stop, lambda: None)
-    own_host, restart = settings.host(identity.node), Path(RESTART_FILE)
+    restart = Path(RESTART_FILE)
 
     def mend(in_vain: bool) -> None:
         asked = restart.read_text() if restart.exists() else ""
@@ -124,7 +125,7 @@ def main() -> int:
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
     keep_on("what the bricks blame", teller.run, stop, lambda: teller.file.unlink(missing_ok=True))
     if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
-        stranded = Stranded(settings.disk, teller.bricks)
+        stranded = Stranded(settings.disk, teller.bricks, own_name)
         keep_on("what only old bricks have", stranded.run, stop, lambda: None)
     left = Unmoved(log_of(settings.volume_name))
     keep_on("what did not move", left.run, stop, lambda: None)

@@ -44,6 +44,11 @@ def clients(state: Path, volume: str) -> dict[str, str]:
     return {f"{one.get('hostname')}:{one.get('path')}": one["brick-id"] for one in told if "brick-id" in one}
 
 
+def client_name(state: Path, volume: str, host: str, path: str) -> str | None:
+    """One of `clients`; None for a brick that is not in the volume."""
+    return clients(state, volume).get(f"{host}:{path}")
+
+
 def is_arbiter(state: Path, volume: str, host: str) -> bool:
     """The brick of that node has no contents of files: it is the last of its set."""
     info = _read(state / "vols" / volume / "info")

@@ -18,14 +18,16 @@ from typing import Final
 
 from gluster_sidecar.contract import LEFT_NAMES, format_left
 from gluster_sidecar.world import disk
-from gluster_sidecar.world.entries import path_of
+from gluster_sidecar.world.entries import MARK, path_of
 from gluster_sidecar.world.run_files import STRANDED_FILE, put
 
-from .evidence import INDEX, MOST_ENTRIES, scan
+from .evidence import INDEX, MOST_ENTRIES, attributes, scan
 
 log = logging.getLogger(__name__)
 
 LOOK_SECONDS: Final = 2.0
+OWN_NAME: Final = ".glusterfs/client-name"
+"""File in a brick: the name that marks have for it. glusterd forgets that name when the brick is replaced."""
 
 
 @dataclass(slots=True)
@@ -34,6 +36,8 @@ class Stranded:
     """Of the disk."""
     running: Callable[[], Iterable[str]]
     """`PROCESS PATH` of each brick that runs."""
+    client_name: Callable[[str], str | None]
+    """Of the brick with that path, while it is in the volume."""
     file: Path = Path(STRANDED_FILE)
     _told: dict[str, disk.FileMark] | None = field(default=None, init=False)
     """The indices that the file is about."""
@@ -47,7 +51,11 @@ class Stranded:
 
     def tell(self) -> None:
         """Writes `Own.stranded`, if an index has changed. Raises OSError."""
-        idle = set(disk.bricks_at(self.mount)) - {line.partition(" ")[2] for line in self.running()}
+        running = {line.partition(" ")[2] for line in self.running()}
+        for brick in running:
+            if not _own_name(brick) and (name := self.client_name(brick)):
+                put(Path(brick, OWN_NAME), name)
+        idle = set(disk.bricks_at(self.mount)) - running
         indices = {brick: mark for brick in idle if (mark := disk.mark(f"{brick}/{INDEX}"))}
         if indices != self._told:
             found = {brick: sorted(blaming(brick)) for brick in indices}
@@ -61,11 +69,23 @@ class Stranded:
 
 
 def blaming(brick: str, most: int = MOST_ENTRIES) -> frozenset[str]:
-    """GFIDs of its entries that blame another copy, at most so many. Raises OSError."""
-    scanned = scan(brick, most=most)
+    """GFIDs of its entries that blame another copy, at most so many. Raises OSError.
+
+    A mark against itself does not count. `replace-brick` leaves one on an old brick that still runs, because
+    the new brick inherits its name.
+    """
+    own = MARK + _own_name(brick)
+    scanned = scan(brick, lambda entry: {k: v for k, v in attributes(entry).items() if k != own}, most)
     if scanned is None:
         raise OSError(f"{brick}/{INDEX} cannot be read")
     return scanned.entries
+
+
+def _own_name(brick: str) -> str:
+    try:
+        return Path(brick, OWN_NAME).read_text()
+    except FileNotFoundError:
+        return ""
 
 
 def main(words: list[str]) -> str | None:
