@@ -149,3 +149,14 @@ def test_the_layout_of_a_folder_is_no_split_brain(pool: Pool) -> None:
         for node, other in (COPIES, COPIES[::-1]):
             accuse(pool, node, "/data/brick/laid-out", other, "000000000000000100000000")
     assert len({os.getxattr(folder, layout) for folder in folders}) == 1
+
+
+def test_a_copy_that_blames_itself_is_healed_unless_it_blames_the_other_too(pool: Pool) -> None:
+    """Without afr-self-blame.patch it is the source in both cases."""
+    pool.shell(CLIENT, "cd /m && echo old | tee behind ahead && sync behind ahead")
+    with no_heals(pool):
+        pool.shell(LEAVES, "cd /data/brick && echo new | tee behind ahead")
+        accuse(pool, LEAVES, "/data/brick/behind", LEAVES)
+        for node in COPIES:
+            accuse(pool, LEAVES, "/data/brick/ahead", node)
+    assert [pool.shell(node, "cd /data/brick && cat behind ahead") for node in COPIES] == 2 * ["old\nnew\n"]

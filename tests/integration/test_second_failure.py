@@ -2,9 +2,6 @@
 
 Issue 13, case 6: one name had different files on the copies, reads failed for ever, and nothing was said.
 `POWER_CUTS` says how often.
-
-It still fails on a busy machine, by a fault of the product (docs/failures.md, "When power goes"). It belongs
-back in CI once that is mended.
 """
 
 from __future__ import annotations
@@ -19,14 +16,14 @@ from tests.integration.seen import all_well, await_copies, come_back, starts
 from tests.integration.writer import copy_of, writer
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = [pytest.mark.lab]
 
 COPIES = (1, 2, 3)
 CLIENT = 4
 CUTS = int(os.environ.get("POWER_CUTS", "1"))
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     folder = tmp_path_factory.mktemp("three")
     with running(folder, *COPIES, CLIENT, environment="GLUSTER_SIDECAR_REPLICATION=3") as pool:
@@ -36,26 +33,33 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         yield pool
 
 
-def test_all_copies_end_alike_and_whole(pool: Pool) -> None:
+@pytest.mark.parametrize("third", ["boots", "runs"])
+def test_all_copies_end_alike_and_whole(pool: Pool, third: str) -> None:
+    """The third copy lost power and boots during the second cut; or it was cut off, and runs."""
     for number in range(1, CUTS + 1):
         all_well(pool)
-        with writer(pool, CLIENT, f"/m/{number}", number) as writes:
+        with writer(pool, CLIENT, f"/m/{third}{number}", number) as writes:
             writes.go_on()
             for node in COPIES:  # all are about to lose power within seconds, and what was not synced with it
                 pool.shell(node, "sync -f /data")
             before = starts(pool, *COPIES)
-            pool.cut_power(1)
+            leave, be_back = (pool.cut_power, pool.power_on) if third == "boots" else (pool.cut, pool.mend)
+            leave(1)
             pool.announce(1, ready=False)
             writes.go_on()
+            synced = f"synced-{third}{number}"
+            pool.shell(CLIENT, f"echo kept > /m/{synced} && sync /m/{synced} /m")
             writes.go_on()
-            pool.power_on(1)
+            be_back(1)
             pool.announce(1)
             pool.cut_power(2, 3)
             come_back(pool, before, 2, 3)
-            await_copies(pool, before, 1)
+            if third == "boots":
+                await_copies(pool, before, 1)
             writes.end()
         all_well(pool)
+        assert {pool.shell(node, f"cat /data/brick/{synced}") for node in COPIES} == {"kept\n"}
         for folder in range(1, number + 1):
-            first, *others = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
+            first, *others = (copy_of(pool, node, f"brick/{third}{folder}") for node in COPIES)
             assert others == [first, first], f"folder {folder}"
             assert first, "what was synced is there"

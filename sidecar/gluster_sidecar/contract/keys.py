@@ -51,9 +51,9 @@ class MemberKey(StrEnum):
     """`StatusKey.WATCH` as it stood when its sidecar last knew that its brick was in sync since its start;
     empty while it is not, or that is not known."""
     UNCLEAN = "unclean"
-    """After its machine lost power: `LIFE SINCE LATEST`, a word for that start of it, since when its brick
-    may lack changes, and when the latest was that it has; in seconds and milliseconds of the epoch. Empty
-    once the copies that are right have marked what it lacks."""
+    """After its machine lost power: `LIFE SINCE LATEST BRICK...`. These are a word for this start, since when
+    its brick may lack changes (seconds of the epoch), when its latest change was (milliseconds), and the
+    bricks that its disk blames. Empty once the copies that are right have marked what it lacks."""
     MARKED = "marked"
     """`LIFE` of each other node for which its own brick needs no mark any more, and a word of `Marked`, one a
     line."""
@@ -108,11 +108,7 @@ class Marked(StrEnum):
     JOINED = "joined"
     """It is not known which is right: GlusterFS joins what they have."""
     BY_OTHERS = "others"
-    """Not at all: others are right."""
-
-    @classmethod
-    def of(cls, is_right: bool) -> Marked:
-        return cls.RIGHT if is_right else cls.JOINED
+    """Another copy is right."""
 
 
 class MemberState(StrEnum):

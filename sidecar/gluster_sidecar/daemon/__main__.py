@@ -43,9 +43,9 @@ from .closed import Closed
 from .disk_probe import DiskProbe
 from .durable import Durable, life
 from .glusterd import Running, configuration, end_bricks, supervise
-from .glusterd_files import client_name, is_arbiter, mend_state, renew_volume_files
+from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
-from .left_by_cut import remove_half_made, withdraw_marks
+from .left_by_cut import blamed_bricks, remove_half_made, withdraw_marks
 from .marking import Marker
 from .own_disk import check_disk, place_state
 from .stranded import Stranded
@@ -75,7 +75,8 @@ def main() -> int:
             latest = remove_half_made(disk, unclean.since)
             # An arbiter has no contents, so it is not right where the others can be.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
-            unclean = replace(unclean, latest=latest if has_contents else 0)
+            blames = blamed_bricks(clients(state, settings.volume_name), own_host)
+            unclean = replace(unclean, latest=latest if has_contents else 0, blames=blames)
     except SettingsError as error:
         for problem in error.problems:
             print(f"gluster daemon: {problem}", file=sys.stderr)
@@ -97,10 +98,10 @@ def main() -> int:
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     said = await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     if unclean and said.get(OTHER_IS_RIGHT):
-        withdraw_marks(disk, unclean.since)
+        withdraw_marks(disk, unclean.since, own_name)
     table = access_rules.table_name(settings.namespace)
-    clients = access_rules.parse(settings.client_networks)
-    gate = PacketFilter(table, partial(machines_rules, table, clients))
+    networks = access_rules.parse(settings.client_networks)
+    gate = PacketFilter(table, partial(machines_rules, table, networks))
     if settings.access == MACHINES:
         gate.close(stop)
         keep_on("who may connect", gate.run, stop, gate.distrust)

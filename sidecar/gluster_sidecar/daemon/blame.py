@@ -63,6 +63,17 @@ def make_dirty(brick: str, path: str, operations: Counters) -> None:
     _list(brick, path, DIRTY_INDEX)
 
 
+def clear_dirty(brick: str, path: str) -> None:
+    """Only on a brick that does not run: a client counts on this mark. Raises OSError."""
+    if any(_counters(f"{brick}{path}", DIRTY)):
+        os.setxattr(f"{brick}{path}", DIRTY, COUNTERS.pack(0, 0, 0), follow_symlinks=False)
+
+
+def blames(brick: str, path: str, names: Sequence[str]) -> bool:
+    """Whether the entry blames the copy of one of these clients. Raises OSError."""
+    return any(any(_counters(f"{brick}{path}", MARK + name)) for name in names)
+
+
 def _mark(entry: str, mark: str, operations: Counters) -> None:
     before = _counters(entry, mark)
     if (after := tuple(map(max, before, operations))) != before:

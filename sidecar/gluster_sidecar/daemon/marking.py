@@ -1,4 +1,4 @@
-"""Marks what a brick has of late, for a copy whose machine lost power (`planner.unclean`).
+"""Marks a brick's recent changes after a power cut in its replica set (`planner.unclean`).
 
 GlusterFS heals what marks name, and a power cut leaves none: a copy would serve for ever what it had before.
 """
@@ -10,7 +10,7 @@ import logging
 import os
 import stat
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -19,10 +19,10 @@ from typing import Final
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import Marked, format_marked, parse_marked
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.model import Marking
+from gluster_sidecar.model import Marking, Standing
 from gluster_sidecar.world.run_files import MARK_FILE, MARKED_FILE, put
 
-from .blame import LACKS, Counters, blame, make_dirty, names_of
+from .blame import LACKS, Counters, blame, blames, clear_dirty, make_dirty, names_of
 from .glusterd_files import clients, is_arbiter
 from .own_disk import STATE, sync
 
@@ -42,6 +42,12 @@ NAMES: Final = LACKS["names"]
 DIRTY_FOLDER: Final = (0, 1, 1)
 """The same of one where nobody is right. Its count of data GlusterFS would never take back: the copies would
 count as catching up for ever (seen on 11.1)."""
+REPORTED: Final = {
+    Standing.SURVIVOR: Marked.RIGHT,
+    Standing.CHOSEN: Marked.RIGHT,
+    Standing.BEHIND: Marked.BY_OTHERS,
+    Standing.UNKNOWN: Marked.JOINED,
+}
 
 
 @dataclass(slots=True)
@@ -62,7 +68,7 @@ class Marker:
                     try:
                         self._carry_out(marking)
                     except (SidecarError, OSError) as error:
-                        log.warning("what %s may lack is not marked yet: %s", marking.copy, error)
+                        log.warning("the changes around a power cut are not marked yet: %s", error)
                         stop.wait(AGAIN_SECONDS)
 
     def _asked(self) -> tuple[Marking, ...]:
@@ -73,33 +79,51 @@ class Marker:
 
     def _carry_out(self, marking: Marking) -> None:
         known = clients(self.state, self.volume)
-        if known and marking.copy not in known:  # another has taken its place, and nobody will serve it
-            self._say_done(marking)
-            return
-        brick, count = os.path.realpath(marking.brick.partition(":")[2]), 0
-        names = names_of(self.volume, [marking.copy], self.state)
-        arbiter = is_arbiter(self.state, self.volume, marking.brick.partition(":")[0])
+        # Nobody will serve a brick that was replaced.
+        if copies := [copy for copy in marking.copies if copy in known or not known]:
+            count = self._mark_recent(marking, names_of(self.volume, copies, self.state))
+            sync(self.disk)  # this machine may be the next to lose power
+            said = "after a power cut, %d entries are marked to be compared with %s (this copy: %s)"
+            log.warning(said, count, ", ".join(copies), marking.standing)
+        self._done[marking.unclean.life] = REPORTED[marking.standing]
+        put(self.marked_file, format_marked(self._done))
+
+    def _mark_recent(self, marking: Marking, others: Sequence[str]) -> int:
+        host, _, folder = marking.brick.partition(":")
+        brick, count = os.path.realpath(folder), 0
+        own = (
+            names_of(self.volume, [marking.brick], self.state) if marking.standing is Standing.BEHIND else []
+        )
+        arbiter = is_arbiter(self.state, self.volume, host)
         for path, operations in changed_since(brick, marking.unclean.since - MARGIN_SECONDS):
             if arbiter and operations == FILE:
                 operations = ATTRIBUTES  # if no copy with contents was right, nobody could read the file
-            try:
-                if marking.is_right:
-                    blame(brick, path, operations, names)
-                else:
-                    # Without blame only those names in a folder are compared that GlusterFS has noted.
-                    make_dirty(brick, path, DIRTY_FOLDER if operations == FOLDER else operations)
-                    if operations == FOLDER:
-                        blame(brick, path, NAMES, names)
+            with suppress(FileNotFoundError):  # deleted since, which its folder tells
+                _mark_entry(marking.standing, brick, path, operations, own, others)
                 count += 1
-            except FileNotFoundError:
-                continue  # deleted since, which its folder tells
-        sync(self.disk)  # this machine may be the next to lose power
-        log.warning("%s lost power: %d entries are marked to be compared", marking.copy, count)
-        self._say_done(marking)
+        return count
 
-    def _say_done(self, marking: Marking) -> None:
-        self._done[marking.unclean.life] = Marked.of(marking.is_right)
-        put(self.marked_file, format_marked(self._done))
+
+def _mark_entry(
+    standing: Standing, brick: str, path: str, operations: Counters, own: Sequence[str], others: Sequence[str]
+) -> None:
+    match standing:
+        case Standing.SURVIVOR:
+            blame(brick, path, operations, others)
+        case Standing.CHOSEN:
+            blame(brick, path, operations, others)
+            if operations == FOLDER:  # GlusterFS would merge a dirty folder instead of following this copy
+                clear_dirty(brick, path)
+        case Standing.BEHIND:
+            # The other copy cannot mark what it has lost (patches/afr-self-blame.patch). GlusterFS ignores
+            # the blame of a copy that blames itself, so an entry with a write that the other missed is left
+            # alone.
+            if not blames(brick, path, others):
+                blame(brick, path, operations, own)
+        case Standing.UNKNOWN:
+            make_dirty(brick, path, DIRTY_FOLDER if operations == FOLDER else operations)
+            if operations == FOLDER:  # without blame GlusterFS compares only the names that it has noted
+                blame(brick, path, NAMES, others)
 
 
 def changed_since(brick: str, since: float) -> Iterator[tuple[str, Counters]]:

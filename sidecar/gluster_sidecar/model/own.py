@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
+from enum import StrEnum
 
 from gluster_sidecar.contract import Marked, Stage
 
@@ -45,18 +46,31 @@ class Pace:
     """For how many hours that was observed."""
 
 
+class Standing(StrEnum):
+    """How a copy compares with others after a power cut."""
+
+    SURVIVOR = "survivor"
+    """It kept its power and is right."""
+    CHOSEN = "chosen"
+    """It lost power too, and is right."""
+    BEHIND = "behind"
+    """Another copy, which lost power, is right."""
+    UNKNOWN = "unknown"
+    """Each may have what the other lacks."""
+
+
 @dataclass(frozen=True, slots=True)
 class Marking:
-    """What a brick has of late is marked, for GlusterFS to compare it with a copy that lost power."""
+    """An order to mark a brick's recent changes, so that GlusterFS compares them with other copies."""
 
     unclean: Unclean
-    """Of that copy's machine."""
+    """The power cut that is the reason."""
     brick: str
     """Whose entries are marked: this node's, as `host:path`."""
-    copy: str
-    """That copy, as `host:path`."""
-    is_right: bool
-    """Where they differ, this node's is known to be right; else each may have what the other lacks."""
+    copies: tuple[str, ...]
+    """The others, as `host:path`."""
+    standing: Standing
+    """Of this node's."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,20 +1,17 @@
-"""After a power cut: which copies are right where they differ, and who waits for whom (law 12).
-
-A copy that kept its power and is in sync has everything. If all lost their power, one of them must be right,
-for a name that stands for different files cannot be joined: the one whose last change is the latest, for it
-may have taken writes alone in the end. What an fsync covered, all have.
-"""
+"""After a power cut: who marks what, and who waits for whom (law 12). `right_copy` says who is right."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
 from gluster_sidecar.contract import Marked
-from gluster_sidecar.model import Cluster, Marking, Member
+from gluster_sidecar.model import Cluster, Marking, Member, Standing
 
 from .look import GONE_AFTER, is_ready
+from .right_copy import accuses, cut_majority, right_copies
 
 PATIENCE: Final = timedelta(minutes=3)
 """How long a glusterd waits for a copy whose node is not Ready: it may have lost power, too, or be gone for
@@ -52,7 +49,8 @@ def awaited(cluster: Cluster) -> list[int]:
     ]
     silent = [other.node for other in living if unclean.life not in other.marked]
     said = {other.marked.get(unclean.life) for other in others}
-    told = me in _right(cluster, me, others) or bool(said & {Marked.RIGHT, Marked.JOINED})
+    was_chosen = Marked.RIGHT in cluster.own.marked.values() and not any(other.unclean for other in others)
+    told = was_chosen or me in right_copies(cluster, me, others) or bool(said & {Marked.RIGHT, Marked.JOINED})
     # Where each leaves it to another, one of them has not heard yet that the other lost its power.
     return silent if silent or told or late else [other.node for other in living]
 
@@ -71,22 +69,38 @@ def may_start(cluster: Cluster) -> bool:
 
 
 def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
-    """What this node's brick has yet to be marked with, for copies whose machines lost power."""
+    """What this node's brick has yet to be marked with, after a power cut in its set."""
     found = copies(cluster)
-    if found is None:
+    if found is None or not any(member.unclean for member in (found[0], *found[1])):
         return ()
-    me, others = found
+    return tuple(one for one in _markings(cluster, *found) if one.unclean.life not in cluster.own.marked)
+
+
+def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Marking]:
+    right = right_copies(cluster, me, others)
+    for other in others:
+        if other.unclean and (standing := _standing(cluster, me, other, right, 1 + len(others))):
+            yield Marking(other.unclean, me.brick, (other.brick,), standing)
+    if me.unclean and me in right and (cut := cut_majority([me, *others])):
+        # The cut may have undone the marks against a copy that was behind, and that has its power.
+        behind = tuple(o.brick for o in others if not o.unclean and any(accuses(one, o) for one in cut))
+        if behind:
+            yield Marking(me.unclean, me.brick, behind, Standing.CHOSEN)
+
+
+def _standing(cluster: Cluster, me: Member, cut: Member, right: list[Member], size: int) -> Standing | None:
+    """Of this node's copy beside one that lost power; None: it marks nothing. `size`: of the set."""
+    if me in right:
+        return Standing.CHOSEN if me.unclean else Standing.SURVIVOR
+    # Of two copies, one that runs may be taking writes alone.
+    outvoted = size > 2 and me.unclean is None and accuses(cut, me)
+    if right:
+        is_later = me.unclean and cut.unclean and me.unclean.latest > cut.unclean.latest
+        return Standing.BEHIND if cut in right and (outvoted or is_later) else None
+    if outvoted and not accuses(me, cut):
+        return Standing.BEHIND
     # Once it has started after a cut of its own, what it has tells nothing until it is in sync.
-    late = cluster.own.was_cut and not (me.unclean or me.caught_up)
-    right = _right(cluster, me, others)
-    if late or (right and me not in right):
-        return ()
-    cut = [(other.unclean, other.brick) for other in others if other.unclean]
-    return tuple(
-        Marking(unclean, me.brick, brick, is_right=bool(right))
-        for unclean, brick in cut
-        if unclean.life not in cluster.own.marked
-    )
+    return None if cluster.own.was_cut and not (me.unclean or me.caught_up) else Standing.UNKNOWN
 
 
 def marked(cluster: Cluster) -> dict[str, Marked]:
@@ -103,23 +117,16 @@ def marked(cluster: Cluster) -> dict[str, Marked]:
 def other_is_right(cluster: Cluster) -> bool:
     """Where the copies differ, this node's, which lost power, is not right."""
     found, unclean = copies(cluster), cluster.own.unclean
-    said = {other.marked.get(unclean.life) for other in found[1]} if found and unclean else set()
     # The marks of a brick that was replaced are all that tells which writes only it has.
-    return Marked.RIGHT in said and not (found and _was_replaced(cluster, *found))
+    if found is None or unclean is None or _was_replaced(cluster, *found):
+        return False
+    # If each of two took itself for right and both withdrew their marks, they would differ unnoticed.
+    return any(
+        other.marked.get(unclean.life) is Marked.RIGHT
+        and not (other.unclean and cluster.own.marked.get(other.unclean.life) is Marked.RIGHT)
+        for other in found[1]
+    )
 
 
 def _was_replaced(cluster: Cluster, me: Member, others: list[Member]) -> bool:
     return me.brick in cluster.notes.replaced and not any(me.brick in other.blames for other in others)
-
-
-def _right(cluster: Cluster, me: Member, others: list[Member]) -> list[Member]:
-    """The copies that are right where they differ; none if that is not known."""
-    whole = [member for member in (me, *others) if member.brick in cluster.notes.whole]
-    if kept := [member for member in whole if member.unclean is None and member.caught_up]:
-        return kept
-    # Who was behind before the cut is not asked, or nobody would be right while a disk is lost. But what is
-    # noted may be old, and such a copy have everything by now.
-    behind = [member for member in others if member not in whole and member.unclean is None]
-    if any(is_ready(cluster.pod(member.node)) for member in behind) or not all(m.unclean for m in whole):
-        return []
-    return sorted(whole, key=lambda one: (-one.unclean.latest if one.unclean else 0, one.node))[:1]

@@ -1,0 +1,195 @@
+"""What a node's daemon notes before a power cut, and marks on its brick after one (law 12)."""
+
+from __future__ import annotations
+
+import json
+import os
+import threading
+import time
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.codec import encode
+from gluster_sidecar.daemon import durable, left_by_cut, marking
+from gluster_sidecar.daemon.durable import Durable, life
+from gluster_sidecar.daemon.evidence import INDEX
+from gluster_sidecar.daemon.glusterd_files import is_arbiter
+from gluster_sidecar.model import Marking, Standing, Unclean
+from gluster_sidecar.world.entries import handle_of
+
+from tests.sidecar.world import brick
+from tests.standins.control_plane import wait_for
+
+
+@pytest.fixture
+def disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setattr(durable, "sync", lambda disk: None)
+    monkeypatch.setattr(marking, "sync", lambda disk: None)
+    return tmp_path
+
+
+def test_a_start_knows_whether_power_went(disk: Path) -> None:
+    before = Durable(disk, "life1")
+    assert before.unclean() is None, "a new disk lacks nothing"
+    before.note()
+    assert Durable(disk, "life1").unclean() is None, "only its containers were restarted"
+    after = Durable(disk, "life2").unclean()
+    assert after
+    assert after.life == "life2"
+    until = json.loads((disk / durable.NOTE).read_text())["until"]
+    assert after.since == int(until)
+
+
+def test_a_disk_that_was_left_in_order_lacks_nothing(disk: Path) -> None:
+    before = Durable(disk, "life1")
+    before.end()
+    assert not (disk / durable.NOTE).exists(), "its glusterd never started: what was noted before stands"
+    stop = threading.Event()
+    stop.set()
+    before.run(stop)
+    before.end()
+    assert Durable(disk, "life2").unclean() is None
+
+
+@pytest.mark.parametrize("text", ["", "{}", "[1]", '{"life": "x", "until": null, "clean": false}'])
+def test_a_note_that_a_cut_destroyed_says_that_anything_may_be_missing(disk: Path, text: str) -> None:
+    (disk / durable.NOTE).write_text(text)
+    assert Durable(disk, "life2").unclean() == Unclean("life2", 0)
+
+
+def test_another_life_begins_where_memory_was_lost(tmp_path: Path) -> None:
+    file = tmp_path / "run/life"
+    first = life(file)
+    assert life(file) == first
+    file.unlink()
+    assert life(file) != first
+
+
+def test_only_what_was_changed_of_late_is_marked(disk: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    root = disk / "brick"
+    (root / "old/new").mkdir(parents=True)
+    (root / ".glusterfs/indices").mkdir(parents=True)
+    for name in ("old/file", "old/new/file"):
+        (root / name).write_text("x")
+    (root / "old/new/link").symlink_to("nowhere")
+    since = 1_800_000_000
+    changed = {"/old/new": since, "/old/new/file": since + 9, "/old/new/link": since + 9}
+    times = {os.stat(f"{root}{path}", follow_symlinks=False).st_ino: at for path, at in changed.items()}
+    monkeypatch.setattr(marking, "changed_at", lambda seen: times.get(seen.st_ino, 0))
+    found = list(marking.changed_since(str(root), since))
+    assert sorted(found) == [
+        ("/old/new", marking.FOLDER),
+        ("/old/new/file", marking.FILE),
+        ("/old/new/link", marking.ATTRIBUTES),
+    ]
+
+
+def await_marked(marker: marking.Marker) -> None:
+    """Lets it run until it says that it has marked something."""
+    stop = threading.Event()
+    thread = threading.Thread(target=marker.run, args=(stop,))
+    thread.start()
+    try:
+        wait_for("it is said", marker.marked_file.exists, 30)
+    finally:
+        stop.set()
+        thread.join()
+
+
+OWN, OTHER = ["own"], ["other"]
+MARKS = {
+    Standing.SURVIVOR: [("", marking.FOLDER, OTHER), ("/file", marking.FILE, OTHER)],
+    Standing.CHOSEN: [("", marking.FOLDER, OTHER), ("",), ("/file", marking.FILE, OTHER)],
+    Standing.BEHIND: [("", marking.FOLDER, OWN)],
+    Standing.UNKNOWN: [("", marking.DIRTY_FOLDER), ("", marking.NAMES, OTHER), ("/file", marking.FILE)],
+}
+"""Calls of `blame` (three words), `make_dirty` (two) and `clear_dirty` (one). The file blames the other
+copy."""
+
+
+@pytest.mark.parametrize("standing", Standing)
+def test_the_daemon_marks_once_and_says_so(
+    disk: Path, monkeypatch: pytest.MonkeyPatch, standing: Standing
+) -> None:
+    (disk / "brick").mkdir()
+    (disk / "brick/file").write_text("x")
+    said = list[tuple[object, ...]]()
+    monkeypatch.setattr(
+        marking, "names_of", lambda volume, bricks, state: OTHER if brick(2) in bricks else OWN
+    )
+    monkeypatch.setattr(marking, "blames", lambda brick, path, names: path == "/file")
+    for name in ("blame", "make_dirty", "clear_dirty"):
+        monkeypatch.setattr(marking, name, lambda brick, *words: said.append(words))
+    asked, done = disk / "mark.json", disk / "marked"
+    asked.write_text(
+        json.dumps(encode((Marking(Unclean("x1", 0), f"host:{disk}/brick", (brick(2),), standing),)))
+    )
+    await_marked(marking.Marker(disk, "data", asked, done))
+    assert done.read_text() == f"x1 {marking.REPORTED[standing]}"
+    assert said == MARKS[standing]
+
+
+@pytest.mark.parametrize(("number", "expected"), [(1, False), (3, True), (5, False), (6, True)])
+def test_the_last_brick_of_each_set_is_an_arbiter(tmp_path: Path, number: int, expected: bool) -> None:
+    folder = tmp_path / "vols/data"
+    folder.mkdir(parents=True)
+    bricks = "".join(f"brick-{n - 1}=gluster-{n}.x:-data-brick\n" for n in range(1, 7))
+    for arbiters in ("0", "1"):
+        info = f"count=6\nreplica_count=3\narbiter_count={arbiters}\n{bricks}"
+        (folder / "info").write_text(info)
+        assert is_arbiter(tmp_path, "data", f"gluster-{number}.x") is (expected and arbiters == "1")
+
+
+def test_a_copy_whose_place_another_has_taken_lacks_nothing(disk: Path) -> None:
+    """It was away, and waits for leave to start (its node waited for ten minutes)."""
+    bricks = disk / "glusterd/vols/data/bricks"
+    bricks.mkdir(parents=True)
+    (bricks / "gluster-3").write_text("hostname=gluster-3\npath=/data/brick\nbrick-id=data-client-2\n")
+    asked, done = disk / "mark.json", disk / "marked"
+    marking_of_2 = Marking(
+        Unclean("x1", 0), "gluster-3:/data/brick", ("gluster-2:/data/brick",), Standing.SURVIVOR
+    )
+    asked.write_text(json.dumps(encode((marking_of_2,))))
+    await_marked(marking.Marker(disk, "data", asked, done, disk / "glusterd"))
+
+
+def test_what_was_being_created_when_power_went_is_removed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Not what holds anything: a cut cannot leave that without a GFID, so somebody put it there."""
+    for name in ("made/full", "half/inner", "empty"):
+        (tmp_path / "brick" / name).mkdir(parents=True)
+    for name, text in {"half-file": "", "by hand": "x", "made/half": "", "made/file": ""}.items():
+        (tmp_path / "brick" / name).write_text(text)
+    made = {"made", "full", "file"}
+    monkeypatch.setattr(left_by_cut, "gfid_at", lambda place: "x" if Path(place).name in made else "")
+    latest = left_by_cut.remove_half_made(tmp_path, 0)
+    assert 0 <= 1000 * time.time() - latest < 60_000  # noqa: TID251
+    left = {str(path.relative_to(tmp_path / "brick")) for path in (tmp_path / "brick").rglob("*")}
+    assert left == {"made", "made/full", "made/file", "half", "by hand"}
+
+
+def test_what_was_there_long_before_is_not_looked_at(tmp_path: Path) -> None:
+    (tmp_path / "brick/half").mkdir(parents=True)
+    later = os.stat(tmp_path / "brick/half").st_ctime + timedelta(minutes=1).total_seconds()
+    left_by_cut.remove_half_made(tmp_path, later)
+    assert (tmp_path / "brick/half").exists()
+
+
+def test_marks_of_before_the_cut_are_withdrawn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Also of an entry that was marked long before, and whose heal the cut has undone: the index has it."""
+    brick, old = tmp_path / "brick", "aabb0000-0000-0000-0000-000000000000"
+    handle, late = Path(handle_of(str(brick), old)), brick / "late"
+    for file in (handle, late, brick / INDEX / old, brick / INDEX / "xattrop-1"):
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch()
+    blames = {"trusted.gfid": b"x", "trusted.afr.data-client-1": b"\1", "trusted.afr.data-client-2": b"\0"}
+    blames["trusted.afr.data-client-0"] = b"\1"  # against itself, which stays
+    monkeypatch.setattr(os, "listxattr", lambda place, follow_symlinks: list(blames))
+    monkeypatch.setattr(os, "getxattr", lambda place, name, follow_symlinks: blames[name])
+    withdrawn = set[tuple[str, str]]()
+    monkeypatch.setattr(os, "removexattr", lambda place, name, follow_symlinks: withdrawn.add((place, name)))
+    left_by_cut.withdraw_marks(tmp_path, os.stat(late).st_ctime, lambda brick: "data-client-0")
+    mark = "trusted.afr.data-client-1"
+    assert withdrawn == {(str(handle), mark), (str(late), mark), (str(brick), mark)}
