@@ -185,11 +185,11 @@ def test_marks_of_before_the_cut_are_withdrawn(tmp_path: Path, monkeypatch: pyte
         file.parent.mkdir(parents=True, exist_ok=True)
         file.touch()
     blames = {"trusted.gfid": b"x", "trusted.afr.data-client-1": b"\1", "trusted.afr.data-client-2": b"\0"}
-    blames["trusted.afr.data-client-0"] = b"\1"  # against itself, which stays
+    blames["trusted.afr.data-client-0"] = b"\1"
     monkeypatch.setattr(os, "listxattr", lambda place, follow_symlinks: list(blames))
     monkeypatch.setattr(os, "getxattr", lambda place, name, follow_symlinks: blames[name])
     withdrawn = set[tuple[str, str]]()
     monkeypatch.setattr(os, "removexattr", lambda place, name, follow_symlinks: withdrawn.add((place, name)))
-    left_by_cut.withdraw_marks(tmp_path, os.stat(late).st_ctime, lambda brick: "data-client-0")
+    left_by_cut.withdraw_marks(tmp_path, os.stat(late).st_ctime, ["data-client-0"])
     mark = "trusted.afr.data-client-1"
     assert withdrawn == {(str(handle), mark), (str(late), mark), (str(brick), mark)}

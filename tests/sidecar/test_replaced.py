@@ -14,7 +14,7 @@ from gluster_sidecar.memory import Memory
 from gluster_sidecar.model import Blame, Cluster, Unclean
 from gluster_sidecar.planner.guard import why_kept
 from gluster_sidecar.planner.replaced import fenced, stranded
-from gluster_sidecar.planner.unclean import other_is_right
+from gluster_sidecar.planner.unclean import right_bricks
 from gluster_sidecar.report.trouble import troubles
 from gluster_sidecar.settings import Settings
 
@@ -121,5 +121,5 @@ def test_a_replaced_brick_keeps_its_marks_after_a_power_cut() -> None:
     world.blames[2] = {brick(1): Blame(process(1), blamed=False)}
     cluster = reporting(world.cluster(2), 1, marked={"life": Marked.RIGHT})
     cluster = replace(cluster, own=replace(cluster.own, unclean=Unclean("life", 0)))
-    assert other_is_right(cluster)
-    assert not other_is_right(replace(cluster, notes=replace(cluster.notes, replaced=frozenset({brick(2)}))))
+    assert right_bricks(cluster)
+    assert not right_bricks(replace(cluster, notes=replace(cluster.notes, replaced=frozenset({brick(2)}))))

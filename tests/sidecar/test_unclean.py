@@ -7,7 +7,6 @@ from itertools import compress, permutations, product
 
 import pytest
 from gluster_sidecar.contract import Marked
-from gluster_sidecar.documents.reports import format_unclean, parse_unclean
 from gluster_sidecar.model import Blame, Cluster, Marking, Notes, Own, Standing, Unclean
 from gluster_sidecar.planner.unclean import (
     LONGEST,
@@ -15,7 +14,7 @@ from gluster_sidecar.planner.unclean import (
     awaited,
     marked,
     may_start,
-    other_is_right,
+    right_bricks,
     to_mark,
 )
 
@@ -33,6 +32,7 @@ def three(me: int, *cut: int, whole: tuple[int, ...] = (1, 2, 3)) -> Cluster:
         node: replace(
             member,
             brick=brick(node),
+            process=process(node),
             blames={brick(n): Blame(process(n), blamed=False) for n in (1, 2, 3) if n != node},
             caught_up="" if node in cut else WATCH,
             unclean=Unclean(f"life{node}", CUT.since, latest=9 if node == 2 else 5) if node in cut else None,
@@ -50,13 +50,13 @@ def orders(cluster: Cluster) -> dict[int, Standing]:
 
 
 def with_marks(cluster: Cluster, *blames: tuple[int, int]) -> Cluster:
-    """The disk of the first node of each pair blames the second."""
+    """The first node of each pair has reported that the second lacks writes, which knows it."""
     members = dict(cluster.members)
-    for node, member in cluster.members.items():
-        if member.unclean:
-            blamed = frozenset(brick(other) for one, other in blames if one == node)
-            members[node] = replace(member, unclean=replace(member.unclean, blames=blamed))
-    return replace(cluster, members=members, own=replace(cluster.own, unclean=members[cluster.me].unclean))
+    for one, other in blames:
+        blame = {brick(other): Blame(process(other), blamed=True)}
+        members[one] = replace(members[one], blames={**members[one].blames, **blame})
+        members[other] = replace(members[other], caught_up="")
+    return replace(cluster, members=members)
 
 
 def test_a_copy_is_chosen_although_the_leader_has_taken_all_off_its_notes() -> None:
@@ -76,12 +76,11 @@ def test_a_copy_that_is_behind_does_not_blame_the_first_that_returns() -> None:
 
 
 def test_a_blamed_copy_is_not_chosen_for_having_the_latest_change() -> None:
-    """The notes are old if Kubernetes was away while it fell behind."""
-    found = [orders(with_marks(three(me, 1, 2, 3), (1, 2), (3, 2))) for me in (1, 2, 3)]
+    found = [orders(with_marks(three(me, 1, 2, 3, whole=()), (1, 2), (3, 2))) for me in (1, 2, 3)]
     assert found == [{2: Standing.CHOSEN, 3: Standing.CHOSEN}, {1: Standing.BEHIND}, {}]
 
 
-def test_a_new_brick_is_not_chosen_although_the_cut_undid_the_marks_against_it() -> None:
+def test_a_new_brick_is_not_chosen_although_nobody_has_blamed_it_yet() -> None:
     cluster = three(2, 1, 2, 3, whole=())
     unaware = {
         n: replace(cluster.members[n], blames={brick(4 - n): Blame(process(4 - n), blamed=False)})
@@ -104,9 +103,22 @@ def test_whatever_the_marks_and_the_order_of_reports_no_two_copies_overrule_each
         assert not overruled & {(other, one) for one, other in overruled}, marks
 
 
-def test_the_bricks_that_a_disk_blames_reach_the_other_nodes() -> None:
-    unclean = Unclean("life", 5, 7, frozenset({brick(1), brick(3)}))
-    assert parse_unclean(format_unclean(unclean)) == unclean
+def test_of_two_copies_an_old_report_does_not_overrule_a_later_change() -> None:
+    cluster = with_marks(three(1, 1, 2, whole=()), (1, 2))
+    assert orders(replace(cluster, members={n: cluster.members[n] for n in (1, 2)})) == {2: Standing.UNKNOWN}
+
+
+def test_a_copy_that_has_caught_up_does_not_give_way_to_one_cut_copy() -> None:
+    cluster = with_marks(three(1, 2, whole=()), (2, 1))
+    members = {**cluster.members, 1: replace(cluster.members[1], caught_up=WATCH)}
+    assert orders(replace(cluster, members=members)) == {2: Standing.UNKNOWN}
+
+
+def test_nobody_may_start_before_the_copy_that_runs_is_marked_too() -> None:
+    cluster = with_marks(three(2, 2, 3, whole=()), (2, 1), (3, 1))
+    half = {"life3": Marked.RIGHT}
+    assert marked(replace(cluster, own=replace(cluster.own, marked=half))) == {}
+    assert marked(replace(cluster, own=replace(cluster.own, marked={**half, "life2": Marked.RIGHT}))) == half
 
 
 def test_the_copies_that_kept_their_power_tell_what_another_lacks() -> None:
@@ -137,13 +149,13 @@ def test_where_all_lost_power_the_one_with_the_latest_change_is_right() -> None:
     assert awaited(three(2, 1, 2, 3)) == [1, 3]
 
 
-def test_a_copy_that_has_started_after_its_own_cut_tells_nothing_until_it_is_in_sync() -> None:
+def test_a_copy_that_has_started_after_its_own_cut_blames_nobody_until_it_is_in_sync() -> None:
     """Seen on 11.1: it then took itself for one that nobody had told, and blamed the one that was right."""
     waits = three(3, 1, 2, 3)
     assert marked(waits)["life2"] is Marked.BY_OTHERS
     started = replace(waits, own=replace(waits.own, unclean=None, was_cut=True))
-    assert to_mark(started) == ()
-    assert marked(started)["life2"] is Marked.BY_OTHERS
+    assert orders(started) == {2: Standing.BEHIND}
+    assert orders(replace(started, members={n: started.members[n] for n in (2, 3)})) == {}
     members = {**waits.members, 3: replace(waits.members[3], unclean=None, caught_up=WATCH)}
     assert [one.unclean.life for one in to_mark(replace(started, members=members))] == ["life1", "life2"]
 
@@ -163,7 +175,7 @@ def test_a_lost_disk_does_not_keep_the_others_from_being_right() -> None:
     cluster = three(2, 2, 3, whole=(2, 3))
     assert orders(cluster) == {}, "node 1 kept its power, and nobody blames it"
     away = replace(cluster, pods=tuple(replace(pod, ready=pod.node != 1) for pod in cluster.pods))
-    assert orders(away) == {3: Standing.CHOSEN}
+    assert orders(away) == {1: Standing.CHOSEN, 3: Standing.CHOSEN}
 
 
 def test_where_nobody_is_known_to_have_everything_the_copies_are_joined() -> None:
@@ -183,11 +195,11 @@ def test_glusterd_waits_for_all_that_can_tell() -> None:
     told = replace(cluster.members[1], marked={"life3": Marked.BY_OTHERS})
     cluster = replace(cluster, members={**cluster.members, 1: told})
     assert awaited(cluster) == [2]
-    assert not other_is_right(cluster)
+    assert not right_bricks(cluster)
     told = replace(cluster.members[2], marked={"life3": Marked.RIGHT})
     cluster = replace(cluster, members={**cluster.members, 2: told})
     assert awaited(cluster) == []
-    assert other_is_right(cluster)
+    assert right_bricks(cluster) == [brick(2)]
 
 
 def test_a_node_that_is_not_ready_is_not_waited_for_for_ever() -> None:

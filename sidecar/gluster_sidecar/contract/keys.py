@@ -51,9 +51,9 @@ class MemberKey(StrEnum):
     """`StatusKey.WATCH` as it stood when its sidecar last knew that its brick was in sync since its start;
     empty while it is not, or that is not known."""
     UNCLEAN = "unclean"
-    """After its machine lost power: `LIFE SINCE LATEST BRICK...`. These are a word for this start, since when
-    its brick may lack changes (seconds of the epoch), when its latest change was (milliseconds), and the
-    bricks that its disk blames. Empty once the copies that are right have marked what it lacks."""
+    """After its machine lost power: `LIFE SINCE LATEST`. These are a word for this start, since when its
+    brick may lack changes (seconds of the epoch), and when its latest change was (milliseconds). Empty once
+    the copies that are right have marked what it lacks."""
     MARKED = "marked"
     """`LIFE` of each other node for which its own brick needs no mark any more, and a word of `Marked`, one a
     line."""

@@ -28,9 +28,9 @@ from gluster_sidecar.settings import MACHINES, Identity, Settings
 from gluster_sidecar.world import logs
 from gluster_sidecar.world.packet_filter import PacketFilter, machines_rules
 from gluster_sidecar.world.run_files import (
-    OTHER_IS_RIGHT,
     PROBLEM_FILE,
     RESTART_FILE,
+    RIGHT_BRICKS,
     START_FILE,
     UNCLEAN_FILE,
     YIELD,
@@ -45,7 +45,7 @@ from .durable import Durable, life
 from .glusterd import Running, configuration, end_bricks, supervise
 from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
-from .left_by_cut import blamed_bricks, remove_half_made, withdraw_marks
+from .left_by_cut import remove_half_made, withdraw_marks
 from .marking import Marker
 from .own_disk import check_disk, place_state
 from .stranded import Stranded
@@ -75,8 +75,7 @@ def main() -> int:
             latest = remove_half_made(disk, unclean.since)
             # An arbiter has no contents, so it is not right where the others can be.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
-            blames = blamed_bricks(clients(state, settings.volume_name), own_host)
-            unclean = replace(unclean, latest=latest if has_contents else 0, blames=blames)
+            unclean = replace(unclean, latest=latest if has_contents else 0)
     except SettingsError as error:
         for problem in error.problems:
             print(f"gluster daemon: {problem}", file=sys.stderr)
@@ -92,13 +91,13 @@ def main() -> int:
     put(Path(UNCLEAN_FILE), json.dumps(encode(unclean)))
     if unclean:  # the word that an earlier start was given, if the machine kept it
         Path(START_FILE).unlink(missing_ok=True)
-    own_name = partial(client_name, state, settings.volume_name, own_host)
     marker = Marker(disk, settings.volume_name)
     # Already now: copies that lost power together wait for each other.
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     said = await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
-    if unclean and said.get(OTHER_IS_RIGHT):
-        withdraw_marks(disk, unclean.since, own_name)
+    if unclean and (right := str(said.get(RIGHT_BRICKS) or "").split()):
+        known = clients(state, settings.volume_name)
+        withdraw_marks(disk, unclean.since, [name for brick, name in known.items() if brick not in right])
     table = access_rules.table_name(settings.namespace)
     networks = access_rules.parse(settings.client_networks)
     gate = PacketFilter(table, partial(machines_rules, table, networks))
@@ -126,6 +125,7 @@ def main() -> int:
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
     keep_on("what the bricks blame", teller.run, stop, lambda: teller.file.unlink(missing_ok=True))
     if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
+        own_name = partial(client_name, state, settings.volume_name, own_host)
         stranded = Stranded(settings.disk, teller.bricks, own_name)
         keep_on("what only old bricks have", stranded.run, stop, lambda: None)
     left = Unmoved(log_of(settings.volume_name))

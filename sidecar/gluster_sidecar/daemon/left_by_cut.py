@@ -13,13 +13,13 @@ import contextlib
 import logging
 import os
 import stat
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from gluster_sidecar.world.disk import bricks_at
 from gluster_sidecar.world.entries import MARK, gfid_at, handle_of, leads_to_a_directory
 
-from .evidence import DIRTY_INDEX, INDEX, scan
+from .evidence import DIRTY_INDEX, INDEX
 from .marking import changed_at, changed_since
 
 log = logging.getLogger(__name__)
@@ -63,17 +63,11 @@ def _remove(place: str) -> bool:
     return True
 
 
-def blamed_bricks(clients: Mapping[str, str], own_host: str) -> frozenset[str]:
-    """Those that the marks on this node's brick blame. `clients`: as `glusterd_files.clients`."""
-    own = {brick for brick in clients if brick.startswith(f"{own_host}:")}
-    scans = (scan(brick.partition(":")[2]) for brick in own)
-    names = {name for scanned in scans if scanned for name in scanned.blamed}
-    return frozenset(brick for brick, name in clients.items() if name in names) - own
+def withdraw_marks(disk: Path, since: float, spared: Collection[str]) -> None:
+    """Removes AFR's marks from the bricks on the disk, except those against the clients in `spared`.
 
-
-def withdraw_marks(disk: Path, since: float, client_name: Callable[[str], str | None]) -> None:
-    """Of all bricks on the disk: the marks by which they blame others. Only where another copy is known to
-    have everything that this one ever had. `client_name`: of the brick with that path."""
+    Call it only if the other copies are known to be right.
+    """
     with _as_far_as_it_goes(disk):
         for brick in bricks_at(str(disk)):
             listed = {name for folder in (INDEX, DIRTY_INDEX) for name in _names(f"{brick}/{folder}")}
@@ -82,10 +76,10 @@ def withdraw_marks(disk: Path, since: float, client_name: Callable[[str], str | 
             ]
             places = {os.path.realpath(one) if leads_to_a_directory(one) else one for one in handles}
             places |= {brick + path for path, _ in changed_since(brick, since)}
-            count, own = 0, MARK + (client_name(brick) or "")
+            count = 0
             for place in places:
                 with contextlib.suppress(FileNotFoundError):
-                    count += _withdraw(place, own)
+                    count += _withdraw(place, spared)
             log.warning("%s blamed other copies for %d entries before the cut: withdrawn", brick, count)
 
 
@@ -96,10 +90,11 @@ def _names(folder: str) -> list[str]:
         return []
 
 
-def _withdraw(place: str, own: str) -> bool:
-    """Whether it blamed anybody else."""
+def _withdraw(place: str, spared: Collection[str]) -> bool:
+    """Whether it blamed anybody."""
     marks = [name for name in os.listxattr(place, follow_symlinks=False) if name.startswith(MARK)]
-    blames = [mark for mark in marks if mark != own and any(os.getxattr(place, mark, follow_symlinks=False))]
+    marks = [mark for mark in marks if mark.removeprefix(MARK) not in spared]
+    blames = [mark for mark in marks if any(os.getxattr(place, mark, follow_symlinks=False))]
     for mark in blames:
         os.removexattr(place, mark, follow_symlinks=False)
     return bool(blames)

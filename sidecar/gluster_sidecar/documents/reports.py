@@ -65,7 +65,7 @@ def member(item: Object) -> Member | None:
         unhealed=tuple(data.get(MemberKey.UNHEALED, "").splitlines()),
         unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
         stranded=parse_left(data.get(MemberKey.STRANDED, "")) or {},
-        unclean=parse_unclean(data.get(MemberKey.UNCLEAN, "")),
+        unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
         marked=parse_marked(data.get(MemberKey.MARKED, "")),
         knows=_nodes(data.get(MemberKey.KNOWS, "")),
         place=data.get(MemberKey.PLACE) or None,
@@ -122,16 +122,13 @@ def format_unclean(unclean: Unclean | None) -> str:
     >>> format_unclean(Unclean("a1b2c3d4", 1800000000, 1800000009123))
     'a1b2c3d4 1800000000 1800000009123'
     """
-    if unclean is None:
-        return ""
-    return " ".join([unclean.life, str(unclean.since), str(unclean.latest), *sorted(unclean.blames)])
+    return f"{unclean.life} {unclean.since} {unclean.latest}" if unclean else ""
 
 
-def parse_unclean(text: str) -> Unclean | None:
-    """The reverse of `format_unclean`."""
-    life, *words = text.split() or [""]
-    since, latest, *_ = *(count_of(time) or 0 for time in words[:2]), 0, 0
-    return Unclean(life, since, latest, frozenset(words[2:])) if life else None
+def _unclean(text: str) -> Unclean | None:
+    life, *times = text.split() or [""]
+    since, latest, *_ = *(count_of(time) or 0 for time in times), 0, 0
+    return Unclean(life, since, latest) if life else None
 
 
 def _state(text: str | None) -> MemberState:

@@ -47,8 +47,6 @@ class Unclean:
     """Its disk may lack changes that are later, in seconds of the epoch."""
     latest: int = 0
     """When the latest change was that its brick has, in milliseconds of the epoch."""
-    blames: frozenset[str] = frozenset()
-    """Other bricks that the marks on its disk blamed at this start."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,13 +1,14 @@
 """Which copies of a set are right where they differ after a power cut (law 12).
 
 A copy that kept its power and is in sync has everything. If there is none, one copy must be chosen: GlusterFS
-cannot merge a name that stands for different files. Each node decides by itself, from reports that arrive one
-by one. So the choice rests on what cannot change while the nodes wait.
+cannot merge a name that stands for different files. It is the one with the latest change among those that
+were in sync, because it may have taken writes without the others in the end. All of them have what an fsync
+covered before that.
 """
 
 from __future__ import annotations
 
-from gluster_sidecar.model import Cluster, Member
+from gluster_sidecar.model import Blame, Cluster, Member
 
 from .look import is_ready
 
@@ -16,53 +17,66 @@ def right_copies(cluster: Cluster, me: Member, others: list[Member]) -> list[Mem
     """None of them if that is not known."""
     noted = [member for member in (me, *others) if member.brick in cluster.notes.whole]
     kept = [member for member in noted if member.unclean is None and member.caught_up]
-    return kept or _by_evidence(cluster, [me, *others]) or _by_notes(cluster, noted, others)
+    return kept or _by_notes(cluster, noted, others) or _by_reports(cluster, in_set(cluster, [me, *others]))
 
 
-def cut_majority(copies: list[Member]) -> list[Member]:
-    """The copies that wait after a power cut, if they are the majority of their set.
+def in_set(cluster: Cluster, copies: list[Member]) -> list[Member]:
+    """Without nodes that were replaced: their last report still names the set."""
+    return [
+        copy
+        for copy in copies
+        if copy.brick not in cluster.notes.replaced or any(copy.brick in other.blames for other in copies)
+    ]
 
-    Every synced write is then on one of them, which blames the copies that lack it.
-    """
-    cut = [member for member in copies if member.unclean]
-    return cut if 2 * len(cut) > len(copies) else []
+
+def is_majority_cut(copies: list[Member]) -> bool:
+    """Most copies of the set wait after a power cut. So it takes no writes, and they have every synced
+    one."""
+    return 2 * sum(copy.unclean is not None for copy in copies) > len(copies)
 
 
 def accuses(one: Member, other: Member) -> bool:
-    """By the marks on its disk or by its last report. A copy that it never reported on may be new and
-    empty."""
-    if one.node == other.node:
-        return False
-    reported = one.blames.get(other.brick)
-    return reported is None or reported.blamed or bool(one.unclean and other.brick in one.unclean.blames)
+    """By its last report, which stands while its brick is down."""
+    return other.brick in one.blames and one.blames[other.brick].blamed
 
 
-def _by_evidence(cluster: Cluster, copies: list[Member]) -> list[Member]:
-    """Needs no notes: a leader in another set takes all copies off them when it sees their bricks down."""
-    cut = cut_majority(copies)
-    if not cut:
-        return []
-    proven = [member for member in copies if not member.lost and member.brick not in cluster.notes.unproven]
-    clear = [member for member in proven if not any(accuses(one, member) for one in cut)]
-    kept = [m for m in clear if m.unclean is None and m.caught_up and is_ready(cluster.pod(m.node))]
-    return kept or [member for member in _best(cut) if member in clear]
+def latest(copy: Member) -> int:
+    """`Unclean.latest`; 0 for an arbiter, and for a copy that kept its power or has no recent change."""
+    return copy.unclean.latest if copy.unclean else 0
 
 
 def _by_notes(cluster: Cluster, noted: list[Member], others: list[Member]) -> list[Member]:
-    """For copies that accuse each other, as they do when the cut has undone the end of a heal."""
-    # Who was behind before the cut is not asked, or nobody would be right while a disk is lost. But what is
-    # noted may be old, and such a copy have everything by now.
+    # A copy that was behind is not asked, or nobody would be right while a disk is lost. But the notes may be
+    # old, and such a copy may have everything by now.
     behind = [member for member in others if member not in noted and member.unclean is None]
     if any(is_ready(cluster.pod(member.node)) for member in behind) or not all(m.unclean for m in noted):
         return []
-    return _best(noted)
+    return _newest(noted)
 
 
-def _best(cut: list[Member]) -> list[Member]:
-    """The one that wins against each other, if there is one. A third report never reverses a pair."""
-    return [one for one in cut if all(_rank(one, other) >= _rank(other, one) for other in cut)]
+def _by_reports(cluster: Cluster, copies: list[Member]) -> list[Member]:
+    """A leader that kept its power takes the copies off its notes when it sees their bricks down."""
+    if not is_majority_cut(copies):
+        return []
+    clear = [copy for copy in copies if _was_in_sync(cluster, copy, copies)]
+    if kept := [m for m in clear if m.unclean is None and m.caught_up and is_ready(cluster.pod(m.node))]:
+        return kept
+    # Half of the copies can have acknowledged a later write that no report names yet.
+    return [
+        chosen
+        for chosen in _newest([copy for copy in clear if latest(copy)])
+        if 2 * sum(latest(other) > latest(chosen) for other in copies) < len(copies)
+    ]
 
 
-def _rank(one: Member, other: Member) -> tuple[bool, int, int]:
-    """The copy with the latest change may have taken writes alone in the end."""
-    return accuses(one, other), one.unclean.latest if one.unclean else 0, -one.node
+def _was_in_sync(cluster: Cluster, copy: Member, copies: list[Member]) -> bool:
+    """Nobody accuses it, and a majority has said so of its last process. A new, empty brick has no
+    majority."""
+    if copy.lost or copy.brick in cluster.notes.unproven or any(accuses(other, copy) for other in copies):
+        return False
+    clears = sum(other.blames.get(copy.brick) == Blame(copy.process, blamed=False) for other in copies)
+    return 2 * (1 + clears) > len(copies)
+
+
+def _newest(copies: list[Member]) -> list[Member]:
+    return sorted(copies, key=lambda copy: (-latest(copy), copy.node))[:1]

@@ -11,7 +11,7 @@ from gluster_sidecar.contract import Marked
 from gluster_sidecar.model import Cluster, Marking, Member, Standing
 
 from .look import GONE_AFTER, is_ready
-from .right_copy import accuses, cut_majority, right_copies
+from .right_copy import accuses, in_set, is_majority_cut, latest, right_copies
 
 PATIENCE: Final = timedelta(minutes=3)
 """How long a glusterd waits for a copy whose node is not Ready: it may have lost power, too, or be gone for
@@ -77,28 +77,29 @@ def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
 
 
 def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Marking]:
-    right = right_copies(cluster, me, others)
+    right, its_set = right_copies(cluster, me, others), in_set(cluster, [me, *others])
     for other in others:
-        if other.unclean and (standing := _standing(cluster, me, other, right, 1 + len(others))):
+        if other.unclean and (standing := _standing(cluster, me, other, right, its_set)):
             yield Marking(other.unclean, me.brick, (other.brick,), standing)
-    if me.unclean and me in right and (cut := cut_majority([me, *others])):
-        # The cut may have undone the marks against a copy that was behind, and that has its power.
-        behind = tuple(o.brick for o in others if not o.unclean and any(accuses(one, o) for one in cut))
-        if behind:
-            yield Marking(me.unclean, me.brick, behind, Standing.CHOSEN)
+    # The cut may have undone the marks against a copy that was behind, and that does not wait for new ones.
+    rest = tuple(copy.brick for copy in its_set if copy.unclean is None)
+    if me.unclean and latest(me) and me in right and rest and is_majority_cut(its_set):
+        yield Marking(me.unclean, me.brick, rest, Standing.CHOSEN)
 
 
-def _standing(cluster: Cluster, me: Member, cut: Member, right: list[Member], size: int) -> Standing | None:
-    """Of this node's copy beside one that lost power; None: it marks nothing. `size`: of the set."""
+def _standing(
+    cluster: Cluster, me: Member, cut: Member, right: list[Member], its_set: list[Member]
+) -> Standing | None:
+    """Of this node's copy beside one that lost power; None: it marks nothing."""
     if me in right:
         return Standing.CHOSEN if me.unclean else Standing.SURVIVOR
     # Of two copies, one that runs may be taking writes alone.
-    outvoted = size > 2 and me.unclean is None and accuses(cut, me)
+    can_give_way = len(its_set) > 2 and me in its_set and latest(cut) > 0
     if right:
-        is_later = me.unclean and cut.unclean and me.unclean.latest > cut.unclean.latest
-        return Standing.BEHIND if cut in right and (outvoted or is_later) else None
-    if outvoted and not accuses(me, cut):
-        return Standing.BEHIND
+        may_have_more = latest(me) > latest(cut) if me.unclean else is_majority_cut(its_set)
+        return Standing.BEHIND if can_give_way and cut in right and may_have_more else None
+    if can_give_way and not (me.unclean or me.caught_up) and accuses(cut, me) and not accuses(me, cut):
+        return Standing.BEHIND  # a merge would spoil the choice that follows when the next copy is back
     # Once it has started after a cut of its own, what it has tells nothing until it is in sync.
     return None if cluster.own.was_cut and not (me.unclean or me.caught_up) else Standing.UNKNOWN
 
@@ -110,23 +111,23 @@ def marked(cluster: Cluster) -> dict[str, Marked]:
     """
     _, others = copies(cluster) or (None, [])
     asked = {other.unclean.life for other in others if other.unclean}
-    left = asked - {marking.unclean.life for marking in to_mark(cluster)}
+    pending = {marking.unclean.life for marking in to_mark(cluster)}
+    if pending - asked:
+        return {}  # a copy that started now would have quorum together with the one that is not marked yet
+    left = asked - pending
     return {life: cluster.own.marked.get(life, Marked.BY_OTHERS) for life in left}
 
 
-def other_is_right(cluster: Cluster) -> bool:
-    """Where the copies differ, this node's, which lost power, is not right."""
+def right_bricks(cluster: Cluster) -> list[str]:
+    """Those that have marked what this node's copy lost. It withdraws its own marks against them."""
     found, unclean = copies(cluster), cluster.own.unclean
     # The marks of a brick that was replaced are all that tells which writes only it has.
-    if found is None or unclean is None or _was_replaced(cluster, *found):
-        return False
+    if found is None or unclean is None or found[0] not in in_set(cluster, [found[0], *found[1]]):
+        return []
     # If each of two took itself for right and both withdrew their marks, they would differ unnoticed.
-    return any(
-        other.marked.get(unclean.life) is Marked.RIGHT
-        and not (other.unclean and cluster.own.marked.get(other.unclean.life) is Marked.RIGHT)
+    return [
+        other.brick
         for other in found[1]
-    )
-
-
-def _was_replaced(cluster: Cluster, me: Member, others: list[Member]) -> bool:
-    return me.brick in cluster.notes.replaced and not any(me.brick in other.blames for other in others)
+        if other.marked.get(unclean.life) is Marked.RIGHT
+        and not (other.unclean and cluster.own.marked.get(other.unclean.life) is Marked.RIGHT)
+    ]
