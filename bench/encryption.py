@@ -1,5 +1,4 @@
-"""What encryption costs: the same volume through clients with and without it, by turns (`make bench`,
-`encryption`)."""
+"""What the packet filter and encryption cost: one volume, with each of them on and off by turns."""
 
 from __future__ import annotations
 
@@ -8,6 +7,7 @@ import json
 from collections.abc import Callable
 from typing import Final
 
+from gluster_sidecar.access_rules import for_machines, parse, removal
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.profiles import COMMON
 
@@ -24,7 +24,14 @@ from gluster_sidecar.world.certificates import new_authority, new_certificate
 authority = new_authority("bench", Path("/run"))
 print(json.dumps([authority.certificate, "".join(new_certificate(authority, "machine", Path("/run")))]))
 """
-_ENCRYPTED: Final = {"plain": Stage.OFFERED, "encrypted": Stage.USED}
+_OPEN: Final = removal("bench")
+_FILTERED: Final = for_machines("bench", parse(["10.9.1.0/28"]))
+_LAYERS: Final = {
+    "neither": (_OPEN, Stage.OFFERED),
+    "filter": (_FILTERED, Stage.OFFERED),
+    "TLS": (_OPEN, Stage.USED),
+    "both": (_FILTERED, Stage.USED),
+}
 
 
 def compare(pool: Pool, rounds: int, say: Callable[[str], None]) -> None:
@@ -37,12 +44,15 @@ def compare(pool: Pool, rounds: int, say: Callable[[str], None]) -> None:
     pool.create(VOLUME, COMMON)
 
     def through(kind: str, measure: Callable[[Pool, str], dict[str, float]]) -> dict[str, float]:
-        pool.inside(CLIENT, "tee", f"{ENCRYPTION_FOLDER}/stage", text=str(_ENCRYPTED[kind]))
+        rules, stage = _LAYERS[kind]
+        for number in SERVERS:
+            pool.inside(number, "nft", "--file", "-", text=rules)
+        pool.inside(CLIENT, "tee", f"{ENCRYPTION_FOLDER}/stage", text=str(stage))
         return measure(pool, VOLUME)
 
     for title, unit, scale, measure in (
         ("Small files (4 KiB), one process", "operations a second", 1.0, small_files),
         ("Large files", "MB/s", 1e6, large_files),
     ):
-        found = table.in_turn(rounds, {k: functools.partial(through, k, measure) for k in _ENCRYPTED})
+        found = table.in_turn(rounds, {k: functools.partial(through, k, measure) for k in _LAYERS})
         say("\n".join([f"{title}, median of {rounds} rounds:", *table.lines(unit, scale, found), ""]))

@@ -29,6 +29,21 @@ Say = Callable[[str], None]
 
 def run(lab: Lab, seconds: float, seed: str, say: Say) -> Report:
     """On a lab with a healthy cluster and a machine without a brick. Raises LabError if there is none."""
+
+    def faults(clients: crew.Crew) -> Sequence[Happened]:
+        storage = Storage(lab)
+        try:
+            return lanes.run(list(_runners(storage, storage.sets(), clients, seed)), seconds, say)
+        finally:
+            deeds.end_all(lab)
+
+    return under_writers(lab, faults, seed, say)
+
+
+def under_writers(
+    lab: Lab, disturb: Callable[[crew.Crew], Sequence[Happened]], seed: str, say: Say
+) -> Report:
+    """As `run`, with anything in place of the random faults. `disturb` returns the faults that it caused."""
     storage = Storage(lab)
     _wait_until_healthy(storage)
     durability, sets = storage.durability(), storage.sets()
@@ -39,10 +54,7 @@ def run(lab: Lab, seconds: float, seed: str, say: Say) -> Report:
     with crew.at_work(lab, machines, f"chaos-{seed}-{time.monotonic_ns()}") as clients:
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
-        try:
-            happened = lanes.run(list(_runners(storage, sets, clients, seed)), seconds, say)
-        finally:
-            deeds.end_all(lab)
+        happened = disturb(clients)
         say(f"{len(happened)} faults have ended; waiting until all copies are in sync")
         ended = time.monotonic()
         try:

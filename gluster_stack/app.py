@@ -34,14 +34,21 @@ def declare_sample_app(
         image=args.image,
         image_pull_policy=args.image_pull_policy,
         args=list(COMMAND),
-        security_context=core.SecurityContextArgs(allow_privilege_escalation=False),
+        security_context=core.SecurityContextArgs(
+            allow_privilege_escalation=False,
+            read_only_root_filesystem=True,
+            seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
+            # The volume's top folder may belong to another user.
+            capabilities=core.CapabilitiesArgs(drop=["ALL"], add=["DAC_OVERRIDE"]),
+        ),
         volume_mounts=[
             core.VolumeMountArgs(
                 name=_VOLUME,
                 mount_path=MOUNT_POINT,
                 # Should the client on this machine die, the next one's mount reaches this container, too.
                 mount_propagation="HostToContainer",
-            )
+            ),
+            core.VolumeMountArgs(name="tmp", mount_path="/tmp"),
         ],
         readiness_probe=_check(period=5, failures=1),
         # For what propagation cannot mend: a container that is started again gets the mount that is there.
@@ -51,7 +58,10 @@ def declare_sample_app(
     source = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=claim)
     spec = core.PodSpecArgs(
         containers=[app],
-        volumes=[core.VolumeArgs(name=_VOLUME, persistent_volume_claim=source)],
+        volumes=[
+            core.VolumeArgs(name=_VOLUME, persistent_volume_claim=source),
+            core.VolumeArgs(name="tmp", empty_dir=core.EmptyDirVolumeSourceArgs()),
+        ],
         automount_service_account_token=False,
         enable_service_links=False,
         termination_grace_period_seconds=30,

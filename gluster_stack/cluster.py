@@ -10,6 +10,7 @@ from gluster_stack import disks
 from gluster_stack.access import declare_access
 from gluster_stack.app import MOUNT_POINT, declare_sample_app
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
+from gluster_stack.cautions import cautions
 from gluster_stack.checks import Problem, problem, problems, shown
 from gluster_stack.claim import GlusterClaim
 from gluster_stack.client import declare_client_entry
@@ -31,13 +32,6 @@ from gluster_stack.reach import declare_reach
 from gluster_stack.scheduling import declare_scheduling
 
 TYPE: Final = "gluster-stack:index:GlusterCluster"
-
-TWO_COPIES: Final = (
-    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and a"
-    " person has to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
-    " nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy shall hold"
-    " names and attributes only. A volume keeps its kind, so choose before the first `pulumi up`."
-)
 
 
 class GlusterCluster(pulumi.ComponentResource):
@@ -130,8 +124,8 @@ class GlusterCluster(pulumi.ComponentResource):
             last.append(declare_page(name, args, [settled], child))
         last += declare_monitoring(name, args, [settled], child)
         declare_protection(name, args, [*last, *storage.shared, *shared], child)
-        if args.replication == 2:
-            pulumi.warn(TWO_COPIES, self)
+        for caution in cautions(args):
+            pulumi.warn(caution, self)
         server = f"{args.cluster_name}.{args.namespace}.svc.{args.cluster_domain}"
         known = pulumi.Output.from_input
         self.volume_name = known(args.volume_name)

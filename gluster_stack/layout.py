@@ -113,6 +113,10 @@ def reach_policy(namespace: str) -> str:
     return f"{namespace}-gluster-reach"
 
 
+def pods_policy(namespace: str) -> str:
+    return f"{namespace}-gluster-pods"
+
+
 def region(zone: str) -> str:
     """
     >>> region("us-central1-b")

@@ -33,12 +33,14 @@ def only_in(namespace: str) -> meta.LabelSelectorArgs:
     return meta.LabelSelectorArgs(match_labels={"kubernetes.io/metadata.name": namespace})
 
 
-def rule(resources: list[str], operations: list[str]) -> admission.NamedRuleWithOperationsArgs:
+def rule(
+    resources: list[str], operations: list[str], scope: str = "Namespaced"
+) -> admission.NamedRuleWithOperationsArgs:
     """Of requests about resources of the core group."""
     return admission.NamedRuleWithOperationsArgs(
         api_groups=[""],
         api_versions=["v1"],
         operations=operations,
         resources=resources,
-        scope="Namespaced",
+        scope=scope,
     )

@@ -1,7 +1,8 @@
-"""What the sidecars' Role cannot say: that they change only the objects of their own storage cluster.
+"""Admission policies for what RBAC cannot express.
 
-Kubernetes limits a Role to objects by name, and the names of pods are not known beforehand. So whoever took a
-token of the sidecars could delete any pod of the namespace, and change any ConfigMap in it.
+A Role limits verbs and names, but no labels or fields, and the names of pods are not known beforehand. With
+the Role alone, a stolen token of the sidecars could delete any pod of the namespace, or put its own program
+into the privileged template of a node.
 """
 
 from __future__ import annotations
@@ -9,28 +10,61 @@ from __future__ import annotations
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, NODE_LABEL
+from gluster_sidecar.contract import CLUSTER_LABEL, NODE_LABEL, controller_name
 from pulumi_kubernetes.admissionregistration import v1 as admission
+from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import access, layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.guard import GUARDED
 from gluster_stack.policy import declare_policy, only_in, rule
 
 OWN: Final = "the sidecars change only objects of their own storage cluster"
-NODES: Final = "of pods the sidecars delete only those of nodes"
+NODES: Final = "the sidecars delete only the pods of nodes"
+GUARDS: Final = "the sidecars change only the annotations of controllers and claims"
+RELEASED: Final = "the sidecars only free a released volume for the same claim"
+IMPOSTOR: Final = f"only a node's controller may give a pod the label {NODE_LABEL}"
+CONTROLLERS: Final = [
+    "system:serviceaccount:kube-system:replication-controller",
+    "system:kube-controller-manager",
+]
+"""Who creates the pods of a ReplicationController, with and without `--use-service-account-credentials`."""
+_METADATA: Final = ("metadata.?labels", "metadata.?ownerReferences", "metadata.?finalizers")
 
 
 def declare_reach(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """The policy and its binding."""
+    """Declares both policies and their bindings."""
+    labels = layout.cluster_labels(args.cluster_name)
+    return (
+        *declare_policy(
+            f"{name}-reach", layout.reach_policy(args.namespace), labels, _of_sidecars(args), opts
+        ),
+        *declare_policy(
+            f"{name}-pods", layout.pods_policy(args.namespace), labels, _of_node_pods(args), opts
+        ),
+    )
+
+
+def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
     account = f"system:serviceaccount:{args.namespace}:{access.NAME}"
     before, after = (_own(which, args.cluster_name) for which in ("oldObject", "object"))
-    of_a_node = f"'{NODE_LABEL}' in oldObject.metadata.labels"
-    spec = admission.ValidatingAdmissionPolicySpecArgs(
+    own = f"(request.operation == 'CREATE' || {before}) && (request.operation == 'DELETE' || {after})"
+    same_volume = _unchanged(
+        *_METADATA,
+        *("spec.?claimRef.?name", "spec.?claimRef.?namespace", "spec.?mountOptions"),
+        "spec.?persistentVolumeReclaimPolicy",
+    )
+    return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
         match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule(["configmaps"], ["CREATE", "UPDATE", "DELETE"]), rule(["pods"], ["DELETE"])],
+            resource_rules=[
+                rule(["configmaps"], ["CREATE", "UPDATE", "DELETE"]),
+                rule(["pods"], ["DELETE"]),
+                rule([*GUARDED], ["UPDATE"]),
+                rule(["persistentvolumes"], ["UPDATE"], "Cluster"),
+            ],
             match_policy="Equivalent",
             namespace_selector=only_in(args.namespace),
         ),
@@ -40,21 +74,50 @@ def declare_reach(
             )
         ],
         validations=[
-            admission.ValidationArgs(
-                expression=f"(request.operation == 'CREATE' || {before})"
-                f" && (request.operation == 'DELETE' || {after})",
-                message=OWN,
-                reason="Forbidden",
-            ),
-            admission.ValidationArgs(
-                expression=f"request.resource.resource != 'pods' || {of_a_node}",
-                message=NODES,
-                reason="Forbidden",
+            _require(["configmaps", "pods"], own, OWN),
+            _require(["pods"], f"'{NODE_LABEL}' in oldObject.metadata.labels", NODES),
+            _require([*GUARDED], _unchanged("spec", *_METADATA), GUARDS),
+            _require(
+                ["persistentvolumes"], f"oldObject.status.phase == 'Released' && {same_volume}", RELEASED
             ),
         ],
     )
-    labels = layout.cluster_labels(args.cluster_name)
-    return declare_policy(f"{name}-reach", layout.reach_policy(args.namespace), labels, spec, opts)
+
+
+def _of_node_pods(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    """Sidecars and clients find a node by the labels of its pod. A copy of them would redirect its
+    traffic."""
+    label = f"metadata.?labels[?'{NODE_LABEL}']"
+    prefix = controller_name(0).removesuffix("0")
+    by_its_controller = (
+        f"request.userInfo.username in {CONTROLLERS}"
+        f" && object.metadata.?generateName.orValue('') == '{prefix}' + object.{label}.orValue('') + '-'"
+    )
+    allowed = f"request.operation == 'CREATE' ? {by_its_controller} : {_unchanged(label)}"
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[rule(["pods"], ["CREATE", "UPDATE"])],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+            object_selector=meta.LabelSelectorArgs(
+                match_expressions=[meta.LabelSelectorRequirementArgs(key=NODE_LABEL, operator="Exists")]
+            ),
+        ),
+        # Some small distributions run their controllers as an administrator.
+        validations=[
+            _require(["pods"], f"'system:masters' in request.userInfo.groups || ({allowed})", IMPOSTOR)
+        ],
+    )
+
+
+def _require(resources: list[str], condition: str, message: str) -> admission.ValidationArgs:
+    expression = f"!(request.resource.resource in {resources}) || ({condition})"
+    return admission.ValidationArgs(expression=expression, message=message, reason="Forbidden")
+
+
+def _unchanged(*fields: str) -> str:
+    return " && ".join(f"object.{field} == oldObject.{field}" for field in fields)
 
 
 def _own(which: str, cluster_name: str) -> str:

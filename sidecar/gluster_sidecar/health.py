@@ -2,23 +2,17 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from typing import Final
 
 from . import exposition
 from .contract import HEALTH_PORT
 from .metrics import Samples, Tally
 from .report import Readiness
-from .world.bounded_server import BoundedServer
+from .world.bounded_server import serve_text
 
-MOST_CALLERS: Final = 32
-"""The port is open to the machine's whole network. Kubelet asks one probe at a time; who scrapes and who
-looks come beside it."""
-IDLE_SECONDS: Final = 5
-"""A caller that says nothing for so long is hung up on."""
 STUCK_SECONDS: Final = 600
 """A cycle may last several gluster commands of 120 s each; beyond this the loop hangs."""
 STALE_SECONDS: Final = 300
@@ -64,20 +58,4 @@ def serve(health: Health, port: int = HEALTH_PORT, *, look_seconds: float = 3600
 
     `look_seconds`: how often the thread looks whether it shall end, if nobody asks it anything.
     """
-
-    class Handler(BaseHTTPRequestHandler):
-        timeout = IDLE_SECONDS
-
-        def do_GET(self) -> None:
-            status, text = health.answer(self.path)
-            self.send_response(status)
-            self.send_header("Content-Type", "text/plain; charset=utf-8")
-            self.end_headers()
-            self.wfile.write(text.encode())
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Probes are not news."""
-
-    server = BoundedServer(("", port), Handler, MOST_CALLERS)
-    threading.Thread(target=server.serve_forever, args=(look_seconds,), name="health", daemon=True).start()
-    return server
+    return serve_text(port, health.answer, look_seconds)

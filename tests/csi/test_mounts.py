@@ -184,11 +184,19 @@ def test_a_volume_that_is_not_there_is_not_found_and_leaves_nothing(pods: Any) -
     assert not pod.is_there()
 
 
-def test_a_target_elsewhere_is_refused(driver: Driver) -> None:
+@pytest.mark.parametrize(
+    "target",
+    [
+        "/etc/mount",
+        "/var/lib/kubelet/pki",
+        "/var/lib/kubelet/pods/x/volumes/kubernetes.io~secret/token",
+        "/var/lib/kubelet/pods/x/volumes/kubernetes.io~csi/../kubernetes.io~secret",
+        "/var/lib/kubelet/pods/x/volumes/kubernetes.io~csi/pv/mount/link",
+    ],
+)
+def test_a_target_elsewhere_is_refused(driver: Driver, target: str) -> None:
     for call in (driver.publish, driver.unpublish):
-        assert "not below" in refused(STATUS.INVALID_ARGUMENT, call, target_path="/etc/mount")
-        target = "/var/lib/kubelet/pods/../../../etc"
-        assert "not below" in refused(STATUS.INVALID_ARGUMENT, call, target_path=target)
+        assert "not directly below" in refused(STATUS.INVALID_ARGUMENT, call, target_path=target)
 
 
 def test_somebody_elses_mount_is_left_alone(machine: Machine, driver: Driver) -> None:

@@ -22,7 +22,7 @@ from lab.tools import programs
 from tests.csi.machine import Machine, running
 
 pytestmark = pytest.mark.lab
-PLACE = "/var/lib/kubelet/pods/sanity"
+PLACE = "/var/lib/kubelet/pods/sanity/volumes/kubernetes.io~csi"
 MEANT = "Node Service|Identity Service"
 
 

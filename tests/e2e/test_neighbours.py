@@ -10,12 +10,25 @@ import json
 from typing import Any
 
 import pytest
-from gluster_sidecar.contract import BRICK_PORT_FIRST, CLUSTER_LABEL, GLUSTERD_PORT, HEALTH_PORT
+from gluster_sidecar.contract import (
+    BRICK_PORT_FIRST,
+    CLUSTER_LABEL,
+    GLUSTERD_PORT,
+    HEALTH_PORT,
+    KIND_LABEL,
+    NODE_LABEL,
+    PAGE_PORT,
+    PLUGIN_HEALTH_PORT,
+    Kind,
+    volume_name,
+)
+from gluster_sidecar.world.bounded_server import MOST_CALLERS
 
+from gluster_stack import reach
 from lab.addresses import node_address
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack
+from tests.e2e.bench import Stack, wait_for
 
 pytestmark = pytest.mark.lab
 
@@ -66,14 +79,16 @@ def test_a_flood_of_connections_from_a_pod_harms_nobody(cluster: Stack, apps: An
     writer = apps("writer").write(machine=machine).ready()
     flood = apps("flood").sleep(machine=machine).ready()
     before, victim = since_ready(cluster), node_address(cluster.machine(cluster.pod(1)))
-    floods = " & ".join(
-        f"python3 -c '{FLOOD}' {victim} {port} 300 > /tmp/{port}"
-        for port in (GLUSTERD_PORT, BRICK_PORT_FIRST, HEALTH_PORT)
-    )
+    targets = dict.fromkeys((GLUSTERD_PORT, BRICK_PORT_FIRST, HEALTH_PORT), victim)
+    for port, name in ((PLUGIN_HEALTH_PORT, "gluster-csi"), (PAGE_PORT, "gluster-page")):
+        targets[port] = cluster.kubectl(
+            "get", "pods", "-l", f"name={name}", "-o", "jsonpath={.items[0].status.podIP}"
+        )
+    floods = " & ".join(f"python3 -c '{FLOOD}' {to} {port} 300 > /tmp/{port}" for port, to in targets.items())
     flood.shell(f"{floods} & wait")
-    reached = {port: int(flood.shell(f"cat /tmp/{port}")) for port in (GLUSTERD_PORT, BRICK_PORT_FIRST)}
-    assert reached == {GLUSTERD_PORT: 0, BRICK_PORT_FIRST: 0}
-    assert int(flood.shell(f"cat /tmp/{HEALTH_PORT}")) >= 300, "everybody may ask how a node is"
+    reached = {port: int(flood.shell(f"cat /tmp/{port}")) for port in targets}
+    assert {port for port, count in reached.items() if not count} == {GLUSTERD_PORT, BRICK_PORT_FIRST}
+    assert all(count > MOST_CALLERS for count in reached.values() if count), "the limits were reached"
     assert since_ready(cluster) == before, "the kubelet was answered in time"
     writer.writes_on()
     assert writer.errors() == []
@@ -96,3 +111,63 @@ def test_who_has_the_sidecars_token_changes_nothing_of_others(cluster: Stack) ->
                 cluster.kubectl(AS_A_SIDECAR, *attempt)
     finally:
         cluster.kubectl("delete", "configmap", "mine")
+
+
+def test_the_sidecars_token_runs_no_program_and_takes_no_disk(cluster: Stack) -> None:
+    owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "gone", "uid": "0"}
+    attempts: list[tuple[str, object, str]] = [
+        ("rc/gluster-1", {"spec": {"template": {"spec": {"hostPID": True}}}}, reach.GUARDS),
+        ("pvc/gluster-1", {"metadata": {"ownerReferences": [owner]}}, reach.GUARDS),
+        (f"pv/{volume_name(1, NAMESPACE)}", {"spec": {"claimRef": {"name": "mine"}}}, reach.RELEASED),
+    ]
+    for name, change, refusal in attempts:
+        with pytest.raises(LabError, match=refusal):
+            _patch_as_sidecar(cluster, name, change)
+    _patch_as_sidecar(cluster, "rc/gluster-1", {"metadata": {"annotations": {"allowed": "yes"}}})
+
+
+def _patch_as_sidecar(stack: Stack, name: str, change: object) -> None:
+    """`kubectl patch` reads the object first, which the sidecars may not. The group adds that right;
+    admission policies apply to it all the same."""
+    who = (AS_A_SIDECAR, "--as-group=system:masters")
+    stack.kubectl(*who, "patch", name, "--dry-run=server", "--type=merge", "-p", json.dumps(change))
+
+
+def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
+    """Neither by itself nor through a controller, not even for a user who may edit the namespace."""
+    cluster.kubectl("create", "role", "editor", "--verb=create,get,patch", "--resource=pods")
+    cluster.kubectl("create", "rolebinding", "editor", "--role=editor", "--user=editor")
+    run = ("run", "copy", "--image=gluster-stack:dev", "--dry-run=server")
+    copied = f"--labels=role=gluster,environment=test,{NODE_LABEL}=1"
+    try:
+        cluster.kubectl("--as=editor", *run)
+        for attempt in (
+            ("--as=editor", *run, copied),
+            ("--as=editor", "label", "pod", cluster.app_pod(), f"{NODE_LABEL}=1", "--dry-run=server"),
+            (f"--as={reach.CONTROLLERS[0]}", *run, copied),
+        ):
+            with pytest.raises(LabError, match=reach.IMPOSTOR):
+                cluster.kubectl(*attempt)
+    finally:
+        cluster.kubectl("delete", "role,rolebinding", "editor")
+
+
+def test_config_maps_with_copied_labels_give_no_orders(cluster: Stack) -> None:
+    before = since_ready(cluster), cluster.data("gluster-status", "bricks")
+    forged = {
+        "zz-plan": (Kind.PLAN, {"nodes": "7,8"}),
+        "zz-member": (Kind.MEMBER, {"node": "1", "lost": before[1].split()[1]}),
+        "zz-broken": (Kind.MEMBER, {}),
+    }
+    try:
+        for name, (kind, data) in forged.items():
+            meta = {"name": name, "labels": {CLUSTER_LABEL: "glusterfs-cluster", KIND_LABEL: kind}}
+            one = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": data}
+            cluster.lab.kubectl("create", "-f", "-", stdin=json.dumps(one))
+        wait_for(
+            "the leader has read the last", lambda: "zz-broken" in cluster.data("gluster-status", "trouble")
+        )
+        assert cluster.settled() == "1,2"
+        assert (since_ready(cluster), cluster.data("gluster-status", "bricks")) == before
+    finally:
+        cluster.kubectl("delete", "configmap", *forged, "--ignore-not-found")

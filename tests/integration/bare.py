@@ -9,15 +9,18 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from gluster_sidecar.access_rules import table_name
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.profiles import COMMON
 from gluster_sidecar.world.gluster import READ_SECONDS
-from gluster_sidecar.world.run_files import START_FILE, UNCLEAN_FILE
+from gluster_sidecar.world.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
 
 from tests.integration.pool import LOCAL_HOSTS, Pool, address, once_unlocked, unstarted, wait_for
 from tests.integration.seen import answers
 from tests.simulation.pool import host
 
+TABLE = f"inet {table_name('default')}"
+"""The packet filter of a node."""
 KNOWN_FILE = "/etc/known.json"
 SPOKEN = (
     f"until test -e {UNCLEAN_FILE}; do sleep 0.1; done; cat {KNOWN_FILE} > {START_FILE}.new ||"
@@ -98,3 +101,12 @@ class NodeGluster:
         if root.findtext("opRet") != "0":
             raise ActionError(f"{' '.join(words)}: {root.findtext('opErrstr') or text}")
         return root
+
+
+def listed(*addresses: str) -> str:
+    """Writes, as a sidecar does, whose machines are the cluster's."""
+    lines = "".join(f"{one}\\n" for one in addresses)
+    return (
+        f'mkdir -p /run/gluster-sidecar; printf "{lines}" > {MACHINES_FILE}.new;'
+        f" mv {MACHINES_FILE}.new {MACHINES_FILE}"
+    )

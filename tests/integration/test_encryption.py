@@ -32,7 +32,7 @@ pytestmark = pytest.mark.lab
 
 HELLO = (_LAST_FRAGMENT | len(_CALL)).to_bytes(4, "big") + _CALL
 KNOCK = """
-import json, os, socket, ssl, sys
+import contextlib, json, os, socket, ssl, sys
 from pathlib import Path
 from gluster_sidecar.world import certificates as made
 from gluster_sidecar.world.certificates import Pair
@@ -50,6 +50,24 @@ if how != "plain":
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if how != "nameless":
         context.load_cert_chain(place / "own")
+    if how == "replayed":
+        sent, incoming, outgoing = b"", ssl.MemoryBIO(), ssl.MemoryBIO()
+        session = context.wrap_bio(incoming, outgoing)
+        for step in (session.do_handshake, lambda: session.write(bytes.fromhex(hello)), session.read):
+            while True:
+                try:
+                    step()
+                    break
+                except ssl.SSLWantReadError:
+                    one.sendall(part := outgoing.read())
+                    sent += part
+                    assert incoming.write(one.recv(65536)), "the recorded call is answered"
+        one = socket.create_connection(where, 60)
+        one.sendall(sent)
+        with contextlib.suppress(ConnectionResetError):
+            while one.recv(65536):  # times out if the server keeps the connection
+                pass
+        sys.exit(print("refused"))
     one = context.wrap_socket(one)
 try:
     one.sendall(bytes.fromhex(hello))
@@ -125,6 +143,7 @@ def test_no_key_is_on_a_disk_or_in_a_log(encrypted: Pool) -> None:
         ("nameless", "refused"),
         ("foreign", "refused"),
         ("expired", "refused"),
+        ("replayed", "refused"),
     ],
 )
 def test_only_who_has_a_certificate_of_the_cluster_is_heard(encrypted: Pool, how: str, answer: str) -> None:

@@ -8,19 +8,17 @@ from collections.abc import Iterator
 from functools import partial
 
 import pytest
-from gluster_sidecar.access_rules import for_pods, parse, pods_table_name, table_name
+from gluster_sidecar.access_rules import for_pods, parse, pods_table_name
 from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT
 from gluster_sidecar.daemon.service import _CALL, _LAST_FRAGMENT
-from gluster_sidecar.world.run_files import MACHINES_FILE
 
-from tests.integration.bare import HOSTS, SPOKEN, power_on
+from tests.integration.bare import HOSTS, SPOKEN, TABLE, listed, power_on
 from tests.integration.pool import HUB, Pool, address, run, unstarted, wait_for
 from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 
 MACHINES = (address(1), address(2))
-TABLE = f"inet {table_name('default')}"
 
 MASKED = (
     "table ip masked { chain postrouting"
@@ -72,15 +70,6 @@ with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as one:
     print(one.recv(99).decode())
 """
 """As names are looked up."""
-
-
-def listed(*addresses: str) -> str:
-    """Writes, as a sidecar does, whose machines are the cluster's."""
-    lines = "".join(f"{one}\\n" for one in addresses)
-    return (
-        f'mkdir -p /run/gluster-sidecar; printf "{lines}" > {MACHINES_FILE}.new;'
-        f" mv {MACHINES_FILE}.new {MACHINES_FILE}"
-    )
 
 
 @pytest.fixture(scope="module")

@@ -12,6 +12,7 @@ import pytest
 from gluster_sidecar import health
 from gluster_sidecar.health import Health
 from gluster_sidecar.report import Readiness
+from gluster_sidecar.world.bounded_server import MOST_CALLERS
 
 
 @pytest.fixture
@@ -37,7 +38,7 @@ def test_idle_connections_cost_a_bounded_number_of_threads_and_probes_get_throug
     before = threading.active_count()
     callers = [socket.create_connection(("127.0.0.1", server.server_port)) for _ in range(300)]
     try:
-        assert threading.active_count() - before <= health.MOST_CALLERS
+        assert threading.active_count() - before <= MOST_CALLERS
         assert answers(server), "while all of them are open"
     finally:
         for caller in callers:

@@ -353,7 +353,7 @@ def test_a_namespace_of_its_own_takes_privileged_pods_and_goes_last(four: Record
 
 
 def test_the_sidecars_change_only_objects_with_the_label_of_their_cluster(odd: Recording) -> None:
-    """tests/e2e/test_pods.py has the API server refuse the others."""
+    """tests/e2e/test_neighbours.py has the API server refuse the others."""
     policy = odd.one(GUARD_POLICY, "gluster-reach")
     (who,) = policy.object["spec"]["matchConditions"]
     assert who["expression"].endswith("'system:serviceaccount:storage:gluster-sidecar'")

@@ -10,7 +10,7 @@ import os
 import signal
 import sys
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -23,6 +23,7 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.errors import SettingsError
 from gluster_sidecar.settings import Settings
+from gluster_sidecar.world.bounded_server import serve_text
 
 from . import link, serve
 from .errors import Refusal
@@ -72,7 +73,7 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     identity, node = Identity(name, ask), Node(machine, settings.volume_name, ask)
     socket = folder / CSI_SOCKET
     servers = [serve.server(socket, serve.csi_services(identity, node))]
-    health = _health(ask)
+    health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
     registration = serve.registration_services(name, str(socket), heard)
     servers.append(serve.server(Path(registration_socket(settings.namespace, kubelet)), registration))
     log.info("driver %s on %s", name, machine)
@@ -85,30 +86,16 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     return 1 if refused else 0
 
 
-def _health(ask: link.Method) -> ThreadingHTTPServer:
-    """/healthz: this process turns; /readyz: the holder on this machine answers, too."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            status, text = 200, "ok\n"
-            if self.path == "/readyz":
-                try:
-                    ask(link.PING)
-                except Refusal as refusal:
-                    status, text = 503, f"{refusal}\n"
-            elif self.path != "/healthz":
-                status, text = 404, "known: /healthz /readyz\n"
-            self.send_response(status)
-            self.end_headers()
-            self.wfile.write(text.encode())
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Probes are not news."""
-
-    server = ThreadingHTTPServer(("", PLUGIN_HEALTH_PORT), Handler)
-    server.daemon_threads = True
-    threading.Thread(target=server.serve_forever, name="health", daemon=True).start()
-    return server
+def _health(ask: link.Method, path: str) -> tuple[int, str]:
+    """/healthz: this process runs; /readyz: the holder on this machine answers, too."""
+    if path == "/readyz":
+        try:
+            ask(link.PING)
+        except Refusal as refusal:
+            return 503, f"{refusal}\n"
+    elif path != "/healthz":
+        return 404, "known: /healthz /readyz\n"
+    return 200, "ok\n"
 
 
 if __name__ == "__main__":

@@ -15,9 +15,11 @@ import contextlib
 import hashlib
 import logging
 import os
+import re
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from typing import Final
 
 from gluster_sidecar.world import filesystem
 
@@ -29,9 +31,13 @@ from .request import Use
 
 log = logging.getLogger(__name__)
 
+PUBLISHED: Final = r"pods/[^/]+/volumes/kubernetes\.io~csi/[^/]+/[^/]+"
+"""Where the kubelet publishes CSI volumes, below its folder. Its keys and the pods' Secrets are there,
+too."""
+
 
 class Targets:
-    """Thread-safe. `folder`: all of them are below it. `remounted`: called for each that is shown again."""
+    """Thread-safe. `folder`: the kubelet's. `remounted`: called for each that is shown again."""
 
     def __init__(self, record: Record, folder: str, remounted: Callable[[Use], None]) -> None:
         self.record = record
@@ -43,8 +49,11 @@ class Targets:
     @contextmanager
     def alone(self, target: str, seconds: float = 0.0) -> Iterator[None]:
         """One call at a time for one target, waited for so long. Raises Refusal."""
-        if not target.startswith(self._folder) or ".." in target.split("/"):
-            raise Refusal(Code.INVALID_ARGUMENT, f"target path {target} is not below {self._folder}")
+        if not re.fullmatch(re.escape(self._folder) + PUBLISHED, target) or {".", ".."} & {
+            *target.split("/")
+        }:
+            where = f"{self._folder}pods/POD/volumes/kubernetes.io~csi/VOLUME"
+            raise Refusal(Code.INVALID_ARGUMENT, f"target path {target} is not directly below {where}")
         with self._freed:
             if not self._freed.wait_for(lambda: target not in self._busy, seconds):
                 raise Refusal(Code.ABORTED, f"another call for {target} is under way")

@@ -5,11 +5,16 @@ from __future__ import annotations
 import contextlib
 import socket
 import threading
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Final
 
 FREED_SECONDS: Final = 1.0
 """So long an answer that is broken off may take to end."""
+MOST_CALLERS: Final = 32
+"""Of a health port. The kubelet sends one probe at a time; Prometheus and operators come beside it."""
+IDLE_SECONDS: Final = 5
+"""A health port hangs up on a caller that says nothing for so long."""
 
 
 class BoundedServer(ThreadingHTTPServer):
@@ -44,3 +49,27 @@ class BoundedServer(ThreadingHTTPServer):
         finally:
             self._open.pop(request, None)
             self._slots.release()
+
+
+def serve_text(port: int, answer: Callable[[str], tuple[int, str]], look_seconds: float) -> BoundedServer:
+    """Serves a health port in a thread until `shutdown()`, which takes up to `look_seconds`.
+
+    `answer` returns status and text for a path. Raises OSError if the port is taken.
+    """
+
+    class Handler(BaseHTTPRequestHandler):
+        timeout = IDLE_SECONDS
+
+        def do_GET(self) -> None:
+            status, text = answer(self.path)
+            self.send_response(status)
+            self.send_header("Content-Type", "text/plain; charset=utf-8")
+            self.end_headers()
+            self.wfile.write(text.encode())
+
+        def log_message(self, format: str, *args: object) -> None:
+            """Probes are not logged."""
+
+    server = BoundedServer(("", port), Handler, MOST_CALLERS)
+    threading.Thread(target=server.serve_forever, args=(look_seconds,), name="health", daemon=True).start()
+    return server

@@ -1,0 +1,36 @@
+"""Warnings about settings that are allowed, but have a risk that is easy to miss."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gluster_sidecar.contract import ENCRYPTED
+from gluster_sidecar.settings import MACHINES
+
+from gluster_stack.args import GlusterClusterArgs
+
+TWO_COPIES: Final = (
+    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and a"
+    " person has to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
+    " nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy shall hold"
+    " names and attributes only. A volume keeps its kind, so choose before the first `pulumi up`."
+)
+OUTSIDE_CLIENTS: Final = (
+    "encryption is tls, and clientNetworks is set: clients outside of the cluster have no certificate, and"
+    " are refused. If you have such clients, run `pulumi config set encryption none`."
+)
+UNFILTERED_PODS: Final = (
+    "clientNodeSelector is set: the other machines do not filter their pods. If your pod network hides pods"
+    " behind the address of their machine, they can read and change all files. `pulumi config set encryption"
+    " tls` keeps them out."
+)
+
+
+def cautions(args: GlusterClusterArgs) -> Iterator[str]:
+    if args.replication == 2:
+        yield TWO_COPIES
+    if args.encryption == ENCRYPTED and args.client_networks:
+        yield OUTSIDE_CLIENTS
+    if args.encryption != ENCRYPTED and args.access == MACHINES and args.client_node_selector:
+        yield UNFILTERED_PODS

@@ -1,0 +1,90 @@
+"""Encryption on the lab: migration and rotation under the chaos writers, then growth and shrink."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator, Sequence
+
+import pytest
+from gluster_sidecar.contract import AUTHORITY, CERTIFICATE, ENCRYPTION_FOLDER, KEY, SINCE
+from gluster_sidecar.keys import TURN_SECONDS
+
+from chaos.crew import Crew
+from chaos.journal import LEAST_PAUSE
+from chaos.lanes import Happened
+from chaos.run import under_writers
+from tests.e2e.bench import Stack, wait_for
+from tests.e2e.clients import pod_on
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+
+def without_an_error(stack: Stack, name: str, change: Callable[[Crew], None]) -> None:
+    """Makes the change under the writers, and prints their longest pause."""
+
+    def disturb(clients: Crew) -> Sequence[Happened]:
+        change(clients)
+        return ()
+
+    report = under_writers(stack.lab, disturb, name, print)
+    pauses = [end - begin for writer in report.writers for begin, end in writer.pauses]
+    print(
+        report.summary(),
+        f"longest pause: {max(pauses):.1f} s" if pauses else f"no pause of {LEAST_PAUSE:.0f} s",
+        sep="; ",
+    )
+    assert report.well, report.summary()
+    assert [writer.failed for writer in report.writers if writer.failed] == []
+
+
+def test_a_cluster_in_use_is_moved_to_tls(cluster: Stack) -> None:
+    def migrate(_: Crew) -> None:
+        cluster.set(encryption="tls")
+        cluster.up()
+        stages = lambda: {cluster.data(f"gluster-member-{n}", "encryption") for n in (1, 2)}  # noqa: E731
+        wait_for("plain connections are refused", lambda: stages() == {"required"})
+
+    without_an_error(cluster, "migration", migrate)
+
+
+def test_the_authority_and_all_certificates_are_replaced(cluster: Stack) -> None:
+    """By the command of docs/security.md. The test shortens the waits by backdating the Secret."""
+
+    def backdate(turns: int) -> None:
+        since = str(int(time.time()) - turns * TURN_SECONDS - 1)  # noqa: TID251
+        cluster.kubectl("patch", "secret", AUTHORITY, "-p", json.dumps({"stringData": {SINCE: since}}))
+
+    def rotate(clients: Crew) -> None:
+        pods = [*cluster.pods(), *(pod_on(cluster, "gluster-client", one.machine) for one in clients.writers)]
+
+        def each(command: str) -> Iterator[str]:
+            script = f"cd {ENCRYPTION_FOLDER}; {command}"
+            return (cluster.kubectl("exec", pod, "--", "sh", "-c", script).strip() for pod in pods)
+
+        def await_trust(count: str) -> None:
+            wait_for(f"all trust {count}", lambda: all(n == count for n in each("grep -c BEGIN ca.pem")), 600)
+
+        old = set(each("sha256sum own.pem"))
+        gone = [{"op": "remove", "path": f"/data/{key}"} for key in (CERTIFICATE, KEY)]
+        cluster.kubectl("patch", "secret", AUTHORITY, "--type=json", "-p", json.dumps(gone))
+        await_trust("2")
+        backdate(1)
+        wait_for("all have new certificates", lambda: old.isdisjoint(each("sha256sum own.pem")), 600)
+        backdate(2)
+        await_trust("1")
+
+    without_an_error(cluster, "rotation", rotate)
+
+
+def test_an_encrypted_cluster_grows_and_shrinks(cluster: Stack) -> None:
+    cluster.app(
+        "cd /mnt/glusterfs && rm -rf chaos-* && mkdir tls && for i in $(seq 60); do echo $i > tls/$i; done"
+    )
+    for count in (4, 2):
+        cluster.set(nodeCount=count)
+        cluster.up()
+        wait_for(
+            "the data is spread", lambda n=count: len(cluster.data("gluster-status", "balanced").split()) == n
+        )  # type: ignore[misc]
+        assert cluster.app("cat /mnt/glusterfs/tls/* | sort -n").split() == [str(i) for i in range(1, 61)]
