@@ -209,7 +209,7 @@ class Observer:
             certificate_ends=keys.ends(encrypted),
             plain=plain_before | plain,
             plain_before=plain_before,
-            was_cut=unclean is not None,
+            was_cut=unclean is not None if stopped else None,
             marked=parse_marked(daemon_note(self.run_directory, MARKED_FILE) or ""),
             unmoved=tuple(json.loads(daemon_note(self.run_directory, UNMOVED_FILE) or "[]")),
             stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),

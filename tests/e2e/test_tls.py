@@ -81,10 +81,12 @@ def test_an_encrypted_cluster_grows_and_shrinks(cluster: Stack) -> None:
     cluster.app(
         "cd /mnt/glusterfs && rm -rf chaos-* && mkdir tls && for i in $(seq 60); do echo $i > tls/$i; done"
     )
-    for count in (4, 2):
-        cluster.set(nodeCount=count)
-        cluster.up()
-        wait_for(
-            "the data is spread", lambda n=count: len(cluster.data("gluster-status", "balanced").split()) == n
-        )  # type: ignore[misc]
-        assert cluster.app("cat /mnt/glusterfs/tls/* | sort -n").split() == [str(i) for i in range(1, 61)]
+    resize(cluster, 4)
+    resize(cluster, 2)
+
+
+def resize(stack: Stack, count: int) -> None:
+    stack.set(nodeCount=count)
+    stack.up()
+    wait_for("the data is spread", lambda: len(stack.data("gluster-status", "balanced").split()) == count)
+    assert stack.app("cat /mnt/glusterfs/tls/* | sort -n").split() == [str(i) for i in range(1, 61)]

@@ -21,11 +21,12 @@ def test_the_mark_that_a_replacement_leaves_on_the_old_brick_is_no_write(tmp_pat
     with bare(tmp_path, STAYS, OLD, NEW) as pool:
         become_peers(pool, STAYS, OLD)
         become_peers(pool, STAYS, NEW)
-        for node in (STAYS, OLD, NEW):
-            wait_for(
-                "all are peers",
-                lambda n=node: pool.gluster(n, "peer", "status").count("Cluster (Connected)") == 2,
-            )  # type: ignore[misc]
+        wait_for(
+            "all are peers",
+            lambda: all(
+                pool.gluster(n, "peer", "status").count("Cluster (Connected)") == 2 for n in (STAYS, OLD, NEW)
+            ),
+        )
         start_volume(pool, STAYS, OLD)
         wait_for("the brick has noted its name", (pool.files(OLD) / "data/brick" / OWN_NAME).exists)
         bricks = (f"{host(node)}:/data/brick" for node in (OLD, NEW))

@@ -121,6 +121,20 @@ def test_nobody_may_start_before_the_copy_that_runs_is_marked_too() -> None:
     assert marked(replace(cluster, own=replace(cluster.own, marked={**half, "life2": Marked.RIGHT}))) == half
 
 
+def test_no_second_copy_is_chosen_when_the_first_has_started() -> None:
+    """Seen on 11.1: the two that still waited were a majority again."""
+    cluster = three(1, 1, 3, whole=())
+    started = replace(
+        cluster.members[2], caught_up="", marked=dict.fromkeys(("life1", "life3"), Marked.RIGHT)
+    )
+    assert orders(replace(cluster, members={**cluster.members, 2: started})) == {}
+
+
+def test_a_node_says_nothing_before_it_knows_whether_it_lost_power_too() -> None:
+    cluster = replace(three(1, 3), own=Own(was_cut=None))
+    assert (orders(cluster), marked(cluster)) == ({}, {})
+
+
 def test_the_copies_that_kept_their_power_tell_what_another_lacks() -> None:
     cluster = three(1, 3)
     assert to_mark(cluster) == (

@@ -100,8 +100,8 @@ class Own:
     """As those of `Member`, as they are now."""
     certificate_ends: datetime | None = None
     """Of this node's; None if it has none."""
-    was_cut: bool = False
-    """Its machine lost power before this start, whether or not glusterd has leave by now."""
+    was_cut: bool | None = False
+    """Its daemon last started after a power cut. None: the daemon has not said yet."""
     marked: Mapping[str, Marked] = field(default_factory=dict)
     """By `Unclean.life` of each other node how this one's brick has been marked for it."""
     unhealed: tuple[str, ...] = ()

@@ -8,6 +8,7 @@ covered before that.
 
 from __future__ import annotations
 
+from gluster_sidecar.contract import Marked
 from gluster_sidecar.model import Blame, Cluster, Member
 
 from .look import is_ready
@@ -15,6 +16,9 @@ from .look import is_ready
 
 def right_copies(cluster: Cluster, me: Member, others: list[Member]) -> list[Member]:
     """None of them if that is not known."""
+    # The choice stands, also when the chosen copy has started and the others still wait.
+    if me.unclean and (told := [o for o in others if o.marked.get(me.unclean.life) is Marked.RIGHT]):
+        return told
     noted = [member for member in (me, *others) if member.brick in cluster.notes.whole]
     kept = [member for member in noted if member.unclean is None and member.caught_up]
     return kept or _by_notes(cluster, noted, others) or _by_reports(cluster, in_set(cluster, [me, *others]))

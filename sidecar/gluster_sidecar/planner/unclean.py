@@ -71,9 +71,14 @@ def may_start(cluster: Cluster) -> bool:
 def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
     """What this node's brick has yet to be marked with, after a power cut in its set."""
     found = copies(cluster)
-    if found is None or not any(member.unclean for member in (found[0], *found[1])):
+    if found is None or _is_booting(cluster) or not any(member.unclean for member in (found[0], *found[1])):
         return ()
     return tuple(one for one in _markings(cluster, *found) if one.unclean.life not in cluster.own.marked)
+
+
+def _is_booting(cluster: Cluster) -> bool:
+    """This node's daemon has yet to say whether it lost power too."""
+    return cluster.own.was_cut is None and not cluster.own.problem
 
 
 def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Marking]:
@@ -112,8 +117,9 @@ def marked(cluster: Cluster) -> dict[str, Marked]:
     _, others = copies(cluster) or (None, [])
     asked = {other.unclean.life for other in others if other.unclean}
     pending = {marking.unclean.life for marking in to_mark(cluster)}
-    if pending - asked:
-        return {}  # a copy that started now would have quorum together with the one that is not marked yet
+    # A copy that started now would have quorum together with one that is not marked yet.
+    if pending - asked or _is_booting(cluster):
+        return {}
     left = asked - pending
     return {life: cluster.own.marked.get(life, Marked.BY_OTHERS) for life in left}
 
