@@ -101,7 +101,7 @@ class GlusterCluster(pulumi.ComponentResource):
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())
         self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], child)
-        settled = declare_settled(name, args, mark, self.plan, child)
+        self.settled = settled = declare_settled(name, args, mark, self.plan, child)
         last: list[pulumi.Resource] = [settled, *clients]
         driver = declare_driver(name, args, shared, child)
         self.reference = ClusterReference(

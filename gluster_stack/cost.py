@@ -40,6 +40,12 @@ class Reported:
     def disks_of(self, one: Sequence[int | None]) -> list[Disk]:
         return [self.disks.get(node or 0, Disk(None, None)) for node in one]
 
+    def leaving_sets(self, args: GlusterClusterArgs) -> set[int]:
+        """Returns the indices of the sets that an `up` with `args` removes."""
+        nodes = args.nodes()
+        leaving = self.disks.keys() - {node.number for node in nodes}
+        return removal.leaving_sets(self.sets, sum(not node.spare for node in nodes), leaving)
+
 
 def reported(maps: Sequence[Object]) -> Reported:
     """Raises ValueError or one of `kubectl.NONSENSE` for what no sidecar writes."""
@@ -71,8 +77,7 @@ def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
     added = -(-len(wanted) // len(now.sets[0])) - len(now.sets)
     if added > 0:
         return _of_growth(now, wanted, added, args.disk_size_gb << 30)
-    leaving = now.disks.keys() - {node.number for node in nodes}
-    going = removal.leaving_sets(now.sets, len(wanted), leaving)
+    going = now.leaving_sets(args)
     return _of_shrink(now, going) if going else None
 
 

@@ -22,7 +22,7 @@ from gluster_stack import encryption, layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.late import when_known
 
-JOIN_TIMEOUT: Final = "20m"
+JOIN_MINUTES: Final = 20
 """A machine may have to fetch the image and attach the disk first."""
 
 DRAIN_MINUTES: Final = 360
@@ -132,6 +132,11 @@ def declare_plan(
     )
 
 
+def settle_minutes(args: GlusterClusterArgs) -> tuple[int, int]:
+    """Returns how long the first `up`, and how long a later one, waits for the settled object."""
+    return JOIN_MINUTES, max(DRAIN_MINUTES, ROLL_MINUTES * len(args.nodes()))
+
+
 def declare_settled(
     name: str,
     args: GlusterClusterArgs,
@@ -141,7 +146,7 @@ def declare_settled(
 ) -> core.ConfigMap:
     """Where `up` waits until the cluster is as the plan asks: joined, rolled, and drained of what leaves."""
     mark = when_known(contract.settled_mark, plan_data(args, template_mark))
-    minutes = max(DRAIN_MINUTES, ROLL_MINUTES * len(args.nodes()))
+    create, update = settle_minutes(args)
     return core.ConfigMap(
         f"{name}-settled",
         metadata=meta.ObjectMetaArgs(
@@ -159,7 +164,7 @@ def declare_settled(
             opts,
             pulumi.ResourceOptions(
                 depends_on=[plan],
-                custom_timeouts=pulumi.CustomTimeouts(create=JOIN_TIMEOUT, update=f"{minutes}m"),
+                custom_timeouts=pulumi.CustomTimeouts(create=f"{create}m", update=f"{update}m"),
             ),
         ),
     )

@@ -2,36 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from gluster_sidecar import contract
-from gluster_sidecar.contract import MemberKey, MemberState
+from gluster_sidecar.contract import removal
+from gluster_sidecar.contract.amounts import size
 
-from gluster_stack.reasons import Object
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.cost import Reported
 
 
 @dataclass(slots=True)
 class Moving:
-    _first: dict[str, int] = field(default_factory=dict)
-    """Bytes that each leaving node held when this `up` first saw it."""
+    _whole: int = 0
+    """The most bytes that this `up` has seen on the leaving sets."""
+    _nodes: set[int] = field(default_factory=set)
     _said: str = ""
 
-    def news(self, members: Sequence[Object]) -> str:
-        """What of their data has moved, if that has changed; else empty. `members`: the nodes' objects."""
-        left = dict[str, int]()
-        for member in members:
-            data = member.get("data") or {}
-            used = str(data.get(MemberKey.USED, ""))
-            if data.get(MemberKey.STATE) == MemberState.DRAINING and used.isdecimal():
-                left[str(data[MemberKey.NODE])] = int(used)
-        for node, held in left.items():
-            self._first.setdefault(node, held)
-        whole, rest = sum(self._first.values()), sum(left.values())
-        if not whole:
+    def news(self, now: Reported, args: GlusterClusterArgs) -> str:
+        """Says how much has moved, if that is known and new. Each set counts once, as in the preview."""
+        going = [now.sets[index] for index in now.leaving_sets(args)]
+        held = [removal.held(now.disks_of(one)) for one in going]
+        if not now.sets or None in held:
             return ""
-        nodes = contract.format_nodes(map(int, self._first))
-        moved = max(0, 100 * (whole - rest) // whole)
-        text = f"{moved} % of the data of leaving nodes {nodes} has moved, {rest / 2**30:.1f} GiB to go"
+        rest = sum(filter(None, held))
+        self._whole = max(self._whole, rest)
+        self._nodes |= {node for one in going for node in one if node}
+        if not self._whole:
+            return ""
+        nodes = contract.format_nodes(self._nodes)
+        moved = 100 * (self._whole - rest) // self._whole
+        text = f"{moved} % of the data of leaving nodes {nodes} has moved, {size(rest)} to go"
         news, self._said = text if text != self._said else "", text
         return news

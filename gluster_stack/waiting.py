@@ -20,12 +20,14 @@ from dataclasses import dataclass, field
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL, Kind
+from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL, PLAN_NAME, SETTLED_NAME, Kind, SettledKey
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
+from gluster_stack.cost import reported
 from gluster_stack.driver import HOLDER, PLUGIN
 from gluster_stack.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.membership import settle_minutes
 from gluster_stack.moving import Moving
 from gluster_stack.node import POD_MINUTES
 from gluster_stack.reasons import Cause, Object, Trouble, are_well, owner_of, troubles
@@ -35,6 +37,8 @@ LOOKS: Final = 3
 """What was seen so often is said. Much passes by itself while a pod starts."""
 LAST_SECONDS: Final = 60 * POD_MINUTES - 30.0
 """After so long Pulumi is about to give a node up, and the reason is said again, as an error."""
+REPEAT_SECONDS: Final = 60.0
+"""The reason is repeated this long before the wait for the settled object can time out."""
 
 THREAD: Final = "why `up` waits"
 
@@ -62,21 +66,24 @@ class Waiting:
     args: GlusterClusterArgs
     read: Read
     passed: Collection[str]
-    """Controllers that Pulumi does not wait for any more, as `NAMESPACE/NAME`."""
+    """Controllers and ConfigMaps that Pulumi does not wait for any more, as `NAMESPACE/NAME`."""
     _seen: Counter[tuple[str, Cause]] = field(default_factory=Counter)
     _since: dict[str, float] = field(default_factory=dict)
     """When a controller was first seen to have a pod, or none for a reason."""
     _given_up: set[str] = field(default_factory=set)
+    _repeated: set[int] = field(default_factory=set)
+    """The timeouts, in minutes, before which the reason was repeated."""
     _unreadable: int = 0
     _moving: Moving = field(default_factory=Moving)
 
     def look(self, now: float) -> Iterator[Message]:
         """What is to be said, each reason once. `now`: seconds of a steady clock."""
         try:
+            yield from self._unsettled(now)
             pods = self._read("pods")
             found = self._troubles(pods, now)
             progress = self._progress(pods)
-        except (Unreadable, *NONSENSE) as error:
+        except (Unreadable, ValueError, *NONSENSE) as error:
             self._unreadable += 1
             if self._unreadable == LOOKS:
                 yield Message(pulumi.log.info, f"if pods are not ready, this cannot tell why: {error}")
@@ -97,7 +104,7 @@ class Waiting:
                 self._given_up.add(name)
                 yield Message(pulumi.log.error, f"not ready after {POD_MINUTES} minutes: {trouble}", name)
 
-    # These raise Unreadable, or one of NONSENSE.
+    # These raise Unreadable, ValueError, or one of NONSENSE.
 
     def _read(self, kind: str, label: str = "") -> Sequence[Object]:
         """Of the storage cluster."""
@@ -118,7 +125,30 @@ class Waiting:
         there = {owner["name"] for owner in owners if owner.get("kind") == "ReplicationController"}
         if there.issubset(self._controllers):
             return ""
-        return self._moving.news(self._read("configmaps", f"{KIND_LABEL}={Kind.MEMBER}"))
+        return self._moving.news(reported(self._read("configmaps", KIND_LABEL)), self.args)
+
+    def _unsettled(self, now: float) -> Iterator[Message]:
+        """Repeats the leader's reason, so that Pulumi's diagnostics show it beside the timeout.
+
+        It is a warning, because an error would fail an `up` that settles in its last seconds. The program
+        cannot tell which of the two timeouts applies, so it warns before each.
+        """
+        space = self.args.namespace
+        if f"{space}/{PLAN_NAME}" not in self.passed or f"{space}/{SETTLED_NAME}" in self.passed:
+            return
+        waited = now - self._since.setdefault(SETTLED_NAME, now)
+        due = {limit for limit in settle_minutes(self.args) if waited >= 60 * limit - REPEAT_SECONDS}
+        if due <= self._repeated:
+            return
+        for item in self._read("configmaps", f"{KIND_LABEL}={Kind.SETTLED}"):
+            self._repeated = due
+            data = item.get("data") or {}
+            said, mark = data.get(SettledKey.SETTLED), data.get(SettledKey.PLAN)
+            if not said or said != mark:
+                # A leader that has seen this plan empties the mark. Otherwise `said` is about an older plan.
+                why = said if said and not mark else "no sidecar has reported on this plan"
+                text = f"not settled after {waited // 60:.0f} minutes: {why}"
+                yield Message(pulumi.log.warn, text, SETTLED_NAME)
 
     @property
     def _controllers(self) -> Sequence[str]:
@@ -140,7 +170,9 @@ def say_why(
     if program is None or pulumi.runtime.is_dry_run():
         return
     passed: set[str] = set()
-    places: dict[str, pulumi.Resource] = {}
+    places: dict[str, pulumi.Resource] = {SETTLED_NAME: cluster.settled}
+    for awaited in (cluster.plan, cluster.settled):
+        awaited.id.apply(passed.add)
     for node, component in zip(args.nodes(), cluster.nodes, strict=True):
         places[node.controller] = component
         component.controller.id.apply(passed.add)

@@ -11,6 +11,8 @@ from typing import Any
 
 import pulumi
 import pytest
+from gluster_sidecar.contract import KIND_LABEL
+from gluster_sidecar.contract.lists import format_brick_lines
 
 from gluster_stack import GlusterCluster, waiting
 from gluster_stack.kubectl import Unreadable
@@ -24,6 +26,7 @@ from gluster_stack.waiting import (
     Waiting,
     say_why,
 )
+from tests.sidecar.world import brick
 from tests.stack.kubelet import RUNS, Object, container, event, pod, ready, waits
 from tests.stack.recording import arguments, record_main, run, settings
 from tests.stack.test_kubectl import kubectl
@@ -76,27 +79,47 @@ def test_it_is_an_error_just_before_pulumi_gives_the_node_up() -> None:
     assert warning.log == pulumi.log.warn, "no `up` waits for every machine"
 
 
-def member(node: int, state: str, gigabytes: int) -> Object:
-    return {"data": {"node": str(node), "state": state, "usedBytes": str(gigabytes << 30)}}
+def config_map(kind: str, **data: str) -> Object:
+    return {"metadata": {"labels": {KIND_LABEL: kind}}, "data": data}
 
 
-def test_a_drain_shows_how_far_it_is() -> None:
+def member(node: int, gigabytes: int | None) -> Object:
+    return config_map("member", node=str(node), usedBytes=str(gigabytes << 30) if gigabytes else "")
+
+
+def test_a_drain_counts_each_set_once_as_the_preview_does() -> None:
     pods = ready("gluster-1", "gluster-2", *DRIVER)
-    members = [member(1, "joined", 9), member(3, "draining", 6), member(4, "draining", 4)]
-
-    def read(path: str, query: Mapping[str, str]) -> Sequence[Object]:
-        assert path.endswith("/pods") or "gluster-stack.dev/kind=member" in query["labelSelector"]
-        return pods if path.endswith("/pods") else members
-
-    one = Waiting(ARGS, read, ())
+    bricks = format_brick_lines(((node + 1) // 2, brick(node), True) for node in range(1, 5))
+    maps = [config_map("status", bricks=bricks), member(1, 9), member(3, 6), member(4, 4)]
+    one = Waiting(ARGS, lambda path, _: pods if path.endswith("/pods") else maps, ())
     assert list(one.look(0)) == [], "nobody leaves"
     pods = [*pods, *ready("gluster-3", "gluster-4")]
     (said,) = one.look(10)
     assert (said.log, said.subject) == (waiting.show, "")
-    assert said.text == "0 % of the data of leaving nodes 3,4 has moved, 10.0 GiB to go"
+    assert said.text == "0 % of the data of leaving nodes 3,4 has moved, 6 GiB to go"
     assert list(one.look(20)) == []
-    members[1:] = [member(3, "peer", 1), member(4, "draining", 3)]
-    assert [message.text[:4] for message in one.look(30)] == ["70 %"]
+    maps[2:] = [member(3, None), member(4, 3)]
+    assert list(one.look(30)) == [], "a disk that is not known is not empty"
+    maps[2] = member(3, 1)
+    assert [message.text[:4] for message in one.look(40)] == ["50 %"]
+
+
+def unsettled(*passed: str, **data: str) -> list[Message]:
+    pods, maps = ready("gluster-1", "gluster-2", *DRIVER), [config_map("settled", **data)]
+    names = [f"storage/gluster-{name}" for name in passed]
+    one = Waiting(ARGS, lambda path, _: pods if path.endswith("/pods") else maps, names)
+    return [message for minute in range(400) for message in one.look(60 * minute)]
+
+
+def test_the_reason_is_repeated_before_the_wait_for_the_plan_times_out() -> None:
+    assert unsettled("plan", settled="no room") == [
+        Message(pulumi.log.warn, f"not settled after {minutes} minutes: no room", "gluster-settled")
+        for minutes in (19, 359)
+    ]
+    assert "no sidecar has reported" in unsettled("plan", plan="new", settled="old")[0].text
+    assert not unsettled("plan", plan="new", settled="new")
+    assert not unsettled("plan", "settled", settled="no room"), "the wait is over"
+    assert not unsettled(settled="no room"), "the wait has not begun"
 
 
 @pytest.mark.parametrize("answer", [Unreadable("kubectl: forbidden"), [{"metadata": {}}], [None]])
