@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import json
 from collections import deque
-from dataclasses import dataclass, field
+from dataclasses import astuple, dataclass, field
 from datetime import datetime, timedelta
 from typing import Final
 
 from .contract.amounts import coarse
-from .model import Cluster, Pace, TaskState, Volume
+from .model import Cluster, Move, Pace, TaskState, Volume
 from .planner.gates import entries_lacked
-from .planner.room import room_of
+from .planner.room import left_to_move, room_of
 
 HOUR: Final = timedelta(hours=1)
 LEAST_FILLED: Final = 4 << 26
@@ -42,6 +42,10 @@ class Trend:
                 self._seen.popleft()
 
     @property
+    def latest(self) -> int:
+        return self._seen[-1][1]
+
+    @property
     def lasts(self) -> timedelta:
         return self._seen[-1][0] - self._seen[0][0] if self._seen else timedelta()
 
@@ -59,6 +63,10 @@ def _of_entries() -> Trend:
     return Trend(timedelta(minutes=1), timedelta(minutes=1), timedelta(minutes=6))
 
 
+def _of_move() -> Trend:
+    return Trend(timedelta(minutes=1), timedelta(minutes=1), timedelta(minutes=15))
+
+
 def _of_use() -> Trend:
     return Trend(timedelta(minutes=15), HOUR, 6 * HOUR)
 
@@ -73,6 +81,10 @@ class Paces:
     _used: Trend = field(default_factory=_of_use)
     _bricks: frozenset[str] = frozenset()
     """Whose use that was."""
+    _task: str = ""
+    """The id of the task that `_left` and `_total` describe."""
+    _left: Trend = field(default_factory=_of_move)
+    _total: int = 0
 
     def see(self, cluster: Cluster, volume: Volume) -> None:
         """To be called for each observation, in order."""
@@ -85,7 +97,21 @@ class Paces:
             healed={node: fewer for node, fewer in healed.items() if fewer > 0},
             filled=coarse(filled) if grows else 0,
             hours=round(self._used.lasts / HOUR) if grows else 0,
+            move=self._see_move(cluster, volume),
         )
+
+    def _see_move(self, cluster: Cluster, volume: Volume) -> Move | None:
+        """The numbers change at most once a minute, because each change is sent to every sidecar."""
+        tasks = (volume.removal, volume.rebalance)
+        task = next((task for task in tasks if task and task.state is TaskState.RUNNING), None)
+        if task is None or (left := left_to_move(cluster, volume, task)) is None:
+            return None
+        if task.id != self._task:
+            self._task, self._left, self._total = task.id, _of_move(), 0
+        self._left.add(cluster.at, left)
+        self._total = max(self._total, self._left.latest)
+        rate = max(0, coarse(-(self._left.an_hour or 0)))
+        return Move(self._total, self._left.latest, rate) if self._total else None
 
     def _see_entries(self, cluster: Cluster, volume: Volume) -> None:
         lacks = dict[int, int]()
@@ -117,6 +143,7 @@ def text(pace: Pace) -> str:
     said = {
         **({"healed": dict(pace.healed)} if pace.healed else {}),
         **({"filled": pace.filled, "hours": pace.hours} if pace.filled else {}),
+        **({"move": astuple(pace.move)} if pace.move else {}),
     }
     return json.dumps(said) if said else ""
 
@@ -133,7 +160,8 @@ def parse(said: str) -> Pace:
         found = json.loads(said)
         healed = {int(node): int(fewer) for node, fewer in found.get("healed", {}).items()}
         filled, hours = int(found.get("filled", 0)), int(found.get("hours", 0))
+        move = Move(*map(int, found["move"])) if "move" in found else None
     except (ValueError, TypeError, AttributeError, OverflowError):
         return Pace()
-    numbers = (filled, hours, *healed.values())
-    return Pace(healed, filled, hours) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()
+    numbers = (filled, hours, *healed.values(), *(astuple(move) if move else ()))
+    return Pace(healed, filled, hours, move) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()

@@ -17,8 +17,9 @@ def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:
     program.write_text(_kubectl(pool))
     program.chmod(0o755)
     path = f"{program.parent}:{os.environ['PATH']}"
+    namespace = () if words[0] == "replay" else ("-n", "default")
     done = subprocess.run(
-        [sys.executable, "-m", "gluster_sidecar.cli", *words, "-n", "default"],
+        [sys.executable, "-m", "gluster_sidecar.cli", *words, *namespace],
         env={**os.environ, "PYTHONPATH": str(ROOT / "sidecar"), "PATH": path},
         stdin=subprocess.DEVNULL,
         capture_output=True,

@@ -1,17 +1,21 @@
-"""`kubectl gluster split-brain` and `scrub` on real glusterd: one version stays, and the other can still be
-read."""
+"""`kubectl gluster split-brain`, `scrub` and `bundle` on real glusterd."""
 
 from __future__ import annotations
 
 import hashlib
 import re
+import tarfile
 import uuid
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
+from gluster_sidecar.cli.bundle import observed
+from gluster_sidecar.cli.reader import observations
+from gluster_sidecar.contract import OBSERVED_NAME
 
 from tests.integration.command import kubectl_gluster
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.pool import Pool, declared, running, wait_for
 from tests.integration.seen import MOUNT, accuse, all_well, bricks, fill, trouble
 
 pytestmark = [pytest.mark.lab]
@@ -22,6 +26,7 @@ NODES = (1, 2)
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with running(tmp_path_factory.mktemp("pool"), *NODES) as pool:
+        pool.apply(declared("ConfigMap", OBSERVED_NAME, {}))
         pool.want(*NODES, grace=3600)
         pool.settled(*NODES)
         fill(pool, 3)
@@ -91,6 +96,33 @@ def test_what_a_disk_lost_or_altered_by_itself_is_found_and_healed(pool: Pool) -
     assert times == [changed] * 2, "a merge of folders keeps their time: afr-merged-times.patch"
     assert "the copies are alike" in kubectl_gluster(pool, "scrub")
     assert pool.shell(2, f"grep -c rotten {brick}/../split-brain/*/f3") == "1\n", "it can still be read"
+
+
+@pytest.mark.thorough
+def test_a_bundle_of_a_failure_has_statedumps_and_replays(pool: Pool) -> None:
+    """This test is the last one, because it leaves a machine off."""
+    all_well(pool)
+    leader = int(pool.data("gluster-status")["actor"])
+    dead, file = 3 - leader, str(pool.folder / "bundle.tar.gz")
+    pool.power_off(dead)
+    pool.announce(dead, ready=False)
+    wait_for("the failure is observed", lambda: "No data is moved" in kubectl_gluster(pool, "explain"))
+    wait_for("the brick is down", lambda: not bricks(pool)[dead][1])
+    traces = "grep -lxE 'gluster(d|fsd|fs)' /proc/[0-9]*/comm 2>/dev/null; find /run/gluster -name '*dump*'"
+    before = pool.shell(leader, traces)
+    listed = kubectl_gluster(pool, "bundle", "-o", file)
+    assert f"statedumps/{pool.pod_name(dead)}.txt  missing" in listed
+    with tarfile.open(file) as archive:
+        entry = archive.extractfile(f"gluster-bundle/statedumps/{pool.pod_name(leader)}.txt")
+        dumps = entry.read().decode() if entry else ""
+    assert re.findall(r"=== (\w+) \d+\nDUMP-START", dumps) == ["glusterd", "glusterfsd", "glustershd"]
+    assert dumps.count("DUMP-END-TIME") == 3
+    password = pool.shell(leader, "find /data -path '*vols/data/info' -exec sed -n s/^password=//p {} +")
+    assert password.split()[0] not in dumps
+    assert pool.shell(leader, traces) == before, "the same processes run, and no file is left"
+    assert kubectl_gluster(pool, "replay", file).endswith("the same decisions\n")
+    recorded, _ = observations(observed(Path(file)))
+    assert any(not pod.ready for pod in recorded[-1].cluster.pods), "the replay includes the failure"
 
 
 def put_aside(pool: Pool, path: str, keep: int) -> str:

@@ -10,6 +10,7 @@ from datetime import timedelta
 import pytest
 from gluster_sidecar import idle, pace, report
 from gluster_sidecar.cli import words
+from gluster_sidecar.cli.screen import screen
 from gluster_sidecar.cli.status import status
 from gluster_sidecar.cli.view import Copy, Forecast, View
 from gluster_sidecar.contract import KIND_LABEL, STATUS_NAME, Kind, StatusKey, amounts, removal
@@ -149,3 +150,33 @@ def test_without_a_leader_nothing_is_foretold() -> None:
     assert late(view).seconds_left is None
     assert view.volume
     assert view.volume.full is None
+
+
+@pytest.mark.parametrize(
+    ("kind", "said"),
+    [
+        ("removal", "25 % done, 90 GiB to go, about 30 minutes"),
+        ("rebalance", "50 % done, 30 GiB to go, about 10 minutes"),
+    ],
+)
+def test_a_move_shows_its_progress_and_changes_once_a_minute(kind: str, said: str) -> None:
+    world, paces = formed(), pace.Paces()
+
+    def see(later: timedelta, moved: int, name: str = "first") -> str:
+        world.now += later
+        world.used = {node: GIB * (moved if node < 3 else 120 - moved) for node in range(1, 5)}
+        cluster = world.cluster(1)
+        assert cluster.pool
+        assert cluster.pool.volume
+        task = Task(name, TaskState.RUNNING, (brick(3), brick(4)) if kind == "removal" else ())
+        volume = cluster.pool.volume
+        paces.see(cluster, replace(volume, removal=task) if task.bricks else replace(volume, rebalance=task))
+        objects = states.shrink()
+        (item,) = (item for item in objects.maps if item["metadata"]["name"] == STATUS_NAME)
+        item["data"][StatusKey.PACE] = pace.text(paces.last)
+        return "\n".join(screen(status(objects), 100))
+
+    assert "to go, no estimate yet" in see(MINUTE, 0)
+    assert said in see(10 * MINUTE, 30)
+    assert said in see(MINUTE / 2, 35)
+    assert ": 0 % done" in see(MINUTE, 40, "second")

@@ -73,7 +73,8 @@ def test_it_says_what_status_says(state: Callable[[], Objects]) -> None:
     assert [one for one in told if one.replace("`", "") not in shown] == []
     same = board.answer("status.json")
     assert same
-    assert json.loads(same.body) == document(view)
+    clients = {"machines": [{"machine": "gke-storage-0003", "pods": 1}], "unknown": ""}
+    assert json.loads(same.body) == document(view) | {"clients": clients}
 
 
 def test_it_says_when_the_volume_is_full() -> None:

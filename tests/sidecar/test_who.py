@@ -67,9 +67,19 @@ def test_a_machine_names_its_copies_and_its_pods() -> None:
     assert list(who(VIEW, KNOWN, USING, "gke-storage-0003")) == [
         "machine gke-storage-0003 holds node 3 with a copy of set 2",
         "  web/shop there uses web/uploads",
+        f"The data: {VIEW.summary}",
     ]
     with pytest.raises(Unavailable, match="'disk'"):
         list(who(VIEW, KNOWN, USING, "disk"))
+
+
+def test_a_path_and_a_machine_name_the_heals_that_affect_them() -> None:
+    view = status(states.catching_up())
+    heal = "set 2: node 4 (gke-storage-0004) is catching up, 17 entries left, about 4 minutes"
+    assert heal in of_path(view, KNOWN, USING, "up/a", (2,))
+    assert heal not in of_path(view, KNOWN, USING, "up/a", (1,))
+    assert heal in who(view, KNOWN, USING, "gke-storage-0004")
+    assert heal not in who(view, KNOWN, USING, "gke-storage-0001")
 
 
 class Clients:
@@ -136,10 +146,12 @@ def test_a_path_names_its_set_and_the_claims_that_show_it() -> None:
         "claim web/uploads shows it as a b",
         "  web/shop on gke-storage-0003",
         "  web/new on no machine yet",
+        f"The data: {VIEW.summary}",
     ]
     assert list(of_path(VIEW, KNOWN[1:], USING, "other", (1, 2))) == [
         "/other is a folder: its files are spread over all 2 sets",
         "no claim shows it",
+        f"The data: {VIEW.summary}",
     ]
 
 

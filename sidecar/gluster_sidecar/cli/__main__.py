@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims import Claim
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.report import shown
 from gluster_sidecar.world.inventory import Question
@@ -21,14 +22,15 @@ from .alike import Repair
 from .arguments import parser
 from .bundle import Bundle, observed
 from .export import document
+from .picture import machine_names
 from .reader import Reader, observations
 from .screen import screen
 from .source import Unavailable, source
 from .status import status
 from .verdict import place
 from .view import EXIT, View
-from .where import path_of, sets_with
-from .who import of_path, who
+from .where import client_pods, path_of, sets_with
+from .who import User, claims_called, of_path, who, with_client_pods
 
 UNKNOWN = 2
 """Exit code where nothing could be told; of wrong arguments, too."""
@@ -49,13 +51,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _status(options: argparse.Namespace) -> int:
     reader = _reader(options)
     if not options.watch:
-        view = status(reader.read())
+        view = reader.with_clients(status(reader.read()))
         print(_shown(view, options.output))
         return EXIT.get(view.level, UNKNOWN)
     code = UNKNOWN
     with contextlib.suppress(KeyboardInterrupt), contextlib.closing(reader.follow()) as followed:
         for objects in followed:
-            view = status(objects)
+            view = reader.with_clients(status(objects))
             code = EXIT.get(view.level, UNKNOWN)  # before it is seen, for Ctrl-C may follow at once
             clear = "\033[H\033[2J" if sys.stdout.isatty() and not options.output else ""
             print(clear + _shown(view, options.output, indent=None), flush=True)
@@ -65,15 +67,32 @@ def _status(options: argparse.Namespace) -> int:
 def _explain(options: argparse.Namespace) -> int:
     reader = _reader(options)
     view, (found, settings) = status(reader.read()), reader.observed()
-    _tell(*planned.explain(found[-1], settings, view, planned.named(view, " ".join(options.what))))
+    what = " ".join(options.what)
+    try:
+        nodes = planned.named(view, what)
+    except Unavailable as error:
+        try:
+            known, using = _users(reader)
+        except SidecarError as unread:
+            raise Unavailable(f"{error}, and the claims cannot be read: {unread}") from unread
+        if not claims_called(known, what):
+            raise Unavailable(f"{error}, and no claim is") from error
+        _tell(*who(view, known, using, what))
+        nodes = planned.unwell_nodes(view)
+    _tell(*planned.explain(found[-1], settings, view, nodes))
     return 0
 
 
 def _can_i(options: argparse.Namespace) -> int:
     reader = _reader(options)
-    view = status(reader.read())
-    nodes = planned.named(view, options.what)
-    if options.verb == "drain":
+    objects = reader.read()
+    view = status(objects)
+    machines = () if options.verb == "remove" else machine_names(objects)
+    if other := planned.without_node(view, machines, options.what):
+        answer = other
+    elif not (nodes := planned.named(view, options.what)):
+        raise Unavailable("name a machine or a node")
+    elif options.verb == "drain":
         answer = planned.may_drain(view, nodes)
     else:
         found, settings = reader.observed()
@@ -87,14 +106,24 @@ def _can_i(options: argparse.Namespace) -> int:
     return code
 
 
-def _who(options: argparse.Namespace) -> int:
-    reader = _reader(options)
-    view = status(reader.read())
+def _users(reader: Reader) -> tuple[tuple[Claim, ...], tuple[User, ...]]:
+    """Reads the claims and their pods, and prints what it cannot read. Raises Unavailable."""
     known, using, hidden = reader.users()
     for namespace, why in hidden.items():
         _tell(f"which pods use claims of namespace {namespace} is not known: {why}")
+    try:
+        return known, with_client_pods(using, client_pods(reader.source))
+    except SidecarError as error:
+        _tell(f"the client pods are not known: {error}")
+        return known, using
+
+
+def _who(options: argparse.Namespace) -> int:
+    reader = _reader(options)
+    objects = reader.read()
+    view, (known, using) = status(objects), _users(reader)
     if not options.what.startswith("/"):
-        _tell(*who(view, known, using, options.what))
+        _tell(*who(view, known, using, options.what, machine_names(objects)))
         return 0
     path, held = path_of(options.what), tuple[int, ...]()
     try:

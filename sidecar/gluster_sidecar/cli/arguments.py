@@ -26,7 +26,9 @@ def parser() -> argparse.ArgumentParser:
     shows.add_argument("-w", "--watch", action="store_true", help="show it again at each change")
     shows.add_argument("-o", "--output", choices=["json"], help="for programs")
     tells = commands.add_parser("explain", parents=[shared], help="why it is so, by the planner's rules")
-    tells.add_argument("what", nargs="*", metavar="NODE|SET", help="`3`, a machine's name, or `set 2`")
+    tells.add_argument(
+        "what", nargs="*", metavar="NODE|SET|CLAIM", help="`3`, a machine's name, `set 2`, or a claim's name"
+    )
     asks = commands.add_parser(
         "can-i", parents=[shared], help="what it would cost", epilog="exit code: 0 yes, 1 no, 2 not known"
     )

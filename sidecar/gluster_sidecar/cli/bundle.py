@@ -30,6 +30,8 @@ GLUSTER: Final = {
     "volume-status": ("volume", "status"),
     "peer-status": ("peer", "status"),
 }
+STATEDUMPS: Final = ("python3", "-m", "gluster_sidecar.world.statedumps")
+STATEDUMP_SECONDS: Final = 30
 OURS: Final = {"labelSelector": CLUSTER_LABEL}
 OBSERVED: Final = f"objects/{OBSERVED_NAME}.json"
 
@@ -73,7 +75,7 @@ class Bundle:
     def write(self, path: Path) -> list[str]:
         """What is in it, a line each. Raises OSError."""
         objects = self.reader.read()
-        view = status(objects)
+        view = self.reader.with_clients(status(objects))
         self._files["status.txt"] = _clean("\n".join(screen(view, 110))).encode()
         self._files["status.json"] = _json(document(view))
         for kind in ("maps", "pods", "machines", "events", "lease"):
@@ -108,6 +110,7 @@ class Bundle:
                 yield f"logs/{pod}-{container}-previous.log", partial(self._log, path, query)
             for name, words in GLUSTER.items():
                 yield f"gluster/{pod}-{name}.txt", partial(self._gluster, pod, words)
+            yield f"statedumps/{pod}.txt", partial(self._statedumps, pod)
 
     def _objects(self, path: str, query: Mapping[str, str]) -> bytes:
         return _json(self.reader.source.get(path, query))
@@ -118,6 +121,9 @@ class Bundle:
     def _gluster(self, pod: str, words: tuple[str, ...]) -> bytes:
         command = ("timeout", "8", "gluster", "--mode=script", *words)
         return _clean(self.reader.source.execute(pod, DATA_CONTAINER, command)).encode()
+
+    def _statedumps(self, pod: str) -> bytes:
+        return _clean(self.reader.source.execute(pod, DATA_CONTAINER, STATEDUMPS, STATEDUMP_SECONDS)).encode()
 
     def _add(self, name: str, read: Callable[[], bytes]) -> None:
         try:

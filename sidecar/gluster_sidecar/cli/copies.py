@@ -13,7 +13,7 @@ from gluster_sidecar.planner.room import room_of
 
 from .picture import Picture
 from .verdict import STALE_SECONDS
-from .view import Copy, CopyState, Forecast, Idle, Room, Set
+from .view import Copy, CopyState, Forecast, Idle, Progress, Room, Set
 from .words import parse_time, short
 
 Bricks = tuple[Brick, ...]
@@ -114,6 +114,14 @@ def forecast(picture: Picture, room: Room | None) -> Forecast | None:
         return None
     seconds = 3600 * room.free // seen.filled
     return Forecast(seconds, seen.hours) if seconds <= AHEAD * 3600 * seen.hours else None
+
+
+def progress(picture: Picture) -> Progress | None:
+    move = pace(picture).move
+    if move is None or not 0 < move.left <= move.total:
+        return None
+    seconds = 3600 * move.left // move.an_hour if move.an_hour else None
+    return Progress(100 * (move.total - move.left) // move.total, move.left, seconds)
 
 
 def idle(picture: Picture, volume: Volume | None) -> tuple[Idle, ...]:

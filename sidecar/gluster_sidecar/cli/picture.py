@@ -97,6 +97,10 @@ def picture(objects: Objects) -> Picture:
     return Picture(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))
 
 
+def machine_names(objects: Objects) -> frozenset[str]:
+    return frozenset(_by_name(objects.machines, "Node", []))
+
+
 def _by_name(items: Iterable[Any], kind: str, wrong: list[str]) -> dict[str, Object]:
     """Objects with a name, and with data that is texts only."""
     found = dict[str, Object]()

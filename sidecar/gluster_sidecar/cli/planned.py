@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.actions import StartRemoval, Wait
 from gluster_sidecar.contract import format_nodes
-from gluster_sidecar.contract.amounts import about, count
 from gluster_sidecar.model import Brick, Cluster, Volume
 from gluster_sidecar.planner import RULES, plan
 from gluster_sidecar.planner.engine import heard
@@ -20,8 +19,8 @@ from gluster_sidecar.wording import words
 
 from .source import Unavailable
 from .verdict import STALE_SECONDS, place
-from .view import Copy, CopyState, View
-from .words import short
+from .view import CopyState, View
+from .words import short, state_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,12 +35,29 @@ def named(view: View, what: str) -> frozenset[int]:
     word = what.removeprefix("node ").removeprefix("gluster-")
     known = {(copy.node, copy.machine) for one in view.sets for copy in one.copies}
     known |= {(idle.node, idle.machine) for idle in view.idle}
-    found = {node for node, machine in known if node and word in (str(node), machine)}
+    found = {node for node, machine in known if node and what and (word == str(node) or what == machine)}
     for one in view.sets:
         found |= {copy.node for copy in one.copies if copy.node and what == f"set {one.number}"}
     if what and not found:
         raise Unavailable(f"no node, machine or set of the storage cluster is called {what!r}")
     return frozenset(found)
+
+
+def without_node(view: View, machines: Collection[str], what: str) -> Answer | None:
+    """Answers for a machine of Kubernetes that runs no storage node; None for any other name."""
+    copies = [copy for one in view.sets for copy in one.copies]
+    used = {copy.machine for copy in copies} | {idle.machine for idle in view.idle}
+    if what not in machines or what in used:
+        return None
+    if not copies or not all(copy.machine for copy in copies):
+        return Answer(None, (f"not every copy has a known machine, so one may be on {what}.",))
+    return Answer(
+        True,
+        (
+            f"no storage node runs on {what}.",
+            f"To see its pods that use the volume: kubectl gluster who -n {view.namespace} {what}",
+        ),
+    )
 
 
 def is_followed(view: View) -> bool:
@@ -63,11 +79,11 @@ def may_drain(view: View, nodes: frozenset[int]) -> Answer:
         if len(serving) >= one.needed:
             left.append(f"set {one.number} is served by {' and '.join(map(place, serving))} meanwhile.")
             continue
-        missing = "; ".join(f"{place(copy)} is {_state(copy)}" for copy in others if copy not in serving)
+        missing = "; ".join(f"{place(copy)} is {state_of(copy)}" for copy in others if copy not in serving)
         cannot.append(f"files of set {one.number} could not be used: {missing or 'there is no other copy'}.")
     copies = [copy for one in view.sets for copy in one.copies if copy.node not in nodes]
     if unready := [copy for copy in copies if copy.state is not CopyState.IN_SYNC]:
-        one_is = f"{place(unready[0])} is {_state(unready[0])}"
+        one_is = f"{place(unready[0])} is {state_of(unready[0])}"
         cannot.append(f"Kubernetes evicts no pod of the storage while another is not Ready, and {one_is}.")
     return Answer(not cannot, tuple(cannot or left or ["no copy is on it."]))
 
@@ -79,7 +95,14 @@ def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
         return Answer(None, ("the leader's glusterd does not tell of the volume.",))
     bad, good = list[str](), list[str]()
     for number, one in enumerate(volume.sets, start=1):
-        for brick in (brick for brick in one if brick.node in nodes):
+        lost = [brick for brick in one if brick.node in nodes]
+        if len(lost) > 1:
+            verb = "would" if len(lost) == len(one) else "could"
+            bad.append(
+                f"files of set {number} {verb} be lost: it loses {len(lost)} of its {len(one)} copies."
+            )
+            continue
+        for brick in lost:
             others = ", ".join(f"node {other.node}" for other in one if other != brick)
             if why := _why_not_lost(cluster, volume, brick):
                 bad.append(f"files of set {number} could be lost: {short(why, cluster.namespace)}.")
@@ -112,13 +135,23 @@ def may_remove(cluster: Cluster, settings: Settings, nodes: frozenset[int]) -> A
     return Answer(True, (f"the data of nodes {gone} moves to the others, which have room: {how}",))
 
 
+def unwell_nodes(view: View) -> frozenset[int]:
+    """Returns the nodes whose copies are not in sync. They affect every claim, since claims span all sets."""
+    return frozenset(
+        copy.node
+        for one in view.sets
+        for copy in one.copies
+        if copy.node and copy.state is not CopyState.IN_SYNC
+    )
+
+
 def explain(observation: Observation, settings: Settings, view: View, nodes: frozenset[int]) -> Iterator[str]:
     """Why the copies on these nodes are as they are, and what each rule says now."""
     cluster = observation.cluster
     volume = _with_heals(cluster)
     copies = {copy.node: (one, copy) for one in view.sets for copy in one.copies if copy.node in nodes}
     for node, (one, copy) in sorted(copies.items(), key=lambda pair: pair[0] or 0):
-        yield f"{place(copy)} holds a copy of set {one.number}: {_state(copy)}"
+        yield f"{place(copy)} holds a copy of set {one.number}: {state_of(copy)}"
         for line in _of_brick(cluster, volume, node) if volume else ():
             yield f"  {short(line, cluster.namespace)}"
     for idle in view.idle:
@@ -191,9 +224,3 @@ def _with_heals(cluster: Cluster) -> Volume | None:
     return replace(
         volume, pending={brick: member.heals if member else None for brick, member in holders.items()}
     )
-
-
-def _state(copy: Copy) -> str:
-    left = f", {count(copy.entries, 'entry', 'entries')} left" if copy.entries else ""
-    left += f", {about(copy.seconds_left)}" if copy.seconds_left is not None else ""
-    return copy.state.replace("-", " ") + left + (f" ({copy.why})" if copy.why else "")

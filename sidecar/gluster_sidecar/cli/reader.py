@@ -8,7 +8,7 @@ import time
 from base64 import b64decode
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
@@ -27,8 +27,10 @@ from gluster_sidecar.errors import NONSENSE, SidecarError
 from gluster_sidecar.report.observed import Observation, unpack
 from gluster_sidecar.settings import Settings
 
+from .clients import by_machine
 from .objects import Object, Objects
 from .source import Source, Unavailable
+from .view import Clients, View
 from .who import User, users
 from .words import parse_time
 
@@ -46,6 +48,9 @@ RETRY_SECONDS: Final = 10.0
 """Before a watch that ended is opened again."""
 REFRESH_SECONDS: Final = 30.0
 """Ages are shown, and a lease that nobody renews is no change."""
+CLIENTS_AGE: Final = timedelta(minutes=1)
+MOST_NAMESPACES: Final = 32
+"""Each namespace with a claim costs a request, so `status` reads only so many, once in `CLIENTS_AGE`."""
 
 
 def _local_now() -> datetime:
@@ -63,6 +68,7 @@ class Reader:
     """How much later it is by this machine's clock than by the leader's."""
     _dead: datetime | None = None
     """A renewal of the lease that was seen to be the last."""
+    _clients: tuple[datetime, Clients] | None = None
 
     def read(self) -> Objects:
         """What could not be read is in `Objects.missing`."""
@@ -104,19 +110,37 @@ class Reader:
         path = f"/api/v1/namespaces/{self.source.namespace}/configmaps/{OBSERVED_NAME}"
         return observations(self.source.get(path, {}))
 
-    def users(self) -> tuple[tuple[Claim, ...], tuple[User, ...], dict[str, str]]:
-        """Claims of the volume, the pods that use them, and by namespace why its pods are not known. Raises
-        Unavailable."""
+    def users(self, most: int | None = None) -> tuple[tuple[Claim, ...], tuple[User, ...], dict[str, str]]:
+        """Claims of the volume, the pods that use them, and by namespace why its pods are not known. It reads
+        the pods of `most` namespaces at most. Raises Unavailable."""
         volumes = _items(self.source.get("/api/v1/persistentvolumes", {}))
         known = claims(volumes, self.source.namespace)
         spaces = sorted({claim.namespace for claim in known})
         pods, hidden = dict[str, tuple[Object, ...]](), dict[str, str]()
-        for space in spaces:
+
+        def read(space: str) -> None:
             try:
                 pods[space] = _items(self.source.get(f"/api/v1/namespaces/{space}/pods", {}))
             except SidecarError as error:
                 hidden[space] = str(error)
-        return known, users(pods, known), hidden
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(read, spaces[:most]))
+        skipped = "`kubectl gluster who` reads all namespaces"
+        return known, users(pods, known), {s: hidden.get(s, skipped) for s in spaces if s not in pods}
+
+    def with_clients(self, view: View) -> View:
+        """Adds the clients. It asks nothing without a volume, because Kubernetes may be away then."""
+        if view.volume is None:
+            return view
+        if self._clients is None or abs(self.clock() - self._clients[0]) >= CLIENTS_AGE:
+            try:
+                _, using, hidden = self.users(MOST_NAMESPACES)
+                found = by_machine(using, hidden)
+            except SidecarError as error:
+                found = Clients(unknown=str(error))
+            self._clients = self.clock(), found
+        return replace(view, clients=self._clients[1])
 
     def follow(self) -> Generator[Objects]:
         """At first, and after each change. To be closed, for it has watches open."""

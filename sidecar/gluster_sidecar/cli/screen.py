@@ -12,7 +12,8 @@ from typing import Final
 from gluster_sidecar.contract.amounts import about, coarse, count, size
 from gluster_sidecar.report import shown
 
-from .view import Copy, CopyState, Forecast, Idle, Level, Room, Set, View, Volume
+from .clients import client_words
+from .view import Copy, CopyState, Forecast, Idle, Level, Progress, Room, Set, View, Volume
 from .words import duration
 
 MOST_WHOLE: Final = 4
@@ -61,6 +62,8 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
     if view.volume:
         lines += ["", *_wrap(_volume(view.volume, len(view.sets)), width, "  ")]
         lines += _wrap(forecast_words(view.volume.full), width, "  ") if view.volume.full else []
+        lines += _wrap(_progress(view.volume.progress), width, "  ") if view.volume.tasks else []
+    lines += _wrap(f"Clients: {client_words(view.clients)}", width, "  ") if view.clients else []
     if view.leader:
         where = f"node {view.leader.node}" if view.leader.node else f"pod {view.leader.pod}"
         doing = view.leader.doing or "has nothing to do"
@@ -103,6 +106,13 @@ def _volume(volume: Volume, sets: int) -> str:
     said.append(room_words(volume.room) if volume.room else "space not known")
     said.append(f"{volume.inodes.percent} % of inodes used" if volume.inodes else "inodes not known")
     return ", ".join(said)
+
+
+def _progress(progress: Progress | None) -> str:
+    if progress is None:
+        return "Moving data: the progress is not known"
+    time = "no estimate yet" if progress.seconds_left is None else about(progress.seconds_left)
+    return f"Moving data: {progress.percent} % done, {size(progress.bytes_left)} to go, {time}"
 
 
 def forecast_words(full: Forecast) -> str:

@@ -42,6 +42,7 @@ def status(objects: Objects) -> View:
                 if task and task.state is TaskState.RUNNING
             ),
             full=copies.forecast(seen, room),
+            progress=copies.progress(seen),
         )
     )
     split_brain = seen.said(STATUS_NAME, StatusKey.SPLIT_BRAIN)

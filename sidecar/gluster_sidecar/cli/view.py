@@ -156,6 +156,31 @@ class Forecast:
 
 
 @dataclass(frozen=True, slots=True)
+class Progress:
+    """How far a rebalance or a removal is, estimated from the use of the disks."""
+
+    percent: int
+    bytes_left: int
+    seconds_left: int | None
+    """None until the leader has seen the rest shrink."""
+
+
+@dataclass(frozen=True, slots=True)
+class ClientMachine:
+    machine: str
+    pods: int
+
+
+@dataclass(frozen=True, slots=True)
+class Clients:
+    """The machines whose pods use the volume, the busiest first."""
+
+    machines: tuple[ClientMachine, ...] = ()
+    unknown: str = ""
+    """Why the list may be incomplete. This says nothing about the health of the storage."""
+
+
+@dataclass(frozen=True, slots=True)
 class Volume:
     name: str
     replica: int
@@ -167,6 +192,8 @@ class Volume:
     """What moves data now: `rebalance`, `removal`."""
     full: Forecast | None = None
     """None also if that is too far away to be told from what was observed."""
+    progress: Progress | None = None
+    """None if no data moves, or if the amount is not known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -215,3 +242,5 @@ class View:
     """The newest last."""
     unknown: tuple[str, ...] = ()
     """What could not be read, and what was set aside because it makes no sense."""
+    clients: Clients | None = None
+    """None if they were not read."""

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from typing import Final
 
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
 
-from .objects import Object
 from .source import Source, Unavailable
 
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
@@ -64,9 +63,8 @@ def mount_of(volume: str, mounts: str) -> str:
 
 def sets_with(source: Source, volume: str, path: str, machines: Collection[str]) -> tuple[int, ...]:
     """The sets on which the entry is. `machines`: where pods use the volume. Raises Unavailable."""
-    query = {"labelSelector": f"name={CLIENT}"}
-    found = source.get(f"/api/v1/namespaces/{source.namespace}/pods", query).get("items") or ()
-    for pod in _clients(found, machines)[:MOST_PODS]:
+    pods = sorted(pod for machine, pod in client_pods(source).items() if machine in machines)
+    for pod in pods[:MOST_PODS]:
         mounts = source.execute(pod, CLIENT_CONTAINER, ("cat", "/proc/self/mounts"))
         if place := mount_of(volume, mounts):
             command = (*TOGETHER, *_IN_TURN, f"{place}.turn", *_IN_TIME, *_ASK, "--", f"{place}/{path}")
@@ -78,15 +76,15 @@ def sets_with(source: Source, volume: str, path: str, machines: Collection[str])
     raise Unavailable("no pod uses the volume now, so no client has it mounted")
 
 
-def _clients(pods: Sequence[Object], machines: Collection[str]) -> list[str]:
-    """Names of the pods that run, those on these machines alone."""
-    found = []
-    for item in pods:
+def client_pods(source: Source) -> dict[str, str]:
+    """Returns the name of the running client pod of each machine. Raises Unavailable."""
+    found, query = dict[str, str](), {"labelSelector": f"name={CLIENT}"}
+    for item in source.get(f"/api/v1/namespaces/{source.namespace}/pods", query).get("items") or ():
         match item:
             case {
                 "metadata": {"name": str(name)},
                 "spec": {"nodeName": str(machine)},
                 "status": {"phase": "Running"},
-            } if machine in machines:
-                found.append(name)
-    return sorted(found)
+            }:
+                found[machine] = name
+    return found

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
 
 from gluster_sidecar.claims import Claim
 from gluster_sidecar.errors import NONSENSE
@@ -11,7 +12,10 @@ from gluster_sidecar.errors import NONSENSE
 from .objects import Object
 from .source import Unavailable
 from .verdict import numbers, place
-from .view import View
+from .view import CopyState, Set, View
+from .words import state_of
+
+MOST_COPIES: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +25,8 @@ class User:
     pod: str
     machine: str
     claim: Claim
+    client: str | None = None
+    """The pod that runs its FUSE process. Empty if none runs on its machine; None if not known."""
 
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
@@ -40,6 +46,36 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
     return tuple(found)
 
 
+def with_client_pods(using: Iterable[User], pods: Mapping[str, str]) -> tuple[User, ...]:
+    """`pods` names the client pod of each machine."""
+    return tuple(replace(user, client=pods.get(user.machine, "")) if user.machine else user for user in using)
+
+
+def claims_called(known: Iterable[Claim], what: str) -> list[Claim]:
+    """An empty name selects all claims."""
+    return [claim for claim in known if what in ("", claim.name, claim.title)]
+
+
+def _client(user: User) -> str:
+    if user.client is None:
+        return ""
+    return f", through client pod {user.client}" if user.client else ", but no client pod runs there"
+
+
+def _heals(view: View, sets: list[Set]) -> Iterator[str]:
+    """Describes the copies of these sets that are not in sync."""
+    lines = [
+        f"set {one.number}: {place(copy)} is {state_of(copy)}"
+        for one in sets
+        for copy in one.copies
+        if copy.state is not CopyState.IN_SYNC
+    ]
+    yield from lines[:MOST_COPIES]
+    if more := lines[MOST_COPIES:]:
+        yield f"{len(more)} more copies are not in sync"
+    yield f"The data: {view.summary}"
+
+
 def of_path(
     view: View, known: tuple[Claim, ...], using: tuple[User, ...], path: str, held: tuple[int, ...]
 ) -> Iterator[str]:
@@ -55,6 +91,7 @@ def of_path(
         yield f"claim {claim.title} shows it as {rest or 'its root'}"
         yield from _pods(user for user in using if user.claim == claim)
     yield from () if seen else ("no claim shows it",)
+    yield from _heals(view, sets or list(view.sets))
 
 
 def _within(path: str, folder: str) -> str | None:
@@ -68,14 +105,20 @@ def _within(path: str, folder: str) -> str | None:
 
 
 def _pods(using: Iterable[User]) -> Iterator[str]:
-    there = [f"  {user.pod} on {user.machine or 'no machine yet'}" for user in using]
+    there = [f"  {user.pod} on {user.machine or 'no machine yet'}{_client(user)}" for user in using]
     yield from there or ["  no pod uses it"]
 
 
-def who(view: View, known: tuple[Claim, ...], using: tuple[User, ...], what: str) -> Iterator[str]:
+def who(
+    view: View,
+    known: tuple[Claim, ...],
+    using: tuple[User, ...],
+    what: str,
+    all_machines: Collection[str] = (),
+) -> Iterator[str]:
     """Of a claim, a machine, or everything. Raises Unavailable for a name that nobody has."""
     copies = [(one, copy) for one in view.sets for copy in one.copies]
-    machines = {copy.machine for _, copy in copies} | {user.machine for user in using}
+    machines = {copy.machine for _, copy in copies} | {user.machine for user in using} | {*all_machines}
     if what and what in machines:
         held = [
             f"node {copy.node} with a copy of set {one.number}"
@@ -84,10 +127,14 @@ def who(view: View, known: tuple[Claim, ...], using: tuple[User, ...], what: str
         ]
         yield f"machine {what} holds {'; '.join(held) or 'no copy'}"
         there = [user for user in using if user.machine == what]
-        yield from (f"  {user.pod} there uses {user.claim.title}" for user in there)
+        yield from (f"  {user.pod} there uses {user.claim.title}{_client(user)}" for user in there)
         yield from () if there else ("  no pod there uses the volume",)
+        # Its pods use files of every set.
+        yield from _heals(
+            view, list(view.sets) if there else [one for one, copy in copies if copy.machine == what]
+        )
         return
-    wanted = [claim for claim in known if what in ("", claim.name, claim.title)]
+    wanted = claims_called(known, what)
     if what and not wanted:
         raise Unavailable(f"no claim of the volume and no machine is called {what!r}")
     for claim in wanted:

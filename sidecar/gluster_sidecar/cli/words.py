@@ -5,6 +5,10 @@ from __future__ import annotations
 import re
 from datetime import datetime
 
+from gluster_sidecar.contract.amounts import about, count
+
+from .view import Copy
+
 
 def parse_time(text: object) -> datetime | None:
     """With a time zone; None for anything else.
@@ -38,3 +42,10 @@ def short(text: str, namespace: str) -> str:
     'its brick gluster-2:/data/brick is not running'
     """
     return re.sub(rf"\.{re.escape(namespace)}\.svc(\.[a-z0-9-]+)+", "", text)
+
+
+def state_of(copy: Copy) -> str:
+    """Describes a copy within a sentence."""
+    left = f", {count(copy.entries, 'entry', 'entries')} left" if copy.entries else ""
+    left += f", {about(copy.seconds_left)}" if copy.seconds_left is not None else ""
+    return copy.state.replace("-", " ") + left + (f" ({copy.why})" if copy.why else "")

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from .cluster import NO_HEALER, STUCK_HEALER, Cluster
 from .objects import Blame, Guarded, Member, Notes, Plan, Pod, Unclean
-from .own import Marking, Own, Pace, Service, Standing
+from .own import Marking, Move, Own, Pace, Service, Standing
 from .pool import Brick, Peer, Pool, Task, TaskState, Volume
 
 __all__ = [
@@ -21,6 +21,7 @@ __all__ = [
     "Guarded",
     "Marking",
     "Member",
+    "Move",
     "Notes",
     "Own",
     "Pace",

@@ -35,6 +35,17 @@ class Service:
 
 
 @dataclass(frozen=True, slots=True)
+class Move:
+    """The bytes of a running rebalance or removal. Each set counts once."""
+
+    total: int
+    """The most that this leader has seen left."""
+    left: int
+    an_hour: int
+    """0 if the rest does not shrink, or if that is not known."""
+
+
+@dataclass(frozen=True, slots=True)
 class Pace:
     """How fast things change, as the leader has seen it: rounded, and for people only."""
 
@@ -44,6 +55,7 @@ class Pace:
     """Bytes that the volume fills in an hour; 0 if it does not, or that is not known."""
     hours: int = 0
     """For how many hours that was observed."""
+    move: Move | None = None
 
 
 class Standing(StrEnum):

@@ -11,8 +11,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.cli.clients import by_machine
 from gluster_sidecar.cli.export import document
-from gluster_sidecar.cli.view import Happened, Set, View
+from gluster_sidecar.cli.view import Clients, Happened, Set, View
 
 from .document import Shown, page
 from .journal import changes, changes_of_copies, journal
@@ -39,6 +40,7 @@ class Board:
     """Of this board, for another one counts its changes from 0, too."""
     _page: tuple[int, bytes] = (-1, b"")
     """As it was made last, after how many changes."""
+    _clients: Clients | None = None
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def take(self, view: View, events: Iterable[Happened]) -> None:
@@ -62,6 +64,7 @@ class Board:
 
     def use(self, use: Use) -> None:
         with self._lock:
+            self._clients = Clients(unknown=use.unknown) if use.unknown else by_machine(use.users, use.hidden)
             self._change(use=use)
 
     def answer(self, path: str) -> Answer | None:
@@ -75,7 +78,9 @@ class Board:
         with self._lock:
             version, age = f'"{self._name}-{self._changes}"', int(self.clock() - self._read_at)
             if path:
-                body = json.dumps(document(self.shown.view), indent=2).encode()
+                body = json.dumps(
+                    document(replace(self.shown.view, clients=self._clients)), indent=2
+                ).encode()
                 return Answer("application/json", body, version, age)
             if self._page[0] != self._changes:
                 self._page = (self._changes, page(self.shown).encode())

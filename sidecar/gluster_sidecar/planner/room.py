@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from gluster_sidecar.contract import removal
-from gluster_sidecar.model import Brick, Cluster, Volume
+from gluster_sidecar.model import Brick, Cluster, Task, Volume
 
 
 def room_of(
@@ -21,6 +21,19 @@ def room_of(
         fullest = min(pairs, key=lambda pair: pair[1])
         total = (total[0] + fullest[0], total[1] + fullest[1])
     return total
+
+
+def left_to_move(cluster: Cluster, volume: Volume, task: Task) -> int | None:
+    """Estimates the bytes that a task has yet to move; None if a disk is not known.
+
+    A removal empties its sets. A rebalance evens all sets out, because all disks have one size.
+    """
+    sets = [one for one in volume.sets if not task.bricks or one[0].id in task.bricks]
+    held = [removal.held(_disk(cluster, brick) for brick in one) for one in sets]
+    if not held or None in held:
+        return None
+    share = 0 if task.bricks else sum(filter(None, held)) // len(held)
+    return sum(max(0, used - share) for used in filter(None, held))
 
 
 def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, ...], ...]) -> str:

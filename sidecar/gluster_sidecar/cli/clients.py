@@ -1,0 +1,34 @@
+"""The pods that use the volume, counted by machine. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from gluster_sidecar.contract.amounts import count
+
+from .view import ClientMachine, Clients
+from .who import User
+
+MOST_NAMED: Final = 5
+
+
+def by_machine(using: Iterable[User], hidden: Mapping[str, str]) -> Clients:
+    """`hidden` says for each namespace why its pods are not known. A pod with two claims counts once."""
+    pods = Counter({user.pod: user.machine for user in using if user.machine}.values())
+    busiest = sorted(pods, key=lambda machine: (-pods[machine], machine))
+    spaces = count(len(hidden), "namespace", "namespaces")
+    unknown = f"the pods of {spaces} were not read: {hidden[min(hidden)]}" if hidden else ""
+    return Clients(tuple(ClientMachine(machine, pods[machine]) for machine in busiest), unknown)
+
+
+def client_words(clients: Clients) -> str:
+    machines = clients.machines
+    if not machines:
+        return f"not known: {clients.unknown}" if clients.unknown else "no pod uses the volume"
+    pods = count(sum(one.pods for one in machines), "pod", "pods")
+    named = ", ".join(f"{one.machine} ({one.pods})" for one in machines[:MOST_NAMED])
+    more = f" and {len(machines) - MOST_NAMED} more" if machines[MOST_NAMED:] else ""
+    said = f"{pods} on {count(len(machines), 'machine', 'machines')}: {named}{more}"
+    return f"at least {said}; {clients.unknown}" if clients.unknown else said
