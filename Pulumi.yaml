@@ -8,6 +8,22 @@ runtime:
 options:
   # An interrupted `up` may have changed what Pulumi's state does not know: look before deciding anything.
   refresh: always
+# `pulumi new` writes these values into the first stack of a new project (docs/how-to/new-project.md).
+# They are not the defaults below, because an existing stack cannot change its namespace or its number of copies.
+template:
+  config:
+    namespace:
+      description: Kubernetes namespace of the storage; cannot be changed later
+      default: gluster
+    createNamespace:
+      description: Whether `pulumi up` creates the namespace and `pulumi destroy` deletes it
+      default: "true"
+    replication:
+      description: Copies of every file; cannot be changed later
+      default: "3"
+    nodeCount:
+      description: Number of GlusterFS nodes, a multiple of replication; each needs its own machine
+      default: "3"
 config:
   nodeCount:
     type: integer
@@ -134,7 +150,7 @@ config:
   snapshotHours:
     type: integer
     default: 0
-    description: Hours between two snapshots of each disk, 1 to 24; 0 for none. Restoring is described in docs/operations.md
+    description: Hours between two snapshots of each disk, 1 to 24; 0 for none. Restoring is described in docs/how-to/snapshots.md
   snapshotDays:
     type: integer
     default: 14

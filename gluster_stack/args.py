@@ -75,7 +75,7 @@ class GlusterClusterArgs:
     """Options of the volume; they win over those of the profile and of `durability`."""
     durability: str = "synced"
     """What survives a power cut: what was synced, or names and attributes as they were `acknowledged`, too.
-    The price of the second is in docs/clients.md."""
+    The price of the second is in docs/performance.md."""
     disk_size_gb: int = 1000
     disk_type: str = "pd-balanced"
     """Google's type of new disks; those that exist keep theirs, and so for the next three."""

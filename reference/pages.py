@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import argparse
 import json
+import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
 import yaml
+from gluster_sidecar.cli.arguments import parser
 from gluster_sidecar.contract import HEALTH_PORT
 from gluster_sidecar.metrics import METRICS, Teller
 
@@ -25,6 +28,7 @@ MADE: Final = "Made from the code by `make reference`."
 def pages() -> dict[str, str]:
     return {
         "docs/reference/alerts.md": alerts(),
+        "docs/reference/commands.md": commands(),
         "docs/reference/metrics.md": metrics(),
         "docs/reference/objects.md": objects(),
         "docs/reference/ports.md": ports(),
@@ -60,6 +64,31 @@ def alerts() -> str:
         text += f"\n## {severity.capitalize()}: {meaning}\n"
         text += table(("alert and what to do", "what it means", "after"), rows)
     return text
+
+
+def commands() -> str:
+    """Reads private attributes, because argparse has no public way to list a parser's arguments."""
+    (found,) = (one for one in parser()._actions if isinstance(one, argparse._SubParsersAction))
+    text = f"# Commands of `kubectl gluster`\n{MADE} Installation and examples: [status](../status.md).\n"
+    for entry in found._choices_actions:
+        command = found.choices[entry.dest]
+        # Neither the width nor the colours of the terminal may reach the page.
+        usage = " ".join(re.sub(r"\x1b\[[\d;]*m", "", command.format_usage()).split()[1:])
+        rows = ([f"`{_spelling(one)}`", one.help or ""] for one in command._actions if one.dest != "help")
+        text += f"\n## {entry.dest}\n{_sentence(entry.help or '')}\n\n    {usage}\n\n"
+        text += table(("argument", "meaning"), rows)
+        if command.epilog:
+            text += f"\n{_sentence(command.epilog)}\n"
+    return text
+
+
+def _spelling(argument: argparse.Action) -> str:
+    value = argument.metavar or "|".join(argument.choices or ()) or argument.dest.upper()
+    return f"{', '.join(argument.option_strings)} {'' if argument.nargs == 0 else value}".strip()
+
+
+def _sentence(text: str) -> str:
+    return f"{text[:1].upper()}{text[1:]}."
 
 
 def metrics() -> str:

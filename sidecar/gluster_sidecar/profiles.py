@@ -3,7 +3,7 @@
 A person's `volumeOptions` win over both. Chosen by `make bench` on glusterfs 11.1, two sets of two copies, a
 client without a brick; as ratios to stock. Small files: stat after 4 s 6.1, look-ups of missing names 4.2,
 reading again 2.7, appending 1.3, all else 0.8 to 1.2; what one client writes another sees no later than with
-stock. Large files: nothing tried beat stock for I/O. The whole table: docs/clients.md.
+stock. Large files: nothing tried beat stock for I/O. The whole table: docs/performance.md.
 """
 
 from __future__ import annotations

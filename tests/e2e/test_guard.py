@@ -194,7 +194,8 @@ def writer(stack: Stack) -> Iterator[None]:
 
 
 def go_on(stack: Stack, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The next `up`, with what docs/operations.md says of a Pulumi that was killed while it created."""
+    """The next `up`, with what docs/how-to/pulumi-killed.md says of a Pulumi that was killed while it
+    created."""
     text = stack.pulumi("up", "--yes", "--skip-preview", ok=False)
     if "disks/" in text and "already exists" in text:
         holders = stack.gluster("volume", "info", "data")

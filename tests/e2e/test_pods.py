@@ -79,7 +79,7 @@ def test_pods_on_two_machines_read_what_the_other_wrote(cluster: Stack, apps: An
 
 
 def declare_claim(stack: Stack, namespace: str, name: str, **attributes: str) -> None:
-    """As docs/clients.md has it."""
+    """As docs/how-to/claim-folder.md has it."""
     meta = {"name": f"{namespace}-{name}"}
     csi = {
         "driver": driver_name(NAMESPACE),

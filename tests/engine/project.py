@@ -98,7 +98,7 @@ class Project(Bench):
         return self.run("up", "--skip-preview", *argv)
 
     def cancel(self) -> None:
-        """The way out after `kill -9`, as docs/operations.md has it."""
+        """The way out after `kill -9`, as docs/how-to/pulumi-killed.md has it."""
         done = self.run("cancel", "--yes")
         if "failed to load checkpoint: EOF" in done.text:
             (self.folder / "state/.pulumi/stacks/gluster-stack/dev.json.attrs").unlink()

@@ -132,7 +132,8 @@ def test_who_changes_their_mind_midway_keeps_the_nodes(four: Project) -> None:
 
 
 def take_over(project: Project) -> None:
-    """What a killed Pulumi was making is there without its knowledge; as docs/operations.md says."""
+    """What a killed Pulumi was making is there without its knowledge; as docs/how-to/pulumi-killed.md
+    says."""
     project.go().failed("already exists")
     project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"] = "true"
     project.go().ok()

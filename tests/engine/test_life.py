@@ -114,7 +114,7 @@ def test_a_disk_that_is_lost_is_made_anew_and_nothing_else_is(project: Project) 
 
 @pytest.mark.thorough
 def test_disks_restored_from_their_snapshots_are_kept(project: Project) -> None:
-    """Made anew at Google under their names, as docs/operations.md says: the same files here, for the
+    """Made anew at Google under their names, as docs/how-to/snapshots.md says: the same files here, for the
     stand-in has no snapshots, but described as Google describes such disks."""
     project.configure(nodeCount=2, sampleApp=False, snapshotHours=6)
     project.go().ok()

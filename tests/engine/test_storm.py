@@ -62,7 +62,8 @@ def chosen() -> list[int]:
 
 
 def free_volumes(project: Project) -> bool:
-    """As docs/operations.md says, where a deleted volume waits for a claim that Pulumi does not know it made.
+    """As docs/how-to/pulumi-killed.md says, where a deleted volume waits for a claim that Pulumi does not
+    know it made.
 
     Whether there was such a claim.
     """
@@ -111,7 +112,7 @@ def ended_after(project: Project, events: int, number: signal.Signals) -> str:
 
 
 def delete_disks(project: Project, names: Iterable[str]) -> None:
-    """By hand, as docs/operations.md says."""
+    """By hand, as docs/how-to/pulumi-killed.md says."""
     for name in names:
         for file in (project.folder / "disks").rglob(f"{name}.*"):
             file.unlink()
@@ -127,7 +128,7 @@ def unknown_disks(project: Project) -> set[str]:
 
 
 def settle(project: Project, flags: tuple[str, ...], blank: set[str]) -> None:
-    """What a person does next, as docs/operations.md says. `blank`: its `unknown_disks`."""
+    """What a person does next, as docs/how-to/pulumi-killed.md says. `blank`: its `unknown_disks`."""
     done = patient(project, *flags)
     if done.status and "disks/" in done.text and "already exists" in done.text:
         delete_disks(project, blank)

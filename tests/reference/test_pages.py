@@ -58,6 +58,18 @@ def test_links_lead_to_a_page_and_its_heading(page: Path) -> None:
             assert heading in _anchors(target.read_text()), link
 
 
+def test_the_index_lists_every_task() -> None:
+    listed = re.findall(r"\(how-to/([^)#]+)", (ROOT / "docs/README.md").read_text())
+    assert set(listed) == {path.name for path in (ROOT / "docs/how-to").iterdir()}
+
+
+def test_pages_that_the_product_names_exist() -> None:
+    code = [*ROOT.glob("gluster_stack/**/*.py"), *ROOT.glob("sidecar/gluster_sidecar/**/*.py")]
+    for path in (ROOT / "Pulumi.yaml", *code):
+        for name in re.findall(r"\bdocs/[\w/-]+\.md", path.read_text()):
+            assert (ROOT / name).exists(), path
+
+
 def _anchors(text: str) -> set[str]:
     """As Markdown viewers make them of headings."""
     heads = re.findall(r"^#+ (.+)$", text, re.M)

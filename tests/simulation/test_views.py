@@ -101,7 +101,8 @@ def finish(engine: Engine, program: Program, *, at_once: bool = False) -> None:
 
 
 def clear(engine: Engine, program: Program) -> None:
-    """What Pulumi does not know goes by hand, as docs/operations.md says; what is needed is refused."""
+    """What Pulumi does not know goes by hand, as docs/how-to/pulumi-killed.md says; what is needed is
+    refused."""
     for kind in reversed(CHAIN):
         for node in range(1, 7):
             key = (kind, node)

@@ -220,8 +220,8 @@ class Engine:
     cloud: Cloud
     state: dict[Key, str] = field(default_factory=dict)
     upserts: bool = False
-    """PULUMI_K8S_UPSERT_EXISTING_OBJECTS, as docs/operations.md says for an object that a killed Pulumi
-    made."""
+    """PULUMI_K8S_UPSERT_EXISTING_OBJECTS, as docs/how-to/pulumi-killed.md says for an object that a killed
+    Pulumi made."""
 
     def up(self, program: Program, *, refresh: bool) -> Iterator[str]:
         """Of an update whose wait is interrupted the old inputs are kept, of a creation the new ones.

@@ -136,7 +136,7 @@ def _way_out(scrub: Scrub, view: View, found: Difference) -> str:
     command = f"kubectl gluster scrub -n {view.namespace} {found.path}"
     match found.what:
         case What.UNREADABLE:
-            return "A disk is failing: replace it soon, see docs/operations.md"
+            return "A disk is failing: replace it soon, see docs/how-to/replace-disk.md"
         case What.ENTRY:
             other = f"kubectl gluster split-brain -n {view.namespace} {found.path}"
             return f"To keep one of them: {other} --keep NODE"

@@ -13,38 +13,43 @@ CODES: Final = (
 
 def parser() -> argparse.ArgumentParser:
     shared = argparse.ArgumentParser(add_help=False)
-    shared.add_argument("-n", "--namespace", help="of the storage cluster; without it that of the context")
-    shared.add_argument("--context", help="of kubectl's configuration")
-    shared.add_argument("--kubeconfig", help="file of kubectl's configuration")
+    shared.add_argument("-n", "--namespace", help="namespace of the storage (default: the context's)")
+    shared.add_argument("--context", help="kubeconfig context to use")
+    shared.add_argument("--kubeconfig", help="kubeconfig file to use")
     found = argparse.ArgumentParser(
         prog="kubectl gluster", description="GlusterFS on Kubernetes, at a glance."
     )
     commands = found.add_subparsers(required=True, metavar="COMMAND", dest="command")
     shows = commands.add_parser(
-        "status", parents=[shared], help="what is wrong, and what to do", epilog=CODES
+        "status", parents=[shared], help="show what is wrong, and what to do", epilog=CODES
     )
     shows.add_argument("-w", "--watch", action="store_true", help="show it again at each change")
-    shows.add_argument("-o", "--output", choices=["json"], help="for programs")
-    tells = commands.add_parser("explain", parents=[shared], help="why it is so, by the planner's rules")
+    shows.add_argument("-o", "--output", choices=["json"], help="print JSON, for programs")
+    tells = commands.add_parser("explain", parents=[shared], help="explain a state by the planner's rules")
     tells.add_argument(
         "what", nargs="*", metavar="NODE|SET|CLAIM", help="`3`, a machine's name, `set 2`, or a claim's name"
     )
     asks = commands.add_parser(
-        "can-i", parents=[shared], help="what it would cost", epilog="exit code: 0 yes, 1 no, 2 not known"
+        "can-i",
+        parents=[shared],
+        help="show what a drain, loss or removal would cost",
+        epilog="exit code: 0 yes, 1 no, 2 not known",
     )
-    asks.add_argument("verb", choices=["drain", "lose", "remove"])
-    asks.add_argument("what", metavar="MACHINE|NODE")
-    finds = commands.add_parser("who", parents=[shared], help="which pods use the volume, and where")
-    finds.add_argument("what", nargs="?", default="", metavar="CLAIM|MACHINE|/PATH")
+    asks.add_argument("verb", choices=["drain", "lose", "remove"], help="what would happen")
+    asks.add_argument("what", metavar="MACHINE|NODE", help="the machine or node that it would happen to")
+    finds = commands.add_parser("who", parents=[shared], help="show which pods use the volume, and where")
+    finds.add_argument(
+        "what", nargs="?", default="", metavar="CLAIM|MACHINE|/PATH", help="limit the answer to this"
+    )
     lists = commands.add_parser(
         "split-brain",
         parents=[shared],
-        help="files whose copies differ; keep one",
+        help="list files whose copies conflict, or keep one version",
         epilog="exit code: 0 none is left, or it is settled; 1 there are some; 2 not known, or not settled",
     )
-    lists.add_argument("what", nargs="?", default="", metavar="/PATH", help="in the volume")
+    lists.add_argument("what", nargs="?", default="", metavar="/PATH", help="a path in the volume")
     lists.add_argument(
-        "--keep", metavar="NODE", help="whose version stays; the others are copied aside first"
+        "--keep", metavar="NODE", help="keep this node's version; the others are copied aside first"
     )
     compares = commands.add_parser(
         "scrub",
@@ -53,33 +58,39 @@ def parser() -> argparse.ArgumentParser:
         epilog="exit code: 0 the copies are alike, or were made so; 1 they differ; 2 not known",
     )
     compares.add_argument(
-        "what", nargs="?", default="/", metavar="/PATH", help="in the volume; a folder with all in it"
+        "what", nargs="?", default="/", metavar="/PATH", help="a file or folder in the volume (default: /)"
     )
     compares.add_argument("--quick", action="store_true", help="compare sizes, and read no contents")
     compares.add_argument(
-        "--rate", type=_rate, default=50, metavar="MB", help="that each node reads in a second (50)"
+        "--rate",
+        type=_rate,
+        default=50,
+        metavar="MB",
+        help="MB a second that each node may read (default: 50)",
     )
     does = compares.add_mutually_exclusive_group()
     does.add_argument(
         "--heal", action="store_true", help="heal where most copies agree, and names that some lack"
     )
     does.add_argument(
-        "--keep", metavar="NODE", help="whose version of /PATH stays; the others are copied aside first"
+        "--keep", metavar="NODE", help="keep this node's version of /PATH; the others are copied aside first"
     )
     takes = commands.add_parser(
         "take-as-right", parents=[shared], help="rely on the only copy that is left, whatever it may lack"
     )
-    takes.add_argument("node", metavar="NODE", help="with that copy")
-    takes.add_argument("-y", "--yes", action="store_true", help="do not ask")
-    opens = commands.add_parser("page", parents=[shared], help="the same in a browser, with the last hours")
-    opens.add_argument("--port", type=_port, default=0, help="of this machine; without it any that is free")
+    takes.add_argument("node", metavar="NODE", help="the node that has that copy")
+    takes.add_argument("-y", "--yes", action="store_true", help="do not ask for confirmation")
+    opens = commands.add_parser("page", parents=[shared], help="show the status and its history in a browser")
+    opens.add_argument("--port", type=_port, default=0, help="local port (default: any free port)")
     opens.add_argument("--no-browser", action="store_true", help="print the address only")
     packs = commands.add_parser("bundle", parents=[shared], help="write what support needs into a file")
     packs.add_argument("-o", "--output", type=Path, metavar="FILE", help="default: gluster-NAMESPACE.tar.gz")
     plays = commands.add_parser(
-        "replay", help="decide again on a bundle's observations", epilog="exit code: 0 the same, 1 not"
+        "replay",
+        help="run the planner on a bundle's observations",
+        epilog="exit code: 0 the decisions are the same, 1 they differ",
     )
-    plays.add_argument("bundle", type=Path, metavar="BUNDLE")
+    plays.add_argument("bundle", type=Path, metavar="BUNDLE", help="a file that `bundle` wrote")
     return found
 
 

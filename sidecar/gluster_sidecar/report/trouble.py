@@ -186,7 +186,8 @@ def _no_copy_left(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
         if all(gives_nothing_back(cluster, brick) for brick in copies):
             yield (
                 f"set {number} has no copy of its files left: bring back a disk of"
-                f" {look.the_nodes(brick.host for brick in copies)}, or a snapshot of it (docs/operations.md)"
+                f" {look.the_nodes(brick.host for brick in copies)}, or a snapshot of it"
+                " (docs/how-to/snapshots.md)"
             )
 
 

@@ -1,0 +1,15 @@
+"""The settings that `pulumi new` writes into a new stack."""
+
+from __future__ import annotations
+
+import yaml
+
+from tests.stack.recording import ROOT, settings
+from tests.stack.test_config import load
+
+
+def test_a_new_stack_has_three_copies_in_its_own_namespace() -> None:
+    asked = yaml.safe_load((ROOT / "Pulumi.yaml").read_text())["template"]["config"]
+    cluster = load(settings(**{key: one["default"] for key, one in asked.items()})).cluster
+    assert (cluster.namespace, cluster.create_namespace) == ("gluster", True)
+    assert (cluster.replication, cluster.node_count) == (3, 3)
