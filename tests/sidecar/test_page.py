@@ -150,7 +150,7 @@ def test_what_is_not_known_is_no_number() -> None:
     found = read(pages.board(states.api_away)).text
     assert "Entries to heal not known" in found
     assert "Copies not in sync not known" in found
-    assert "Space used not known" in found
+    assert "Space not known" in found
 
 
 def test_changes_are_told_once_and_an_absent_api_hides_none() -> None:
@@ -206,3 +206,14 @@ def test_text_has_contrast_by_day_and_by_night() -> None:
 def test_a_view_without_anything_is_a_page() -> None:
     nothing = status(Objects(states.healthy().at, "web"))
     assert "There is no storage cluster in namespace web." in read(Board(Shown(nothing))).text
+
+
+def test_a_command_at_the_end_of_advice_is_shown_as_code() -> None:
+    answer = pages.board(states.split_brain).answer("")
+    assert answer
+    assert b"<code>kubectl gluster split-brain -n default</code>" in answer.body
+
+
+def test_a_set_that_cannot_serve_stands_out_from_one_that_heals() -> None:
+    assert read(pages.board(states.outage)).count("li", "set failing") == 1
+    assert read(pages.board(states.catching_up)).count("li", "set failing") == 0

@@ -37,7 +37,7 @@ def curves(samples: Sequence[Sample], now: datetime, zone: tzinfo | None) -> Ele
         "div",
         _counted("Entries to heal", pending, [one.pending for one in known], times),
         _counted("Copies not in sync", missing, [one.missing for one in known], times),
-        _figure("Space used", room, _curve([one.room.percent if one.room else None for one in known], 100)),
+        _figure("Space", room, _curve([one.room.percent if one.room else None for one in known], 100)),
         _figure("Leader", leaders, _strip([one.leader for one in known])),
         tag("p", *(tag("span", time) for time in (times[0], times[-1])), class_="axis", aria_hidden="true"),
         tag("small", "Grey: not known.") if None in [one.copies for one in known] else None,

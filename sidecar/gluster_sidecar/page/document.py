@@ -114,11 +114,11 @@ def _facts(view: View) -> Iterator[Element]:
         follows = tag("small", f"If it fails, node {leader.next} leads.") if leader.next else None
         yield _fact("Leader", f"{where}: {leader.doing or 'has nothing to do'} ", follows)
     if waits := unplanned(view):
-        yield _fact("Not as planned yet", *prose(waits))
+        yield _fact("Not as planned yet", *prose(waits), class_="wide")
 
 
-def _fact(name: str, *children: Child) -> Element:
-    return tag("div", tag("dt", name), tag("dd", *children))
+def _fact(name: str, *children: Child, class_: str | None = None) -> Element:
+    return tag("div", tag("dt", name), tag("dd", *children), class_=class_)
 
 
 def _room(room: Room | None, said: str) -> Iterator[Child]:

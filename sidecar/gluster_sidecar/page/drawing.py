@@ -79,7 +79,8 @@ def _cards(sets: Iterable[Set]) -> Element:
 def _card(one: Set) -> Element:
     copies = [_copy(copy, needed=copy in one.critical) for copy in one.copies]
     head = tag("h3", f"Set {one.number}", tag("small", _set_words(one)))
-    return tag("li", head, tag("ul", *copies, class_="copies"), class_="set" if one.is_whole else "set short")
+    kind = "set failing" if one.available is False else "set" if one.is_whole else "set short"
+    return tag("li", head, tag("ul", *copies, class_="copies"), class_=kind)
 
 
 def _set_words(one: Set) -> str:

@@ -89,7 +89,7 @@ def timeline(events: Sequence[Happened], now: datetime, zone: tzinfo | None) -> 
     """The newest first."""
     lines = [_event(event, now, zone) for event in reversed(events)]
     if not lines:
-        yield tag("p", "Nothing happened that is known.")
+        yield tag("p", "No events are known.")
         return
     yield tag("ol", *lines[:MOST_RECENT], class_="timeline")
     if older := lines[MOST_RECENT:]:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from datetime import datetime, tzinfo
+from typing import Final
 from xml.etree.ElementTree import Element, tostring
 
 from gluster_sidecar.report import shown
 
 Child = Element | str | None
+_LAST_COMMAND: Final = re.compile(r"(?<=: )(?:kubectl|crictl) (?:gluster|exec|logs|delete) [^`]+$")
 
 
 def tag(name: str, /, *children: Child, **attributes: str | int | None) -> Element:
@@ -34,12 +37,12 @@ def html(element: Element) -> str:
 
 
 def prose(text: str) -> list[Child]:
-    """What is between backticks is a command or a name.
+    """Shows as code what is between backticks, and a command that ends the text after a colon.
 
     >>> [part if isinstance(part, str) else part.tag for part in prose("see `pulumi up`.")]
     ['see ', 'code', '.']
     """
-    parts = text.split("`")
+    parts = _LAST_COMMAND.sub(r"`\g<0>`", text).split("`")
     if len(parts) % 2 == 0:  # one is without its partner
         return [text]
     return [tag("code", part) if place % 2 else part for place, part in enumerate(parts)]
