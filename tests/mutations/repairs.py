@@ -52,7 +52,7 @@ REPAIRS: Final = (
     mutant(
         "repairs: a replaced brick loses its marks",
         "planner",
-        " and not (found and _was_replaced(cluster, *found))",
+        " or found[0] not in in_set(cluster, [found[0], *found[1]])",
         "",
         "test_replaced.py::test_a_replaced_brick_keeps_its_marks_after_a_power_cut",
     ),
