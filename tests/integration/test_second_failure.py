@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.integration.pool import Pool, running
+from tests.integration.pool import Pool, running, wait_for
 from tests.integration.seen import all_well, await_copies, come_back, starts
 from tests.integration.writer import copy_of, writer
 from tests.simulation.pool import host
@@ -57,6 +57,10 @@ def test_all_copies_end_alike_and_whole(pool: Pool, third: str) -> None:
             if third == "boots":
                 await_copies(pool, before, 1)
             writes.end()
+        # The leader's notes may be from before the cut: a lock that it left in glusterd lasts three minutes.
+        wait_for(
+            "no copy has marks", lambda: all(pool.data(f"gluster-member-{n}")["heals"] == "0" for n in COPIES)
+        )
         all_well(pool)
         assert {pool.shell(node, f"cat /data/brick/{synced}") for node in COPIES} == {"kept\n"}
         for folder in range(1, number + 1):

@@ -128,6 +128,8 @@ def test_no_second_copy_is_chosen_when_the_first_has_started() -> None:
         cluster.members[2], caught_up="", marked=dict.fromkeys(("life1", "life3"), Marked.RIGHT)
     )
     assert orders(replace(cluster, members={**cluster.members, 2: started})) == {}
+    runs = with_marks(three(1, 3, whole=()), (3, 1))
+    assert orders(replace(runs, members={**runs.members, 2: started})) == {}
 
 
 def test_a_node_says_nothing_before_it_knows_whether_it_lost_power_too() -> None:

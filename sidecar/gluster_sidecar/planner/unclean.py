@@ -100,6 +100,8 @@ def _standing(
         return Standing.CHOSEN if me.unclean else Standing.SURVIVOR
     # Of two copies, one that runs may be taking writes alone.
     can_give_way = len(its_set) > 2 and me in its_set and latest(cut) > 0
+    if cut.unclean and any(one.marked.get(cut.unclean.life) is Marked.RIGHT for one in its_set):
+        return None  # another copy has overruled that one
     if right:
         may_have_more = latest(me) > latest(cut) if me.unclean else is_majority_cut(its_set)
         return Standing.BEHIND if can_give_way and cut in right and may_have_more else None
