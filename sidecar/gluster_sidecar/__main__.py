@@ -1,4 +1,4 @@
-"""`python3 -m gluster_sidecar`: the loop of one node. Exit code 2 for settings that are wrong."""
+"""`python3 -m gluster_sidecar`: runs the loop of one node. Exits with code 2 if the settings are invalid."""
 
 from __future__ import annotations
 
@@ -37,9 +37,9 @@ from .world.outbox import USERS_SECONDS, Outbox
 log = logging.getLogger("gluster_sidecar")
 
 REPEATED_SECONDS: Final = 60.0
-"""What is said again within this time is one Event with a count: a step may fail again and again."""
+"""Repeats within this time become one Event with a count, because a step may fail many times."""
 LAST_EVENTS_SECONDS: Final = 2.0
-"""How long the end of the process waits for Events that are not posted yet."""
+"""How long the process waits at exit for Events that are not posted yet."""
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -67,7 +67,7 @@ def main(arguments: list[str] | None = None) -> int:
 
 
 def _settings() -> tuple[Settings, Identity]:
-    """Both halves of the environment; raises one SettingsError with the problems of both."""
+    """Reads settings and identity from the environment. Raises one SettingsError with all problems."""
     problems: list[str] = []
     for kind in (Settings, Identity):
         try:
@@ -139,7 +139,7 @@ LISTED_SECONDS: Final = 10
 
 
 def _dry_run(loop: Loop, settings: Settings) -> int:
-    """Looks once as if this node held the lease and prints the decision."""
+    """Observes once as if this node held the lease and prints the decision."""
     deadline = time.monotonic() + LISTED_SECONDS
     while True:
         loop.wake.clear()
@@ -150,7 +150,7 @@ def _dry_run(loop: Loop, settings: Settings) -> int:
             if time.monotonic() > deadline:
                 print(f"gluster_sidecar: {error}", file=sys.stderr)
                 return 1
-            loop.wake.wait(1)  # set by each list that has come
+            loop.wake.wait(1)  # set whenever a list arrives
     print(f"seniority: {', '.join(map(str, seen.cluster.seniority)) or 'none'}")
     for what, decision in (
         ("for this node", planner.plan_own(seen.cluster, settings)),

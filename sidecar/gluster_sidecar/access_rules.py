@@ -1,8 +1,8 @@
-"""Who may connect to glusterd and its bricks, as tables for nftables. Pure.
+"""Builds the nftables tables that restrict access to glusterd and its bricks. Pure.
 
-GlusterFS authenticates nobody: whoever reaches these ports may read and change all files. Only the opening of
-a connection is judged. So a list that is wrong never breaks running I/O, and connections that programs of the
-machine opened themselves go on, though their own port may be among the bricks'.
+GlusterFS has no authentication: any client that reaches these ports can read and change all files. The rules
+filter only new connections. So a wrong list never breaks running I/O, and the machine's outgoing connections
+keep working even if their source port is in the brick range.
 """
 
 from __future__ import annotations
@@ -16,32 +16,32 @@ from .contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT
 Network = IPv4Network | IPv6Network
 
 LEASE_SECONDS: Final = 300
-"""A table forgets the ports so long after it was made last. So it outlives a restart of whoever keeps it, and
-does not stand in the way of others who use the ports once he has gone for good."""
+"""The ports expire from a table this long after it was last loaded. So the table survives a restart of its
+owner, and does not block other users of the ports once the owner is gone for good."""
 
 
 def parse(words: Iterable[str]) -> list[Network]:
-    """Of addresses and networks. Raises ValueError."""
+    """Parses addresses and networks. Raises ValueError."""
     return [ip_network(word) for word in words]
 
 
 def table_name(namespace: str) -> str:
-    """On the machines of the storage cluster of this namespace: what comes in."""
+    """Names the table that filters incoming traffic on the storage machines of this namespace."""
     return f"gluster-{namespace}"
 
 
 def pods_table_name(namespace: str) -> str:
-    """On every machine: what its pods send."""
+    """Names the table that filters traffic from pods on every machine."""
     return f"gluster-{namespace}.pods"
 
 
 def removal(table: str) -> str:
-    """Takes the table away, whether or not it is there."""
+    """Returns commands that delete the table and succeed even if it does not exist."""
     return f"table inet {table}\ndelete table inet {table}\n"
 
 
 def for_machines(table: str, allowed: Iterable[Network]) -> str:
-    """Of a storage machine: only these may connect, and who is on the machine itself."""
+    """Returns the table for a storage machine: only `allowed` and local processes may connect."""
     return _table(
         table,
         "input",
@@ -54,10 +54,10 @@ def for_machines(table: str, allowed: Iterable[Network]) -> str:
 
 
 def for_pods(table: str, storage: Iterable[Network], clients: Iterable[Network]) -> str:
-    """Of any machine: what it passes on for others, its pods above all, reaches no storage machine.
+    """Returns the table that keeps a machine's forwarded traffic, mainly from pods, off the storage machines.
 
-    There they might look like this machine: many pod networks give what leaves them the machine's address,
-    and so do Services of the type NodePort.
+    A storage machine might mistake that traffic for this machine's own: many pod networks masquerade outgoing
+    traffic with the machine's address, and so do NodePort Services.
     """
     return _table(
         table,
@@ -71,7 +71,7 @@ def for_pods(table: str, storage: Iterable[Network], clients: Iterable[Network])
 
 
 def _table(name: str, hook: str, sets: dict[str, Iterable[Network]], *verdicts: str) -> str:
-    """In the place of what there is; nft does all of it or nothing."""
+    """Returns commands that replace the table. nft applies them atomically."""
     ports = (str(GLUSTERD_PORT), f"{BRICK_PORT_FIRST}-{BRICK_PORT_LAST}")
     lines = [
         _set("ports", "inet_service", "interval, timeout", (f"{p} timeout {LEASE_SECONDS}s" for p in ports))
@@ -82,7 +82,7 @@ def _table(name: str, hook: str, sets: dict[str, Iterable[Network]], *verdicts: 
         six = collapse_addresses(network for network in known if isinstance(network, IPv6Network))
         lines += [_set(key, "ipv4_addr", "interval", four), _set(f"{key}6", "ipv6_addr", "interval", six)]
     lines += [f"chain {hook} {{", f"type filter hook {hook} priority -5; policy accept;"]
-    # A rule on ports passes over what is no TCP: answers of DNS, from who is no machine, would be dropped.
+    # The port rule matches only TCP. Accept other protocols, or DNS replies from outside would be dropped.
     lines += ["meta l4proto != tcp accept", "tcp dport != @ports accept"]
     lines += ["tcp flags & (syn | ack) != syn accept", *verdicts, "}"]
     return "\n".join([f"{removal(name)}table inet {name} {{", *lines, "}"]) + "\n"

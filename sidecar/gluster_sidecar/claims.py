@@ -27,7 +27,7 @@ class Claim:
 
 
 def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ...]:
-    """Of the PersistentVolumes whose driver is that of the storage cluster; others make no sense here."""
+    """Returns the claims of the PersistentVolumes that use this cluster's driver. Skips malformed ones."""
     found = []
     for item in volumes:
         try:

@@ -1,6 +1,6 @@
-"""Frozen values as JSON and back, by their own annotations. Pure.
+"""Converts frozen values to and from JSON, using their type annotations. Pure.
 
-A field that has its default is left out, so a value can be read by releases that know more fields.
+A field with its default value is omitted, so releases that know more fields can read the value.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 
 def encode(value: object) -> Any:
-    """Of dataclasses, texts, numbers, times, sets, tuples, mappings and None."""
+    """Encodes dataclasses, strings, numbers, datetimes, sets, tuples, mappings and None."""
     if is_dataclass(value):
         kind: Any = type(value)
         pairs = ((item, getattr(value, item.name)) for item in _fields(kind))
@@ -34,7 +34,7 @@ def encode(value: object) -> Any:
 
 
 def decode(kind: type[T], value: object) -> T:
-    """The reverse of `encode`. Raises ValueError for anything that it cannot have made."""
+    """Reverses `encode`. Raises ValueError for input that `encode` cannot have produced."""
     found: T = _decode(kind, value)
     return found
 

@@ -1,4 +1,4 @@
-"""How the volume is for whoever uses it, and the words in which they are told. Pure."""
+"""The state of the volume as its users see it, and the messages that report it. Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Final
 
 
 class DataState(StrEnum):
-    """Of the set that is worst, for files of every claim are spread over all sets."""
+    """The state of the worst replica set, because every claim's files are spread over all sets."""
 
     WELL = "well"
     DEGRADED = "degraded"

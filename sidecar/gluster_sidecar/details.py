@@ -1,4 +1,4 @@
-"""What the leader alone asks of its glusterd, for it takes the pool's lock: bricks, tasks, clients, heals."""
+"""Queries about bricks, tasks, clients and heals. Only the leader runs them, because they lock the pool."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .world.gluster import Gluster
 log = logging.getLogger(__name__)
 
 JOIN_SECONDS: Final = 5.0
-"""A peer that was invited is in the pool a second later, unless something is wrong."""
+"""A probed peer normally joins the pool within a second."""
 LOOK_SECONDS: Final = 0.2
 
 
@@ -30,13 +30,13 @@ class Details:
     _heals: Heals = field(init=False)
     _status: Last[Volume] = field(default_factory=lambda: Last(parse.with_status), init=False)
     _stay_halfway: frozenset[str] = field(default=frozenset(), init=False)
-    """Hosts of peers that are waited for no more."""
+    """Hosts of half-joined peers that the leader no longer waits for."""
 
     def __post_init__(self) -> None:
         self._heals = Heals(self.gluster)
 
     def added_to(self, cluster: Cluster) -> Cluster:
-        """What glusterd does not say stays as it was, that is: not known."""
+        """Returns the cluster with these details. Whatever glusterd does not report stays unknown."""
         cluster = self._with_status(cluster)
         pool = cluster.pool
         if pool and pool.volume and pool.volume.detailed and planner.needs_heals(cluster):
@@ -60,7 +60,7 @@ class Details:
         return replace(cluster, pool=replace(pool, volume=volume))
 
     def _await_peers(self, peers: Mapping[str, Peer]) -> None:
-        """Whoever takes the pool's lock at the moment in which a peer is let in may leave it locked for three
+        """Waits for joining peers: taking the pool's lock while a peer joins may leave it locked for three
         minutes (seen on 11.1). Raises ActionError or ObservationError."""
         until = time.monotonic() + JOIN_SECONDS
         while (halfway := _halfway(peers)) - self._stay_halfway and time.monotonic() < until:
@@ -69,8 +69,8 @@ class Details:
         self._stay_halfway = halfway
 
     def _with_removal(self, cluster: Cluster, volume: Volume) -> Volume:
-        """How far a removal of bricks is. Raises ActionError or ObservationError if glusterd does not say
-        what came of one that has ended."""
+        """Adds the progress of a brick removal. Raises ActionError or ObservationError if glusterd does not
+        report the result of a finished one."""
         task = volume.removal
         if task is None or task.state not in (TaskState.RUNNING, TaskState.DONE):
             return volume
@@ -85,10 +85,10 @@ class Details:
             return volume
 
     def _with_failures(self, cluster: Cluster, volume: Volume) -> Volume:
-        """The same of a rebalance, where it matters.
+        """Adds the progress and failures of a rebalance, if they are needed.
 
-        Not known if glusterd does not say, which hides nothing else: a node may have forgotten its part
-        ("Rebalance not started", seen on 11.1 soon after it joined). The leader then starts another one.
+        If the query fails, only these stay unknown. A node may have forgotten its share ("Rebalance not
+        started", seen on 11.1 soon after it joined). The leader then starts another rebalance.
         """
         task = volume.rebalance
         if task is None or not (task.state is TaskState.RUNNING or judges_rebalance(cluster, volume)):
@@ -103,7 +103,7 @@ class Details:
         return replace(volume, rebalance=task)
 
     def _with_clients(self, cluster: Cluster, volume: Volume) -> Volume:
-        """Unchanged, that is not known, if glusterd does not say."""
+        """Adds the connected clients while a rebalance is pending. They stay unknown if the query fails."""
         if not awaits_spread(cluster, volume):
             return volume
         try:

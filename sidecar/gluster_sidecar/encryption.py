@@ -1,4 +1,4 @@
-"""Whether the connections of this pod's GlusterFS are encrypted."""
+"""Controls whether this pod's GlusterFS connections are encrypted."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from .world import connections
 log = logging.getLogger(__name__)
 
 CHECK_SECONDS: Final = 120
-"""Between two looks at what may have changed about the keys."""
+"""The interval between checks for changes to the keys."""
 RETRY_SECONDS: Final = 1.0
-"""At the beginning: glusterd waits for its keys."""
+"""The retry interval until the first keys arrive, because glusterd waits for them."""
 
 
 @dataclass(slots=True)
 class Encryption:
-    """Thread-safe. `renew` fetches or makes what is missing in the folder; raises SidecarError. `came`: to be
-    called once the keys are there."""
+    """Maintains the keys and the stage. Thread-safe. `renew` fetches or creates what is missing in the folder
+    and raises SidecarError. `came` is called when the keys first arrive."""
 
     renew: Callable[[Path], None]
     came: Callable[[], None] = lambda: None
@@ -35,11 +35,11 @@ class Encryption:
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def follow(self, stage: Stage | None) -> bool:
-        """Has connections made and accepted as the stage says, from now on, once there are keys for it. False
-        while glusterd must not run without them. Without a stage, GlusterFS's own options decide."""
+        """Applies the stage to new connections once the keys exist. Returns False while glusterd must wait
+        for the keys. Without a stage, GlusterFS's own options decide."""
         if stage is None:
             self._wanted.clear()
-            if self.stage() is not None:  # never without it again: what runs would go on to encrypt
+            if self.stage() is not None:  # keep the file, or running processes would go on encrypting
                 self._take(Stage.OFFERED)
             return True
         self._wanted.set()
@@ -72,7 +72,7 @@ class Encryption:
 
     @property
     def _since(self) -> Path:
-        """Made when encrypted connections were made first."""
+        """The file that is created when this pod starts to open encrypted connections."""
         return self.folder / "since"
 
     def stage(self) -> Stage | None:
@@ -91,14 +91,14 @@ class Encryption:
                 log.warning("the keys for encrypted connections: %s", error)
                 seconds = CHECK_SECONDS if self.has_keys else RETRY_SECONDS
             except Exception:
-                # Not let through: certificates end while nobody renews them.
+                # Keep the thread alive, or the certificates would expire.
                 log.exception("the keys for encrypted connections")
                 seconds = CHECK_SECONDS
             wait.wait(seconds)
 
 
 def stage_in(folder: Path) -> Stage | None:
-    """None if GlusterFS's options decide."""
+    """Returns the stage stored in the folder, or None if GlusterFS's options decide."""
     try:
         text = (folder / "stage").read_text()
     except FileNotFoundError:
@@ -107,8 +107,8 @@ def stage_in(folder: Path) -> Stage | None:
 
 
 def plain(folder: Path) -> tuple[frozenset[str], frozenset[str]]:
-    """Addresses with connections to this node that are not encrypted: those from before encryption was used,
-    which a restart of this pod renews, and the others."""
+    """Returns two sets of addresses with unencrypted connections to this node: those that connected before
+    encryption was in use, which a restart of this pod reconnects, and the rest."""
     since = folder / "since"
     used = since.stat().st_mtime if since.exists() else float("inf")
     found = connections.plain(folder / "plain")
@@ -117,7 +117,7 @@ def plain(folder: Path) -> tuple[frozenset[str], frozenset[str]]:
 
 
 def put_secret(file: Path, text: str) -> None:
-    """Replaces the file, which only root may read, if its text is another."""
+    """Replaces the file if its text differs. Only root can read it."""
     if file.exists() and file.read_text() == text:
         return
     draft = file.with_suffix(".new")

@@ -1,14 +1,14 @@
 """Every error this package raises on purpose, split by who must act on it.
 
     SidecarError
-    ├── SettingsError      a person: the environment is wrong; exit code 2, all keys at once
-    ├── ObservationError   nobody: the world could not be read, so nothing is planned; look again
+    ├── SettingsError      an operator: the environment is wrong; exit code 2, all keys at once
+    ├── ObservationError   nobody: the state could not be read, so nothing is planned; observe again
     │   └── ApiError       ... because Kubernetes did not answer, or refused
-    │       └── Conflict   ... because somebody else wrote first, or the object is there already
-    └── ActionError        nobody: a step failed; the next cycle observes what came of it
+    │       └── Conflict   ... because another writer was first, or the object already exists
+    └── ActionError        nobody: a step failed; the next cycle observes the result
 
-Anything else is a bug: it ends the process and shows as a restart. Errors of libraries are mapped
-at one edge each (`world.kubernetes`, `world.gluster`) and chained with `from`.
+Anything else is a bug: it ends the process and shows as a restart. Each library's errors are mapped in one
+module (`world.kubernetes`, `world.gluster`) and chained with `from`.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from __future__ import annotations
 from typing import Final
 
 NONSENSE: Final = (KeyError, TypeError, ValueError, AttributeError)
-"""What Python raises of an object that has another shape than expected."""
+"""The exceptions that Python raises when an object has an unexpected shape."""
 
 
 class SidecarError(Exception):
-    """Base of all errors of the sidecar; its text is one line for a person."""
+    """Base of all sidecar errors. The message is one line for an operator."""
 
 
 class SettingsError(SidecarError):
-    """The environment does not describe a sidecar. `problems` holds one line a key."""
+    """The settings in the environment are invalid. `problems` holds one line per key."""
 
     def __init__(self, problems: list[str]) -> None:
         super().__init__("; ".join(problems))

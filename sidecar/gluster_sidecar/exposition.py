@@ -1,4 +1,4 @@
-"""Samples in Prometheus' text format, by its own library."""
+"""Formats samples in the Prometheus text format, using prometheus_client."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class _Collected(Collector):
 
 
 def text(samples: Samples) -> str:
-    """A name that `METRICS` does not have is a KeyError, another number of labels a ValueError."""
+    """Raises KeyError for a name that is not in `METRICS`, and ValueError for a wrong number of labels."""
     registry = CollectorRegistry()
     registry.register(_Collected(samples))
     return generate_latest(registry).decode()

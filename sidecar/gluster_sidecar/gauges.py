@@ -1,4 +1,4 @@
-"""What the gauges of `metrics` show after a cycle. Pure."""
+"""Computes the gauges of `metrics` after a cycle. Pure."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ def of(
     usage: Usage | None,
     troubles: Iterable[trouble.Trouble],
 ) -> dict[tuple[str, ...], float]:
-    """`pending`: entries on this node's brick that another copy lacks. `usage`: of its disk.
-    `troubles`: of the cluster, if this node leads."""
+    """Returns all gauges. `pending` counts the entries on this node's brick that another copy lacks. `usage`
+    describes this node's disk. `troubles` are the cluster's, if this node leads."""
     me = str(cluster.me)
     found: dict[tuple[str, ...], float | None] = {
         ("gluster_node_ready", me): ready,
@@ -52,7 +52,7 @@ def of(
 
 
 def of_disk(node: int, usage: Usage) -> dict[tuple[str, ...], float]:
-    """How full the disk of that node is."""
+    """Returns the disk usage gauges of a node."""
     me = str(node)
     return {
         ("gluster_disk_used_bytes", me): usage.used,
@@ -117,6 +117,7 @@ def _of_volume(cluster: Cluster, volume: Volume) -> Labelled:
 
 
 def _nothing_waits(cluster: Cluster, bricks: Collection[Brick]) -> bool:
-    """Each node has told so of its brick. glusterd is asked for details only while something waits."""
+    """Whether every node reports no pending heals. The leader asks for details only while some are
+    pending."""
     holders = map(cluster.holder, bricks)
     return all(holder is not None and holder.heals == 0 for holder in holders)

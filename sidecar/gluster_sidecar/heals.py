@@ -1,8 +1,8 @@
-"""What waits to be healed, as the leader learns it.
+"""Finds the pending heals for the leader.
 
-The copies' own reports come first. `heal info` confirms that nothing waits in a set, and counts entries in
-split-brain. It walks every entry that waits, at 2 ms each (measured on 11.1), and hangs with any brick: so it
-runs in a worker beside the loop.
+The copies' own reports are the primary source. `heal info` confirms that a set has no pending heals, and
+counts entries in split-brain. It visits every pending entry, at 2 ms each (measured on 11.1), and hangs if
+any brick hangs. So it runs in a worker thread.
 """
 
 from __future__ import annotations
@@ -24,22 +24,22 @@ from .world.gluster import Gluster
 log = logging.getLogger(__name__)
 
 FEW: Final = 1000
-"""Entries that `heal info` walks in a moment."""
+"""The number of entries up to which `heal info` is quick."""
 LEAST_SECONDS: Final = 60
 ENTRIES_A_SECOND: Final = 100
 LONGEST_SECONDS: Final = 3600
-"""Its deadline grows with the entries, from the least to the longest. There is one worker: while it hangs,
-nothing is confirmed."""
+"""The timeout of `heal info` grows with the entries, from `LEAST_SECONDS` to this. There is one worker: while
+it hangs, nothing is confirmed."""
 WAIT_SECONDS: Final = 10.0
 """How long the loop waits for the worker if no copy reports anything. The answer takes a second then."""
 FRESH_SECONDS: Final = 30.0
 """An answer that no observation has used within this time confirms nothing."""
 REST: Final = 20
-"""An answer that is dear, or that no rule waits for, is asked for again after so many times as long as it
-took, and not before `LEAST_REST`."""
+"""A query that is expensive, or that no rule waits for, is repeated after this many times its duration, and
+not before `LEAST_REST`."""
 LEAST_REST: Final = 60.0
 SHORT_REST: Final = 15.0
-"""After a cheap answer that a rule waits for, while another set is sick: that may last for days."""
+"""The pause after a cheap query that a rule waits for while another set is degraded, which may last days."""
 
 Starts = tuple[tuple[str, str], ...]
 """The bricks of a set, each with its process."""
@@ -47,7 +47,7 @@ Starts = tuple[tuple[str, str], ...]
 
 @dataclass(slots=True)
 class Heals:
-    """Asks for what an observation of the leader needs to know."""
+    """Runs `heal info` when the leader's observation needs it."""
 
     gluster: Gluster
     clock: Callable[[], float] = now
@@ -62,16 +62,16 @@ class Heals:
     _split_brain: int | None = None
 
     def forget(self) -> None:
-        """For an observation that does not call `added_to`: it may have missed that a copy was behind."""
+        """Call this for an observation that skips `added_to`: it may have missed that a copy was behind."""
         self._clear = frozenset()
 
     def added_to(self, cluster: Cluster, volume: Volume) -> Volume:
-        """With what waits and what is in split-brain, as far as that is known."""
+        """Returns the volume with its pending heals and split-brain count, as far as they are known."""
         waiting, sets = entries_waiting(cluster, volume)
         clear = frozenset(tuple((brick.id, cluster.process_of(brick)) for brick in one) for one in sets)
         self._clear &= clear
         entries, all_clear = sum(filter(None, waiting.values())), len(sets) == len(volume.sets)
-        idle = not self._worker.is_alive()  # before its answer is read, so that none is left for the next one
+        idle = not self._worker.is_alive()  # checked first, so that no old answer is left for the next run
         confirmed = self._confirmed()
         wanted = all_clear or _is_awaited(cluster, sets)
         rested = self.clock() - self._ended >= (SHORT_REST if wanted and entries <= FEW else self._rest)
@@ -110,6 +110,6 @@ class Heals:
 
 
 def _is_awaited(cluster: Cluster, sets: Iterable[tuple[Brick, ...]]) -> bool:
-    """A rule waits to hear that one of these sets is in sync, whatever the other sets lack."""
+    """Whether a rule waits for confirmation that one of these sets is in sync, regardless of other sets."""
     restarts = {pod.node for pod in cluster.pods if cluster.outdated(pod)} | renewing(cluster)
     return any(brick.id not in cluster.notes.whole or brick.node in restarts for one in sets for brick in one)

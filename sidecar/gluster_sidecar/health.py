@@ -1,4 +1,4 @@
-"""/healthz (the loop turns), /readyz and /metrics, from what the last cycle left here."""
+"""Serves /healthz (the loop is alive), /readyz and /metrics from the results of the last cycle."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from .world.bounded_server import serve_text
 STUCK_SECONDS: Final = 600
 """A cycle may last several gluster commands of 120 s each; beyond this the loop hangs."""
 STALE_SECONDS: Final = 300
-"""After so long without a cycle, what the last one found says nothing of now, and is not Ready (law 4)."""
+"""After this long without a cycle, the last results are stale and the pod is not Ready (law 4)."""
 
 
 @dataclass(slots=True)
 class Health:
-    """Written by the loop, read by the probes' threads; each attribute is replaced whole."""
+    """Written by the loop and read by the probe threads. Each attribute is replaced atomically."""
 
     readiness: Readiness = field(default_factory=lambda: Readiness(False, "no look yet"))
     gauges: Samples = field(default_factory=dict)
     tally: Tally = field(default_factory=Tally)
     turned_at: float = field(default_factory=time.monotonic)
     observed_at: float = field(default_factory=time.monotonic)
-    """When the last cycle ended that could observe the cluster; before the first, the process' start."""
+    """When the last cycle that could observe the cluster ended. Initially the start of the process."""
 
     def is_fresh(self) -> bool:
-        """What the last cycle found is of now."""
+        """Whether the results of the last cycle are still current."""
         return time.monotonic() - self.turned_at < STALE_SECONDS
 
     def answer(self, path: str) -> tuple[int, str]:
@@ -47,15 +47,15 @@ class Health:
         return 404, "known: /healthz /readyz /metrics\n"
 
     def _samples(self) -> Samples:
-        """Without the gauges of a cycle that says nothing of now."""
+        """Returns the samples to expose, without stale gauges."""
         age = time.monotonic() - self.observed_at
         gauges = self.gauges if age < STALE_SECONDS else {}
         return {**gauges, **self.tally, ("gluster_sidecar_observation_age_seconds",): round(age, 1)}
 
 
 def serve(health: Health, port: int = HEALTH_PORT, *, look_seconds: float = 3600) -> ThreadingHTTPServer:
-    """Answers in a thread of its own until `shutdown()`. Raises OSError if the port is taken.
+    """Serves in its own thread until `shutdown()`. Raises OSError if the port is taken.
 
-    `look_seconds`: how often the thread looks whether it shall end, if nobody asks it anything.
+    `look_seconds`: how often the idle thread checks for shutdown.
     """
     return serve_text(port, health.answer, look_seconds)

@@ -1,11 +1,11 @@
-"""When there is nothing to look at.
+"""Decides when a sidecar can skip an observation.
 
-A command costs the `gluster` program 75 ms of processor time (measured on 11.1), and a sidecar about as much
-to make something of the answers, which every five seconds is several percent of a core on every node, for
-ever. While all is well and nothing has changed that can be seen for nothing, the same would be decided and
-reported again: the leader looks every `LOOK_SECONDS` only, and the others more seldom. What may have
-changed makes itself known: a brick that died by its own node's object, a machine that died by its pod,
-another pool or volume by glusterd's files, a copy that lacks writes by the object of the node that has them.
+A `gluster` command costs 75 ms of CPU time (measured on 11.1), and processing its output costs about as much.
+Every five seconds, that is several percent of a core on every node. While the cluster is healthy and no cheap
+signal has changed, a cycle would only repeat its decisions and reports. So the leader observes only every
+`LOOK_SECONDS`, and the others less often. Changes still show: a dead brick in its node's object, a dead
+machine in its pod, a changed pool or volume in glusterd's files, and a copy that lacks writes in the object
+of the node that has them.
 """
 
 from __future__ import annotations
@@ -21,16 +21,17 @@ from .world.kubernetes import Object
 
 LOOK_SECONDS: Final = 90
 BYSTANDER_SECONDS: Final = 900
-"""What only a look shows, such as a peer that is not connected, is for the leader to act on."""
+"""The interval for non-leaders. The leader handles what only an observation shows, such as a disconnected
+peer."""
 
 FEW: Final = 16
 LONGEST_PATIENCE: Final = 60.0
 
 
 def patience(members: int) -> float:
-    """Seconds that a sidecar which does not lead lets pass before it looks at what other nodes reported.
+    """Returns the seconds that a non-leader waits before it reacts to other nodes' reports.
 
-    While a pool forms, each node reports a few times, and each report woke all others: 64 sidecars kept two
+    While a pool forms, each node reports a few times. When each report woke all others, 64 sidecars kept two
     cores busy for ten minutes, and glusterd's commands timed out.
 
     >>> patience(4), patience(64), patience(1000)
@@ -41,12 +42,12 @@ def patience(members: int) -> float:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """Changes whenever something changed that can be seen without a command."""
+    """A fingerprint of the state that is visible without a gluster command."""
 
     own: tuple[object, ...]
-    """Of this node."""
+    """The part for this node."""
     others: tuple[object, ...] = ()
-    """Of the rest of the cluster."""
+    """The part for the rest of the cluster."""
 
 
 _TELEMETRY: Final[Mapping[str, frozenset[str]]] = {
@@ -56,8 +57,8 @@ _TELEMETRY: Final[Mapping[str, frozenset[str]]] = {
 
 
 def coordination(document: Object) -> object:
-    """What rules read of one of our ConfigMaps, without what only people read of it: that changes all the
-    time while the volume is written, and every sidecar would look at each change of each of them."""
+    """Returns the parts of one of our ConfigMaps that rules read. Telemetry is left out: it changes
+    constantly while the volume is written, and each change would make every sidecar observe again."""
     meta, data = document["metadata"], document.get("data") or {}
     telemetry = _TELEMETRY.get((meta.get("labels") or {}).get(KIND_LABEL, ""), frozenset())
     return (
@@ -68,21 +69,21 @@ def coordination(document: Object) -> object:
 
 @dataclass(frozen=True, slots=True)
 class Rest:
-    """What it was like before a look after which there was nothing to do for this sidecar."""
+    """The state just before an observation that gave this sidecar nothing to do."""
 
     began: float
-    """Seconds of a steady clock."""
+    """Seconds of a monotonic clock."""
     mark: Mark
     acts: bool
     rank: int | None
-    """In the order of seniority."""
+    """This node's position in the order of seniority."""
     calm: bool = True
-    """As `is_calm`."""
+    """The result of `is_calm`."""
     patience: float = 0.0
-    """As the function of that name; 0 for the leader."""
+    """The result of `patience`; 0 for the leader."""
 
     def lasts(self, now: float, mark: Mark | None) -> bool:
-        """Whether a new look would see the same, or what can wait."""
+        """Whether a new observation would find no change, or only changes that can wait."""
         if mark is None or mark.own != self.mark.own:
             return False
         longest = LOOK_SECONDS if self.acts else BYSTANDER_SECONDS
@@ -91,7 +92,7 @@ class Rest:
 
 
 def is_calm(cluster: Cluster, decisions: Iterable[planner.Decision]) -> bool:
-    """Nothing to do, nothing that is waited for, and nothing that is not known."""
+    """Whether there is nothing to do, nothing to wait for, and nothing unknown."""
     pool, own = cluster.pool, cluster.own
     volume = pool.volume if pool else None
     if pool is None or volume is None or not volume.started or own.problem or own.lost or not own.writable:
@@ -100,7 +101,7 @@ def is_calm(cluster: Cluster, decisions: Iterable[planner.Decision]) -> bool:
         return False
     if cluster.notes.encryption not in (None, own.encryption):
         return False
-    if own.plain and cluster.notes.encryption is Stage.USED:  # it is waited for that they end
+    if own.plain and cluster.notes.encryption is Stage.USED:  # waiting for these connections to close
         return False
     if any(decision.rule not in ("steady", "stand_by") for decision in decisions):
         return False
@@ -119,8 +120,8 @@ def is_calm(cluster: Cluster, decisions: Iterable[planner.Decision]) -> bool:
 
 
 def _awaits_scan(cluster: Cluster, volume: Volume) -> bool:
-    """What this node's brick says of the others is not yet of the processes that run: it is told a moment
-    after they have come."""
+    """Whether this brick's blame report does not yet cover the current processes of the other bricks. The
+    report follows shortly after they start."""
     mine = volume.bricks_of(cluster.host(cluster.me))
     said = cluster.own.blames or {}
     for other in volume.set_of(mine[0]) if mine else ():

@@ -1,7 +1,7 @@
-"""Certificates and keys for encrypted connections, from Secrets into memory.
+"""Loads certificates and keys for encrypted connections from Secrets into memory.
 
-A node signs its certificate itself, by the authority's key. Machines that mount the volume get one from the
-nodes, and cannot sign others.
+A node signs its own certificate with the authority's key. Machines that mount the volume get a certificate
+from the nodes, and cannot sign others.
 """
 
 from __future__ import annotations
@@ -27,27 +27,27 @@ from .world.kubernetes import Api, Object
 log = logging.getLogger(__name__)
 
 TURN_SECONDS: Final = 600
-"""So long a new authority is trusted before it signs, and signs before it is the only one. Every machine has
-seen it long before that (`encryption.CHECK_SECONDS`)."""
+"""How long a new authority is trusted before it signs, and how long it signs before the old one is dropped.
+Every machine sees it much sooner (`encryption.CHECK_SECONDS`)."""
 AUTHORITY_LEFT_DAYS: Final = 365
-"""One of ours that ends sooner is replaced."""
+"""A generated authority that expires sooner than this is replaced."""
 ENDS: Final = "ends"
 
 
 @dataclass(frozen=True, slots=True)
 class NodeKeys:
-    """Of a storage node. The first that finds no authority makes one."""
+    """Maintains the keys of a storage node. The first node that finds no authority creates one."""
 
     api: Api
     settings: Settings
     name: str
 
     def __call__(self, folder: Path) -> None:
-        """Raises SidecarError; then what is there stays as it is."""
+        """Renews the keys in the folder. Raises SidecarError; the existing keys then stay in place."""
         secret = self.api.get(_path(self.settings, self.settings.authority))
         authority, seen = _pair(secret), folder / "authority.pem"
         if authority is not None and (not seen.exists() or seen.read_text() != authority.certificate):
-            certificates.new_certificate(authority, self.name, folder)  # whether it can sign
+            certificates.new_certificate(authority, self.name, folder)  # checks that it can sign
             put_secret(seen, authority.certificate)
         if authority is None or (self._is_ours and not certificates.lasts(seen, AUTHORITY_LEFT_DAYS)):
             self._begin(secret, folder)
@@ -58,7 +58,7 @@ class NodeKeys:
         seen, trusted, own = (folder / name for name in ("authority.pem", "ca.pem", "own.pem"))
         since = _text(secret, SINCE)
         age = time.time() - (float(since) if since.isdecimal() else seen.stat().st_mtime)  # noqa: TID251
-        # That of a given one names who signed it, and whom else that one signed is none of ours.
+        # In a user's Secret this key holds the parent authority, whose other certificates we must not trust.
         before = _text(secret, TRUSTED) if self._is_ours else ""
         before += trusted.read_text() if trusted.exists() else ""
         put_secret(trusted, bundle(authority.certificate, before if age < 2 * TURN_SECONDS else ""))
@@ -76,7 +76,7 @@ class NodeKeys:
 
     @property
     def _is_ours(self) -> bool:
-        """Not one that somebody has given."""
+        """Whether the sidecars generate the authority, as opposed to a user supplying it."""
         return self.settings.authority == AUTHORITY
 
     def _begin(self, secret: Object, folder: Path) -> None:
@@ -100,13 +100,13 @@ class NodeKeys:
         elif (known := _text(secret, TRUSTED)) == trusted or (
             authority.certificate in known and not is_alone
         ):
-            return  # nodes that started later may know of fewer
+            return  # a node that started later may know fewer authorities
         self._write(secret, found, trusted)
 
     def _write(
         self, secret: Object, pair: Pair, trusted: str, more: Mapping[str, str] = MappingProxyType({})
     ) -> None:
-        """Only where nobody else has written since. Raises Conflict."""
+        """Updates the Secret. Raises Conflict if it has changed since it was read."""
         meta = secret["metadata"]
         data = {CERTIFICATE: pair.certificate, KEY: pair.key, TRUSTED: trusted, **more}
         encoded = {key: b64encode(text.encode()).decode() for key, text in data.items()}
@@ -116,13 +116,13 @@ class NodeKeys:
 
 @dataclass(frozen=True, slots=True)
 class ClientKeys:
-    """Of a machine that mounts the volume."""
+    """Fetches the keys of a machine that mounts the volume."""
 
     api: Api
     settings: Settings
 
     def __call__(self, folder: Path) -> None:
-        """Raises ApiError while there are none."""
+        """Raises ApiError while the Secret has no keys."""
         secret = self.api.get(_path(self.settings, CLIENT_CERTIFICATE))
         found, trusted = _pair(secret), _text(secret, TRUSTED)
         if found is None or not trusted:
@@ -132,7 +132,7 @@ class ClientKeys:
 
 
 def ends(folder: Path) -> datetime | None:
-    """When the certificate of this node does, or its authority's; None if it has none."""
+    """Returns when this node's certificate or its authority expires, whichever is first; None without one."""
     try:
         return datetime.fromisoformat((folder / ENDS).read_text())
     except FileNotFoundError:
@@ -140,12 +140,12 @@ def ends(folder: Path) -> datetime | None:
 
 
 def bundle(first: str, others: str) -> str:
-    """Certificates as PEM, each once; without what is none."""
+    """Joins PEM certificates, dropping duplicates and anything that is not a certificate."""
     return "".join(dict.fromkeys(certificates.each(first + others)))
 
 
 def _is_good(certificate: Path, signers: Path) -> bool:
-    """Signed by one of them, and not about to end."""
+    """Whether one of `signers` signed the certificate and it is not due for renewal."""
     return certificates.lasts(certificate) and certificates.is_signed(certificate, signers)
 
 
@@ -154,7 +154,7 @@ def _path(settings: Settings, name: str) -> str:
 
 
 def _text(secret: Object, key: str) -> str:
-    """Raises ApiError for what is no text."""
+    """Decodes one key of the Secret. Raises ApiError if it is not text."""
     try:
         return b64decode((secret.get("data") or {}).get(key, "")).decode()
     except ValueError as error:
@@ -165,10 +165,10 @@ def _pair(secret: Object) -> Pair | None:
     certificate, key = _text(secret, CERTIFICATE), _text(secret, KEY)
     if not certificate or not key:
         return None
-    # Of a chain, only the first.
+    # Use only the first certificate of a chain.
     return Pair(next(iter(certificates.each(f"{certificate}\n")), certificate), f"{key.strip()}\n")
 
 
 def _put_pair(file: Path, pair: Pair) -> None:
-    """In one file, so that nobody reads a key and the certificate of another."""
+    """Writes certificate and key to one file, so that a reader never gets a mismatched pair."""
     put_secret(file, "".join(pair))

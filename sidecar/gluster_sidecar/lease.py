@@ -1,11 +1,11 @@
 """The Lease `gluster-actor`: at most one sidecar changes the cluster at a time (law 1).
 
-Who may have it is the first in the order of seniority; this module only takes, renews and releases.
-Times of other machines are never compared with ours: a lease counts as expired when WE have not
-seen it renewed for its whole duration (as client-go's leader election does).
+The most senior node may hold it; this module only acquires, renews and releases it. Timestamps from other
+machines are never compared with our clock: a lease counts as expired when WE have not seen it renewed for its
+whole duration (as in client-go's leader election).
 
-A step may take minutes, so what is held is renewed in a thread of its own (`Keeper`). Before each step it is
-asked whether it is held; where it could not be renewed, no step begins.
+A step may take minutes, so a separate thread (`Keeper`) renews the lease. The loop checks the lease before
+each step, and starts no step if it could not be renewed.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Lease:
         return now - self._renewed_at < DURATION_SECONDS - RENEW_SECONDS / 2
 
     def contend(self, now: float) -> bool:
-        """Server1's: renews the lease, or takes it if it is free or expired; True if it holds it.
+        """For server1: renews the lease, or takes it if it is free or expired. Returns whether it is held.
 
         Raises ApiError if Kubernetes does not answer.
         """
@@ -67,15 +67,15 @@ class Lease:
         with self._one_writer:
             if not self.held(now):
                 return False
-            # What is ours is as we wrote it, or somebody else's write refuses this one.
+            # No need to read first: if another writer changed the lease, this write conflicts.
             if now - self._renewed_at < RENEW_SECONDS or self._write(now, self._holder):
                 return True
-            self._look(now)  # or an earlier write of ours, whose answer was lost
+            self._look(now)  # the conflict may be with our own earlier write, whose response was lost
             ours = self._seen is not None and self._seen["spec"].get("holderIdentity") == self._holder
             return ours and self._write(now, self._holder)
 
     def watch(self, now: float) -> None:
-        """Server2's, so that it need not wait once server1 is gone: it knows then how long nobody renewed.
+        """For server2: tracks the renewals, so that it need not wait a full duration once server1 is gone.
 
         Raises ApiError if Kubernetes does not answer.
         """
@@ -84,7 +84,7 @@ class Lease:
                 self._look(now)
 
     def release(self, now: float) -> None:
-        """Hands the lease over at once, so that the next need not wait for it to expire."""
+        """Releases the lease at once, so that the next leader need not wait for it to expire."""
         with self._one_writer:
             if self.held(now):
                 log.info("hands the lease over")
@@ -101,7 +101,7 @@ class Lease:
             self._seen_at = now if self._seen or self._seen_at < 0 else self._seen_at
             self._seen = None
             return
-        found.setdefault("spec", {})  # as the stack declares it: held by nobody
+        found.setdefault("spec", {})  # the stack creates it without a holder
         if self._seen is None or found["spec"] != self._seen["spec"]:
             self._seen_at = now
         self._seen = found
@@ -127,7 +127,7 @@ class Lease:
                 body["metadata"]["resourceVersion"] = self._seen["metadata"]["resourceVersion"]
                 self._seen = self._api.replace(f"{self._collection}/{LEASE_NAME}", body)
         except Conflict:
-            return False  # somebody else was faster; the next cycle looks again
+            return False  # another writer was faster; the next cycle retries
         if changed_hands and holder:
             log.info("takes the lease")
         self._seen_at = now
@@ -136,8 +136,8 @@ class Lease:
 
 
 class Keeper:
-    """Renews a lease while a step takes long, as long as `may`: a loop that hangs or fails must not keep the
-    others from acting."""
+    """Renews a lease during long steps, but only while `may` returns True: a loop that hangs or fails must
+    not keep other sidecars from leading."""
 
     def __init__(
         self,
@@ -154,7 +154,7 @@ class Keeper:
         self._thread.start()
 
     def check(self) -> None:
-        """Raises RuntimeError if the thread has ended: then nobody renews any more."""
+        """Raises RuntimeError if the renewing thread has died."""
         if self._thread is not None and not self._thread.is_alive():
             raise RuntimeError("the thread that renews the lease has ended")
 

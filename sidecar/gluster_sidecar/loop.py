@@ -1,4 +1,4 @@
-"""The loop: look, report, decide, do. Each cycle starts from what is seen, not from what was done."""
+"""The loop: observe, report, decide, act. Each cycle starts from observed state, not from past actions."""
 
 from __future__ import annotations
 
@@ -39,10 +39,10 @@ log = logging.getLogger(__name__)
 
 SETTLE_STEP_SECONDS: Final = 0.05
 SETTLE_MOST_SECONDS: Final = 0.5
-"""The wait before the next look after one that led to nothing grows by a step with every change that comes,
-so that a few are seen at once and many of them are few looks."""
+"""The delay after a cycle without action grows by one step with each change, up to this. So a few changes are
+observed at once, and a burst causes only a few observations."""
 QUIET_SECONDS: Final = 1.0
-"""So long without a change, and that wait is one step again."""
+"""After this long without a change, that delay resets to one step."""
 
 
 @dataclass(slots=True)
@@ -59,27 +59,27 @@ class Loop:
     stop: threading.Event = field(default_factory=threading.Event)
     clock: Callable[[], float] = clock.now
     publish: Callable[[Cluster, planner.Decision, bool], None] = lambda cluster, decision, last: None
-    """As `observed.Publisher.take`; called while this sidecar leads."""
+    """See `observed.Publisher.take`. Called while this sidecar leads."""
     encrypt: Callable[[Stage | None], bool] = lambda stage: True
-    """As `Encryption.follow`."""
+    """See `Encryption.follow`."""
     _memory: Memory = field(default_factory=Memory)
     _rest: idle.Rest | None = None
     _node: OwnNode = field(init=False)
     _settle: float = SETTLE_STEP_SECONDS
     _observes: bool = True
-    """The last cycle did not fail to see the cluster."""
+    """Whether the last cycle could observe the cluster."""
     _told: float = float("-inf")
-    """When it told last during a rest how full its disk is."""
+    """When the idle sidecar last reported its disk usage."""
     _asked: dict[str, str] = field(default_factory=dict)
-    """What it wrote last for the other container, by file."""
+    """The text last written for the daemon, by file."""
     _failed: str = ""
-    """What went wrong with the last step of the cluster; told, never decided on."""
+    """The error of the last cluster step. It is reported, but no decision depends on it."""
 
     def __post_init__(self) -> None:
         self._node = OwnNode(self.settings.disk)
 
     def run(self) -> None:
-        """Until `stop` is set. Errors of the world end a cycle; a bug ends the process."""
+        """Runs until `stop` is set. An external error ends a cycle; a bug ends the process."""
         keeper = Keeper(self.lease, self.clock, self._may_keep_lease)
         keeper.start(self.stop)
         while not self.stop.is_set():
@@ -103,13 +103,13 @@ class Loop:
         return self._observes and self.health.is_fresh()
 
     def _turn(self) -> tuple[float, threading.Event]:
-        """One cycle; the seconds until the next, and what ends them early."""
+        """Runs one cycle. Returns the seconds until the next, and the event that ends the wait early."""
         try:
             acted = self.cycle()
             self._observes = True
             self.health.tally["gluster_sidecar_cycles_total", "done"] += 1
             if acted:
-                return 0, self.wake  # what came of it is what to look at
+                return 0, self.wake  # observe the result at once
         except Conflict as conflict:
             log.info("somebody else wrote first, looks again: %s", conflict)
             self.health.tally["gluster_sidecar_cycles_total", "conflict"] += 1
@@ -120,7 +120,7 @@ class Loop:
             self._observes = isinstance(error, ActionError)
             if isinstance(error, ObservationError):
                 self.health.readiness = report.Readiness(False, str(error))
-            # A command that was refused may have left traces that are reported, and would wake this at once.
+            # Ignore `wake` after a refused command: reports of its side effects would end the wait at once.
             return self.settings.unhealthy_seconds, self.stop if isinstance(error, ActionError) else self.wake
         return self.settings.sleep_seconds, self.wake
 
@@ -136,8 +136,8 @@ class Loop:
         self.wake.set()
 
     def cycle(self) -> bool:
-        """One look and what follows from it; True if something was done, so looking again pays."""
-        known, self._rest = self._rest, None  # an error ends a rest, too: it is to be told when it is over
+        """Observes once and acts on it. Returns True if it acted, so that another observation is useful."""
+        known, self._rest = self._rest, None  # an error also ends idling, so that recovery is reported
         began, mark = self.clock(), self.observer.mark()
         if known and known.lasts(began, mark) and self._hold(known.rank) == known.acts:
             self._rest = known
@@ -159,7 +159,7 @@ class Loop:
         return done
 
     def _tell_disk(self, now: float) -> None:
-        """How full the disk is ends no rest: who writes would keep every sidecar at work."""
+        """Reports disk usage while idle. If usage ended idling, any writer would keep all sidecars busy."""
         mine, usage = self.observer.own_disk()
         if mine is None or usage is None:
             return
@@ -202,14 +202,14 @@ class Loop:
             self.announcer.tell_troubles(seen, troubles, self.clock())
             self.announcer.tell_users(seen, self.clock())
             self.publish(cluster, decision, False)
-        # What it did for itself may be what the decision relies on: its own glusterd is about to end.
+        # A local step may invalidate the decision: this node's glusterd may be about to exit.
         return acted or self._carry_out(seen, decision)
 
     def _hold(self, rank: int | None) -> bool:
-        """Whether this node has the lease, once it has done about it what is right for its rank."""
+        """Takes, releases or watches the lease according to rank. Returns whether this node holds it."""
         if rank == 0:
             return self.lease.contend(self.clock())
-        self.lease.release(self.clock())  # an older node is fit again
+        self.lease.release(self.clock())  # a more senior node is eligible again
         if rank == 1:
             self.lease.watch(self.clock())
         return False
@@ -276,8 +276,8 @@ class Loop:
             if not isinstance(step, Note):
                 self.announcer.announce(seen, None, decision.rule, words(step))
             done = True
-            self.health.turned_at = time.monotonic()  # many slow steps are no loop that hangs
-            # A long command must not let the lease run out under the ones that follow.
+            self.health.turned_at = time.monotonic()  # many slow steps must not look like a hung loop
+            # Renew, so that a long command does not let the lease expire during the next steps.
             self.lease.contend(self.clock())
         return done
 

@@ -1,7 +1,7 @@
-"""The addresses of this cluster's machines: the sidecar follows their Nodes and tells the daemon.
+"""Watches the Nodes and passes the addresses of the cluster's machines to the daemon.
 
-A pod on the pod network has an address of its own, and so is no machine; one on its machine's network has the
-machine's, as the FUSE clients do.
+A pod on the pod network has its own address, so it does not count as a machine. A pod on the host network has
+the machine's address, as the FUSE clients do.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ NODES: Final = "/api/v1/nodes"
 
 
 def essentials(node: Object) -> Object:
-    """What is kept of a Node: the rest of it is a hundred times as long."""
+    """Keeps only the name and addresses of a Node. The rest is a hundred times as large."""
     addresses = (node.get("status") or {}).get("addresses") or []
     return {"metadata": {"name": node["metadata"]["name"]}, "status": {"addresses": addresses}}
 
 
 def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
-    """All that Nodes have inside of the cluster's network, and what of them is no address.
+    """Returns the Nodes' addresses in the cluster's network, as two lists: valid and invalid.
 
-    An external address counts only where a Node has no other: pods of other machines may be seen by it, where
-    what leaves the cluster's network is masked.
+    An external address counts only if a Node has no internal one: where outgoing traffic is masqueraded, pods
+    of other machines may appear under it.
     """
     found, strange = set[str](), set[str]()
     for node in nodes:
@@ -51,11 +51,11 @@ def _is_address(text: str) -> bool:
         ip_address(text)
     except ValueError:
         return False
-    return "%" not in text  # one of a single link
+    return "%" not in text  # rejects an address that is scoped to one link
 
 
 def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
-    """Brings the file up to date; why it stays as it is, if the machines are not known."""
+    """Updates the file. If the machines are not known, leaves it unchanged and returns the reason."""
     try:
         found, strange = addresses(nodes())
     except ApiError as error:
@@ -63,7 +63,7 @@ def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)
     for text in strange:
         log.warning("%r, which a Node has, is no address: it is set aside", text)
     if not found:
-        return "no Node has an address"  # nobody is locked out for that
+        return "no Node has an address"  # keep the old list rather than lock everyone out
     text = "".join(f"{address}\n" for address in found)
     if not file.exists() or file.read_text() != text:
         put(file, text)
@@ -72,7 +72,7 @@ def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)
 
 
 def follow(api: Api) -> None:
-    """Keeps telling, in a thread of its own: a machine that joins must not wait for a cycle of the loop."""
+    """Updates the file in its own thread, so that a new machine need not wait for a cycle of the loop."""
     changed = threading.Event()
     mirror = Mirror(api, NODES, {}, changed.set, keep=essentials)
 

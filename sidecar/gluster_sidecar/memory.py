@@ -1,4 +1,4 @@
-"""What a single look cannot tell: how long it has been so, what was tried, how long ago the last look was."""
+"""State across observations: how long a condition has lasted, what was tried, and when the last one was."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ from .planner.spread import awaits_spread, late_machines
 from .tries import FILES_LEFT, FILES_LEFT_BEHIND, HEAL, REFUSED, TOGETHER, YIELDED, Pauses, Tries, trial
 
 GAP: Final = timedelta(seconds=2 * LOOK_SECONDS)
-"""Between two looks of the actor at most; after a longer time nobody's word of before is relied on."""
+"""The longest time between two observations of the leader. After a longer gap it distrusts older reports."""
 
 
 @dataclass(slots=True)
 class Memory:
-    """Of one sidecar process, so it is lost with it; a new one only knows less."""
+    """The history of one sidecar process. A restart loses it, and the new process only knows less."""
 
     gap: timedelta = GAP
     _unwell: str = ""
     _unwell_since: datetime | None = None
     _tries: Tries = field(default_factory=Tries)
     _judged: frozenset[str] = frozenset()
-    """Ids of the tasks whose end was seen."""
+    """Ids of the failed tasks that have already been counted."""
     _heals: int = 0
     _heals_since: datetime | None = None
     _late_since: datetime | None = None
@@ -47,29 +47,29 @@ class Memory:
     _paces: Paces = field(default_factory=Paces)
     _watch: str = ""
     _watched: datetime | None = None
-    """When the last look was that is part of `_watch`; None while this sidecar does not act."""
+    """The time of the last observation in `_watch`; None while this sidecar does not lead."""
 
     def refused(self, step: Step, at: datetime) -> None:
-        """For a while it is not tried again: what else there is to do must not wait for it."""
+        """Backs off from a refused step, so that it does not block other work."""
         self._tries.note(trial(step), at, TOGETHER if isinstance(step, SetOptions) else REFUSED)
 
     def done(self, step: Step, at: datetime) -> None:
-        """What was done, in order."""
+        """Records a completed step. Call it in the order of the steps."""
         if isinstance(step, LaunchHeal):
             self._tries.note(trial(step), at, HEAL)
         elif isinstance(step, RestartGlusterd) and step.yields:
             self._tries.note(trial(step), at, YIELDED)
         elif isinstance(step, AddBricks):
-            self._tries.forget(trial(StartRebalance("")))  # to other bricks than those that were tried
+            self._tries.forget(trial(StartRebalance("")))  # the earlier attempts covered other bricks
         elif isinstance(step, CommitRemoval):
             self._tries.forget(trial(StartRemoval(step.name, step.bricks)))
 
     def rests(self, at: datetime) -> bool:
-        """Whether anything is to be tried again later."""
+        """Whether any step is backing off."""
         return bool(self._tries.resting(at))
 
     def added_to(self, cluster: Cluster) -> Cluster:
-        """The look, with what `Own` has of earlier ones. To be called once for each look, in order."""
+        """Returns the observation with the history added to `Own`. Call it once per observation, in order."""
         if cluster.unwell != self._unwell:
             self._unwell, self._unwell_since = cluster.unwell, cluster.at if cluster.unwell else None
         self._unclean_since = (self._unclean_since or cluster.at) if cluster.own.unclean else None
@@ -103,7 +103,7 @@ class Memory:
         return replace(cluster, own=own)
 
     def _judge(self, volume: Volume, at: datetime) -> None:
-        """A task that could not move all files is started again after a pause, which grows."""
+        """Delays the retry of a task that could not move all files, with growing backoff."""
         tasks = list[tuple[Task, Step, Pauses]]()
         if volume.rebalance:
             tasks.append((volume.rebalance, StartRebalance(volume.name), FILES_LEFT))
@@ -117,7 +117,7 @@ class Memory:
         self._judged = frozenset(task_id for task_id, _, _ in failed)
 
     def _count_heals(self, volume: Volume, at: datetime) -> None:
-        """Of the bricks that answer. A look that asked none knows of none."""
+        """Counts pending heals on the bricks that answer. An observation that queried none counts 0."""
         count = sum(filter(None, volume.pending.values()))
         if not count:
             self._heals_since = None
@@ -132,20 +132,20 @@ def _left_files(task: Task) -> bool:
 
 @dataclass(slots=True)
 class Lasting:
-    """What is true at look after look is told once, and not before it has lasted for so many `seconds`."""
+    """Reports a condition once, after it has lasted for `seconds` across observations."""
 
     seconds: float = 30
-    """A peer that lost its disk looks rejected until it is let in: that needs no person."""
+    """A peer that lost its disk appears rejected until it is readmitted, which needs no operator."""
     _since: dict[str, float] = field(default_factory=dict)
     _told: set[str] = field(default_factory=set)
 
     @property
     def all_told(self) -> bool:
-        """Whether nothing of what the last look said is still to be told."""
+        """Whether all conditions of the last observation have been reported."""
         return self._told == self._since.keys()
 
     def news(self, said: Iterable[str], now: float) -> list[str]:
-        """Which of what this look says is to be told now. To be called for each look, in order."""
+        """Returns the conditions that are due to be reported. Call it for each observation, in order."""
         self._since = {line: self._since.get(line, now) for line in said}
         self._told &= self._since.keys()
         found = [line for line, since in self._since.items() if now - since >= self.seconds]

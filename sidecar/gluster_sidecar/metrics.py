@@ -1,7 +1,7 @@
 """The metrics of a sidecar: names, labels and meaning. `gauges` fills them, `exposition` prints them. Pure.
 
-Gauges are of the last observation and counters since the process began. What is not known is absent: it is
-neither 0 nor any other number (law 4).
+Gauges reflect the last observation, and counters start with the process. An unknown value is absent, never 0
+or any other number (law 4).
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ Samples = Mapping[tuple[str, ...], float]
 """Values by the name of a metric and the values of its labels."""
 
 Tally = Counter[tuple[str, ...]]
-"""The same of counters. All parts of a sidecar share one."""
+"""Counter values, keyed like `Samples`. All parts of a sidecar share one tally."""
 
 
 class Teller(StrEnum):
-    """Who exposes a metric."""
+    """Which sidecar exposes a metric."""
 
     NODE = "each node, of itself"
     LEADER = "the leader, of the cluster"

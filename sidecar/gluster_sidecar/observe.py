@@ -1,4 +1,4 @@
-"""Looks at Kubernetes and glusterd once and makes one frozen `Cluster` of it."""
+"""Observes Kubernetes and glusterd once and builds a frozen `Cluster`."""
 
 from __future__ import annotations
 
@@ -56,11 +56,11 @@ class Seen:
     documents: Mapping[str, Object]
     """Our ConfigMaps by name."""
     usage: disk.Usage | None = None
-    """Of this node's disk; None if it cannot be read."""
+    """The usage of this node's disk; None if it cannot be read."""
 
 
 class _Parsers:
-    """Each remembers what it read last: of a thousand nodes, few change between two observations."""
+    """Parsers that cache their last results, because few nodes change between two observations."""
 
     def __init__(self) -> None:
         self.members, self.pods = Each(documents.member), Each(documents.pod)
@@ -81,11 +81,11 @@ class Observer:
     mountinfo: Path = Path("/proc/self/mountinfo")
     controllers: Mirror | None = None
     claims: Mirror | None = None
-    """Of the nodes. Followed from the first observation on in which this sidecar leads: nobody else reads
-    them."""
+    """The nodes' controllers and claims. Only the leader reads them, so the watches start when this sidecar
+    first leads."""
 
     volume: Callable[[str], Object | None] = lambda name: None
-    """A PersistentVolume by name; asked for only while a claim waits for it. None if it cannot be had."""
+    """Fetches a PersistentVolume by name, or returns None. Called only while a claim waits for it."""
     blames: evidence.Blames = field(default_factory=evidence.Blames)
     details: Details = field(init=False)
     _read: _Parsers = field(default_factory=_Parsers, init=False)
@@ -94,7 +94,8 @@ class Observer:
         object.__setattr__(self, "details", Details(self.gluster))
 
     def mark(self) -> idle.Mark | None:
-        """What can be seen without a command; None if not even that. Raises ApiError."""
+        """Fingerprints the state without a gluster command; None if the disk is unreadable. Raises
+        ApiError."""
         on_disk = disk.marks(self.settings.disk)
         if on_disk is None:
             return None
@@ -115,7 +116,7 @@ class Observer:
         )
         notes = [daemon_note(self.run_directory, name) for name in told_by_daemon]
         told = self._told()
-        since = disk.mark(f"{self.run_directory}/glusterd.socket")  # made anew by each start of glusterd
+        since = disk.mark(f"{self.run_directory}/glusterd.socket")  # glusterd recreates it at each start
         coordination = self._read.coordination.again()
         own = [coordination(item) for item in documents if item["metadata"]["name"] == mine]
         others = [coordination(item) for item in documents if item["metadata"]["name"] != mine]
@@ -131,14 +132,14 @@ class Observer:
         return next(mine, None), disk.usage(self.settings.disk)
 
     def look(self, holds_lease: bool) -> Seen:
-        """Raises ApiError if Kubernetes is not known; a glusterd that does not answer is a value."""
+        """Raises ApiError if the Kubernetes state is unknown. An unresponsive glusterd gives `pool=None`."""
         maps = {item["metadata"]["name"]: item for item in self.documents()}
         members, unreadable = documents.members(maps.values(), self._read.members.again())
         try:
             plan = self._read.plan(maps.get(PLAN_NAME))
         except documents.Unreadable as error:
             plan = documents.as_it_is(members)
-            unreadable.insert(0, str(error))  # what `up` waits for is said first
+            unreadable.insert(0, str(error))  # report first what `up` waits for
         notes, wrong = self._read.notes(maps.get(STATUS_NAME))
         cluster = Cluster(
             at=datetime.now(UTC),  # noqa: TID251
@@ -153,9 +154,9 @@ class Observer:
             holds_lease=holds_lease,
             unreadable=(*unreadable, *wrong),
         )
-        # Before glusterd is asked: an answer after it is then one of the glusterd that was started.
+        # Check before querying glusterd: if no restart is pending now, the answers come from the new one.
         ending = self._restart_note().exists()
-        # One that hangs would hold each question for as long as it may take.
+        # Skip a hung glusterd, which would block each query until its timeout.
         served = self._service()
         cluster = replace(cluster, pool=None if served.glusterd_silent else self._pool())
         usage = disk.usage(self.settings.disk)
@@ -176,12 +177,13 @@ class Observer:
         return Seen(cluster, maps, usage)
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:
-        """A claim that has yet to get its volume, with what that volume says."""
+        """Returns an unbound claim with `released` set from the phase of its PersistentVolume."""
         volume = self.volume(volume_name(node, self.settings.namespace)) or {}
         return replace(claim, released=(volume.get("status") or {}).get("phase") == "Released")
 
     def _pool(self) -> Pool | None:
-        """What every sidecar asks of its own glusterd: local answers only, no lock in the pool."""
+        """Queries this node's glusterd, as every sidecar does. The queries are local and take no pool
+        lock."""
         try:
             answer = self.gluster.ask("pool", "list")
             uuid, peers = self._read.uuid(answer), self._read.peers(answer)
@@ -195,7 +197,7 @@ class Observer:
         problem = daemon_note(self.run_directory, PROBLEM_FILE)
         encrypted = self.run_directory / Path(ENCRYPTION_FOLDER).relative_to(RUN_DIRECTORY)
         plain_before, plain = encryption.plain(encrypted)
-        # The disk is visible only if it is mounted where it is expected; else nothing can be lost.
+        # A brick can count as lost only if the disk is mounted where it is expected.
         present = problem is None and usage is not None
         stopped, may_start = (daemon_note(self.run_directory, name) for name in (UNCLEAN_FILE, START_FILE))
         asks, unclean = bool(stopped) and may_start is None, _unclean(stopped) if stopped else None
@@ -241,7 +243,7 @@ class Observer:
         return all(brick.path in running for brick in mine)
 
     def _processes(self) -> dict[str, str] | None:
-        """As `Own.processes`; None if the daemon has not said yet."""
+        """Returns `Own.processes`, or None if the daemon has not reported yet."""
         said = daemon_note(self.run_directory, BRICKS_FILE)
         if said is None:
             return None
@@ -255,7 +257,8 @@ def _unclean(told: str) -> Unclean | None:
 
 
 def _lost(cluster: Cluster) -> frozenset[str]:
-    """As `Own.lost`; of what is noted in Kubernetes, while this node's glusterd does not know the volume."""
+    """Returns `Own.lost`. Uses the notes in Kubernetes while this node's glusterd does not know the
+    volume."""
     mine = f"{cluster.host(cluster.me)}:"
     if cluster.pool and cluster.pool.volume:
         names = frozenset(brick.id for brick in cluster.pool.volume.bricks)
@@ -265,7 +268,7 @@ def _lost(cluster: Cluster) -> frozenset[str]:
 
 
 def daemon_note(run_directory: Path, name: str) -> str | None:
-    """What the daemon left under that name of `contract`; None if nothing."""
+    """Returns the text of one of the `run_files`, or None if it cannot be read."""
     try:
         return (run_directory / Path(name).relative_to(RUN_DIRECTORY)).read_text().strip()
     except OSError:

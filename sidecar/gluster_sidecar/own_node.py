@@ -19,27 +19,27 @@ from .world.gluster import Gluster
 log = logging.getLogger(__name__)
 
 WALK_SECONDS: Final = 60.0
-"""Between two walks through the bricks of a node that leaves: somebody may have taken away what was left."""
+"""The interval between scans of a leaving node's bricks. An operator may have removed the leftover files."""
 
 
 @dataclass(slots=True)
 class OwnNode:
     mount: str
-    """Of its disk."""
+    """The mount point of the node's disk."""
     caught_up: str = ""
-    """The process of its brick that has caught up, if any (`Own.processes`)."""
+    """The process of this node's brick if it is in sync (`Own.processes`), else empty."""
     _versioned: tuple[disk.FileMark | None, str] = None, ""
-    """glusterd's operating version, and what its file was like then."""
+    """The fingerprint of glusterd.info, and glusterd's operating version at that time."""
     _walked: tuple[float, str, dict[str, tuple[int, list[str]]] | None] | None = None
-    """When, under which version of the plan, and what it found."""
+    """The last scan: its time, the version of the plan, and its result."""
     _searched: str = ""
-    """As `MemberKey.SEARCHED`."""
+    """See `MemberKey.SEARCHED`."""
 
     def behind(self, cluster: Cluster) -> int | None:
-        """Entries that this node's brick lacks; None: not known.
+        """Returns the number of entries that this node's brick lacks, or None if unknown.
 
-        What it has it keeps while nobody says otherwise: also while its glusterd does not answer, and when
-        whoever could say it is gone.
+        A brick that is in sync stays so until another copy blames it, even while its glusterd does not answer
+        or the other copies are gone.
         """
         pool, processes = cluster.pool, cluster.own.processes
         if self.caught_up not in processes.values():
@@ -57,8 +57,8 @@ class OwnNode:
         return behind
 
     def op_version(self, gluster: Gluster) -> str:
-        """Of this node's glusterd, asked again when the file that keeps it has changed; empty if it does
-        not say."""
+        """Returns the operating version of this node's glusterd, or an empty string if the query fails.
+        Queries again only when glusterd.info has changed."""
         mark = disk.mark(f"{self.mount}/glusterd/glusterd.info")
         if mark != self._versioned[0]:
             try:
@@ -70,11 +70,11 @@ class OwnNode:
         return self._versioned[1]
 
     def left(self, cluster: Cluster, mountinfo: Path, now: float) -> dict[str, tuple[int, list[str]]] | None:
-        """What is left in the bricks of this node when it leaves; None while that is not to be known."""
+        """Returns the files left in the bricks of a leaving node, or None while that cannot be known."""
         present = disk.file_system_at(mountinfo.read_text(), self.mount)
         pool, version = cluster.pool, cluster.plan.version if cluster.plan else ""
         leaves = cluster.me in cluster.leaving and cluster.me not in cluster.notes.peers
-        # An outcast's brick may run, but nobody writes to it: the volume's clients know another one.
+        # An outcast's brick may run, but gets no writes: the volume's clients use another brick.
         serves = pool is None or (pool.brick_running and not cluster.outcast)
         if not leaves or serves or cluster.own.problem or not present:
             self._walked = None
@@ -83,9 +83,9 @@ class OwnNode:
         return self._walked[2] if self._walked else None
 
     def searched(self, cluster: Cluster) -> str:
-        """As `MemberKey.SEARCHED`: once for each removal that has come to its end."""
+        """Returns `MemberKey.SEARCHED`. Searches the brick once for each finished removal."""
         member, brick = cluster.members.get(cluster.me), report.own_brick(cluster)
-        # The leader cannot ask itself by its object, which it writes once in a cycle.
+        # The leader cannot send itself the request through its object, which it writes once per cycle.
         asked = to_search(cluster, cluster.me) if acts(cluster) else member and member.search
         if not asked or brick is None:
             self._searched = ""

@@ -1,7 +1,7 @@
-"""How fast copies catch up and the volume fills, as the leader has seen it, and how that is published. Pure.
+"""Measures on the leader how fast copies heal and the volume fills, and formats the rates. Pure.
 
-Telemetry: no rule reads it. It is lost with the process, and then not known for a while. What is published
-are rounded rates, which rarely change; the time that is left would be another at each observation.
+This is telemetry: no rule reads it. A restart loses it, and it is then unknown for a while. The leader
+publishes rounded rates, which rarely change; the remaining time would differ at each observation.
 """
 
 from __future__ import annotations
@@ -19,17 +19,17 @@ from .planner.room import left_to_move, room_of
 
 HOUR: Final = timedelta(hours=1)
 LEAST_FILLED: Final = 4 << 26
-"""Bytes. Nodes report the use of their disks in steps of 64 MiB: one of them may be a single file."""
+"""Bytes. Nodes report disk usage in steps of 64 MiB, and a single file may cause one step."""
 
 
 @dataclass(slots=True)
 class Trend:
-    """A number over time, by a few values of it."""
+    """Tracks a number over time with a few samples."""
 
     apart: timedelta
-    """Between two values; others are not kept."""
+    """The minimum time between two samples. Values that come sooner are dropped."""
     least: timedelta
-    """Between the first and the last, or nothing is said."""
+    """The time that the samples must span before a change is reported."""
     most: timedelta
     _seen: deque[tuple[datetime, int]] = field(default_factory=deque)
 
@@ -51,7 +51,7 @@ class Trend:
 
     @property
     def change(self) -> int | None:
-        """While it `lasts`; None if that is too short."""
+        """The change over the span `lasts`; None if that span is too short."""
         return self._seen[-1][1] - self._seen[0][1] if self.lasts >= self.least else None
 
     @property
@@ -73,14 +73,14 @@ def _of_use() -> Trend:
 
 @dataclass(slots=True)
 class Paces:
-    """Of one run of observations as the leader."""
+    """The trends during one term as leader."""
 
     last: Pace = field(default_factory=Pace)
     _lacks: dict[int, Trend] = field(default_factory=dict)
-    """By node, of copies that lack entries."""
+    """The missing entries of each copy that lacks some, by node."""
     _used: Trend = field(default_factory=_of_use)
     _bricks: frozenset[str] = frozenset()
-    """Whose use that was."""
+    """The bricks that `_used` describes."""
     _task: str = ""
     """The id of the task that `_left` and `_total` describe."""
     _left: Trend = field(default_factory=_of_move)
@@ -125,7 +125,7 @@ class Paces:
             trend.add(cluster.at, lacks[node])
 
     def _see_use(self, cluster: Cluster, volume: Volume) -> None:
-        """While data is moved between sets it is there twice, and new sets are another volume."""
+        """Tracks usage. Resets the trend when the bricks change, and while moving data exists twice."""
         bricks, room = frozenset(brick.id for brick in volume.bricks), room_of(cluster, volume)
         moves = volume.removal or (volume.rebalance and volume.rebalance.state is TaskState.RUNNING)
         if moves or bricks != self._bricks:
@@ -135,7 +135,7 @@ class Paces:
 
 
 def text(pace: Pace) -> str:
-    """As `StatusKey.PACE`.
+    """Formats `StatusKey.PACE`.
 
     >>> text(Pace()), text(Pace({4: 1000}, 0, 0))
     ('', '{"healed": {"4": 1000}}')
@@ -149,7 +149,7 @@ def text(pace: Pace) -> str:
 
 
 def parse(said: str) -> Pace:
-    """The reverse of `text`. Of anything else, nothing is known.
+    """Reverses `text`. Returns an empty `Pace` for invalid input.
 
     >>> parse(text(Pace({4: 1000}, 1 << 30, 3))) == Pace({4: 1000}, 1 << 30, 3)
     True

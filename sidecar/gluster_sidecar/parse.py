@@ -1,6 +1,6 @@
-"""glusterd's answers to the model. Pure; fields are read by name, nothing is matched by substring.
+"""Parses glusterd's XML answers into the model. Pure; fields are read by name, never matched by substring.
 
-Shapes as glusterfs 10 and 11 print them (cli/src/cli-xml-output.c).
+The formats are those of glusterfs 10 and 11 (cli/src/cli-xml-output.c).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _TASK_STATES = {
     "2": TaskState.STOPPED,
     "3": TaskState.DONE,
     "4": TaskState.FAILED,
-    # A layout alone was mended, by hand: the data is not spread by that.
+    # A manual fix-layout, which moves no data.
     "5": TaskState.RUNNING,
     "6": TaskState.STOPPED,
     "7": TaskState.STOPPED,
@@ -46,7 +46,7 @@ def _text(element: ET.Element, name: str) -> str:
 
 
 def op_version(root: ET.Element) -> str:
-    """`volume get all cluster.op-version --xml`: of the glusterd that was asked."""
+    """`volume get all cluster.op-version --xml`: the operating version of the local glusterd."""
     options = {_text(one, "Option"): _text(one, "Value") for one in root.iterfind("volGetopts/Opt")}
     if not options.get("cluster.op-version", "").isdecimal():
         raise ObservationError(f"gluster tells no operating version: {options}")
@@ -54,8 +54,8 @@ def op_version(root: ET.Element) -> str:
 
 
 def peers(root: ET.Element) -> dict[str, Peer]:
-    """`pool list --xml`: all peers but the one asked, each by its node's name if it has that among its
-    names, else by the first."""
+    """`pool list --xml`: all peers except the local glusterd. The key is the node's host name if the peer has
+    it among its names, else its first name."""
     found = {}
     for peer in root.iterfind("peerStatus/peer"):
         if _text(peer, "hostname") == _SELF:
@@ -73,10 +73,10 @@ def peers(root: ET.Element) -> dict[str, Peer]:
 
 
 def own_uuid(root: ET.Element) -> str:
-    """The same answer: the UUID of the glusterd that was asked.
+    """`pool list --xml`: the UUID of the local glusterd.
 
-    Not by `get-state`: that fails on every node once a brick was replaced (glusterd_get_state of 11.1
-    knows no name for the state that a rebalance is in from then on).
+    `get-state` is not used, because it fails on every node once a brick was replaced (glusterd_get_state of
+    11.1 has no name for the state that a rebalance is in from then on).
     """
     for peer in root.iterfind("peerStatus/peer"):
         if _text(peer, "hostname") == _SELF:
@@ -105,14 +105,14 @@ def volume(root: ET.Element, name: str) -> Volume | None:
 
 
 def with_status(known: Volume, root: ET.Element) -> Volume:
-    """`volume status NAME --xml` added to what `volume info` said.
+    """Adds `volume status NAME --xml` to the result of `volume info`.
 
-    A brick that the answer does not mention (its node is away) is not online.
+    A brick that the answer omits (its node is down) is not online.
     """
     online = {}
     for node in root.iterfind("volStatus/volumes/volume/node"):
         path = _text(node, "path")
-        if path.startswith("/"):  # the self-heal daemons stand in the same list, named `localhost` or a UUID
+        if path.startswith("/"):  # the list also has the self-heal daemons, named `localhost` or a UUID
             online[f"{_text(node, 'hostname')}:{path}"] = _text(node, "status") == "1"
     rebalance = removal = None
     for task in root.iterfind("volStatus/volumes/volume/tasks/task"):
@@ -137,19 +137,18 @@ def with_status(known: Volume, root: ET.Element) -> Volume:
 
 
 def with_removal(task: Task, root: ET.Element, hosts: Collection[str], me: str) -> Task:
-    """`volume remove-brick NAME BRICKS status --xml`: as `with_rebalance`; a file that was skipped stays on
-    a brick that leaves, so it is one that could not be moved."""
+    """`volume remove-brick NAME BRICKS status --xml`: like `with_rebalance`, but a skipped file counts as a
+    failure, because it stays on a brick that is being removed."""
     return _result(task, root.find("volRemoveBrick"), hosts, me, ("failures", "skipped"))
 
 
 def with_rebalance(task: Task, root: ET.Element, hosts: Collection[str], me: str) -> Task:
     """`volume rebalance NAME status --xml`: whether it still runs on any node, how many files have moved, and
-    at its end how much of it failed: files that could not be moved, and nodes of `hosts` that have not done
-    their share. Files that were
-    skipped, because the other disk is fuller, stay where they are and are no failure.
+    its failures once it has ended. Failures are files that could not be moved, and nodes in `hosts` that have
+    not done their share. A file that was skipped because the other disk is fuller is not a failure.
 
-    Each node moves a share of its own. `volume status` tells of the node that is asked alone, and a node
-    whose glusterd was started anew in between may have forgotten its share ("not started").
+    Each node moves its own share. `volume status` covers only the queried node, and a node whose glusterd
+    restarted meanwhile may have forgotten its share ("not started").
     """
     return _result(task, root.find("volRebalance"), hosts, me, ("failures",))
 
@@ -183,7 +182,7 @@ def heals(root: ET.Element) -> dict[str, int | None]:
 
 
 def clients(root: ET.Element) -> dict[str, dict[str, int]]:
-    """`volume status NAME clients --xml`: by brick that runs, from which address how many are connected."""
+    """`volume status NAME clients --xml`: for each running brick, the number of connections by address."""
     found: dict[str, dict[str, int]] = {}
     for node in root.iterfind("volStatus/volumes/volume/node"):
         if _text(node, "status") != "1":
@@ -195,7 +194,7 @@ def clients(root: ET.Element) -> dict[str, dict[str, int]]:
 
 
 def split_brain(root: ET.Element) -> int | None:
-    """The same answer: entries of which no copy is known to be right; None unless every brick answered."""
+    """`volume heal NAME info summary --xml`: the entries in split-brain; None unless all bricks answered."""
     counts = [
         brick.findtext("numberOfEntriesInSplitBrain", "-") for brick in root.iterfind("healInfo/bricks/brick")
     ]
@@ -203,8 +202,8 @@ def split_brain(root: ET.Element) -> int | None:
 
 
 def split_brain_entries(root: ET.Element) -> dict[str, dict[str, str] | None]:
-    """`volume heal NAME info split-brain --xml`: by brick the paths of the entries in split-brain that it
-    knows of, by GFID; None for a brick that did not answer. A path that GlusterFS cannot tell is its GFID."""
+    """`volume heal NAME info split-brain --xml`: for each brick, the paths of its split-brain entries by
+    GFID, or None if it did not answer. If GlusterFS cannot resolve a path, it gives the GFID instead."""
     found: dict[str, dict[str, str] | None] = {}
     for brick in root.iterfind("healInfo/bricks/brick"):
         files = {file.get("gfid", ""): file.text or "" for file in brick.iterfind("file")}

@@ -1,9 +1,10 @@
-"""Volume options: those that every volume gets, and what profiles and durability add. Pure.
+"""Volume options: those that every volume gets, and those that profiles and durability add. Pure.
 
-A person's `volumeOptions` win over both. Chosen by `make bench` on glusterfs 11.1, two sets of two copies, a
-client without a brick; as ratios to stock. Small files: stat after 4 s 6.1, look-ups of missing names 4.2,
-reading again 2.7, appending 1.3, all else 0.8 to 1.2; what one client writes another sees no later than with
-stock. Large files: nothing tried beat stock for I/O. The whole table: docs/performance.md.
+The user's `volumeOptions` override both. They were chosen with `make bench` on glusterfs 11.1, with two sets
+of two copies and a client without a brick. Speed relative to stock for small files: stat after 4 s 6.1,
+lookups of missing names 4.2, rereading 2.7, appending 1.3, all else 0.8 to 1.2. One client sees another's
+writes no later than with stock. For large files, nothing tried beat stock I/O. The full table is in
+docs/performance.md.
 """
 
 from __future__ import annotations
@@ -14,24 +15,25 @@ from typing import Final
 
 COMMON: Final[Mapping[str, str]] = MappingProxyType(
     {
-        # A machine whose power is cut stops answering without a word; clients wait one to two times
-        # this long, in seconds (42 by default: 46 to 80 s of silence were measured).
+        # A machine that loses power does not close its connections. Clients wait one to two times this many
+        # seconds (with the default of 42, stalls of 46 to 80 s were measured).
         "network.ping-timeout": "10",
         # ... and give up on bytes that are not acknowledged after this long: 5.3 to 5.5 s measured.
         "client.tcp-user-timeout": "5",
-        # With it on, as it is by default, files were missed and others could not be created ("no subvolume in
-        # layout", ESTALE) beside and right after a rebalance, by a client that had the new bricks (seen in
-        # two of two runs on the lab, 11.1; not with it off). Why is not known.
+        # With the default (on), a client that knew the new bricks missed files and could not create others
+        # ("no subvolume in layout", ESTALE) during and right after a rebalance. Seen in two of two lab runs
+        # on 11.1, and not with it off. The cause is unknown.
         "cluster.lookup-optimize": "off",
     }
 )
 
 BY_MAJORITY: Final[Mapping[str, str]] = MappingProxyType(
     {
-        # Copies that blame each other (two failures before the first was healed): what two of three have was
-        # acknowledged, and what only one has was not. Without it their files are EIO for ever (seen on 11.1).
-        # Not with an arbiter: it counts its own empty file as a copy, by size and time of change, and could
-        # outvote the only copy that has the data together with one that lacks it.
+        # Resolves copies that blame each other (a second failure before the first was healed): data on two of
+        # three copies was acknowledged, and data on only one was not. Without it such files return EIO
+        # forever (seen on 11.1). Not used with an arbiter: the policy compares size and modification time and
+        # counts the arbiter's empty file, which could join a stale copy to outvote the only one with the
+        # data.
         "cluster.favorite-child-policy": "majority",
     }
 )
@@ -39,7 +41,7 @@ BY_MAJORITY: Final[Mapping[str, str]] = MappingProxyType(
 
 
 def common(replica: int, *, arbiter: bool) -> dict[str, str]:
-    """What every volume of that kind gets."""
+    """Returns the options that every volume with this layout gets."""
     return {**COMMON, **(BY_MAJORITY if replica >= 3 and not arbiter else {})}
 
 
@@ -47,13 +49,13 @@ DURABILITY: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
     {
         "acknowledged": MappingProxyType(
             {
-                # A brick answers a change of a name or an attribute once its disk has it. AFR syncs contents
-                # only: a copy that loses power would lack the changes of its last seconds without a mark.
-                # An option of ours (sidecar/patches/posix-sync-metadata.patch).
+                # A brick acknowledges a change of a name or attribute only once it is on disk. AFR syncs only
+                # contents, so a copy that loses power would lack its last seconds of changes without a mark.
+                # We add this option (sidecar/patches/posix-sync-metadata.patch).
                 "storage.sync-metadata": "on",
-                # AFR marks such changes on all copies before they are made, not only after one copy has
-                # failed: one that was under way when the client or all copies lost power is found and healed.
-                # By our patch of it, what was appended is synced before its mark goes, too.
+                # AFR marks such changes on all copies beforehand, not only after a copy has failed. So a
+                # change that was in flight when the client or all copies lost power is found and healed. With
+                # our patch, appended data is also synced before its mark is cleared.
                 "cluster.optimistic-change-log": "off",
             }
         ),
@@ -63,15 +65,15 @@ DURABILITY: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
 """What survives when a copy loses power: all that was acknowledged, or what was synced."""
 
 _SMALL_FILES: Final = {
-    "features.cache-invalidation": "on",  # what makes the caches below safe: bricks call them back
+    "features.cache-invalidation": "on",  # makes the caches below safe: bricks invalidate them
     "features.cache-invalidation-timeout": "600",
     "network.inode-lru-limit": "200000",
     "performance.cache-invalidation": "on",
     "performance.md-cache-timeout": "600",
     "performance.nl-cache": "on",
     "performance.nl-cache-timeout": "600",
-    # Content is kept, too, and without this compared with attributes that are themselves kept: a file
-    # written anew elsewhere, in the same length, was read as it had been for as long as one looked.
+    # Contents are cached too, and without this they are validated against cached attributes: after another
+    # client rewrote a file with the same length, reads kept returning the old contents.
     "performance.quick-read-cache-invalidation": "on",
     "performance.stat-prefetch": "on",
 }
@@ -80,7 +82,7 @@ PROFILES: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
     {
         "general": MappingProxyType({}),
         "small-files": MappingProxyType(_SMALL_FILES),
-        # Healing compares nothing and copies the file: 1.4 times as fast for one of 512 MB.
+        # A heal copies the file without comparing it: 1.4 times as fast for a 512 MB file.
         "large-files": MappingProxyType({"cluster.data-self-heal-algorithm": "full"}),
     }
 )

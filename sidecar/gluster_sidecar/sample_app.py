@@ -24,11 +24,11 @@ log = logging.getLogger("gluster_sidecar.sample_app")
 
 MOUNT: Final = Path("/mnt/glusterfs")
 FILE: Final = "gluster-sample-app.log"
-"""The same for every pod of the Deployment, or each would leave one behind."""
+"""All pods of the Deployment share this file, or each would leave one behind."""
 LARGEST: Final = 1_000_000
-"""Bytes of that file, which ten hours fill; then it is emptied."""
+"""The size in bytes above which the file is emptied. It takes ten hours to reach."""
 TAIL: Final = 4096
-"""Bytes of it that are read back: during a rollout another pod may have written after this one."""
+"""The number of bytes to read back. During a rollout another pod may have written after this one."""
 FUSE_TYPE: Final = "fuse.glusterfs"
 CHECK_SECONDS: Final = 30
 
@@ -48,7 +48,7 @@ def work(stop: threading.Event) -> None:
             if line not in tail(file):
                 log.error("%s does not end with what was written", file)
         except OSError as error:
-            # No reason to end: the client comes back, and the same path is whole again.
+            # Keep running: once the client recovers, the same path works again.
             log.error("%s: %s", file, error)
 
 
@@ -73,7 +73,7 @@ def check() -> int:
     if not mounted():
         print(f"{MOUNT} is not a mount of the volume", file=sys.stderr)
         return 1
-    # The kubelet comes again and again: what a check from before left behind keeps the next one away.
+    # The kubelet probes repeatedly. A hung process from an earlier check holds the lock, so none pile up.
     try:
         filesystem.ask(str(MOUNT), CHECK_SECONDS, MOUNT.parent)
     except filesystem.Unavailable as error:

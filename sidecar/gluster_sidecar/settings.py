@@ -1,8 +1,8 @@
 """The sidecar's settings: read once from the environment, written once by the stack.
 
-`gluster_stack` calls `Settings.to_env`, the sidecar calls `Settings.from_env`; the names of the
-variables stand here alone. The first nine are the original's and keep its defaults
-(neshte/gluster-k8s-sidecar, README).
+`gluster_stack` calls `Settings.to_env`, and the sidecar calls `Settings.from_env`. The variable names are
+defined only here. The first nine come from the original and keep its defaults (neshte/gluster-k8s-sidecar,
+README).
 """
 
 from __future__ import annotations
@@ -107,8 +107,8 @@ class Settings:
     """Name of the clients' Service."""
 
     cluster_port: int = _setting("CLUSTER_PORT", _integer(1, 65535), 1)
-    """Port of the clients' Service. Clients fetch the volume file from glusterd's own port; the
-    Service's port is kept for what the original's users wrote into their manifests."""
+    """Port of the clients' Service. Clients fetch the volume file from glusterd's own port; this setting is
+    kept for compatibility with manifests written for the original."""
 
     volume_name: str = _setting("VOLUME_NAME", _matching(_GLUSTER_NAME, "a GlusterFS volume name"), "data")
     brick_name: str = _setting("BRICK_NAME", _matching(_GLUSTER_NAME, "one path component"), "data")
@@ -123,16 +123,16 @@ class Settings:
     namespace: str = _setting("K8SNAMESPACE", _matching(_DNS_LABEL, "a namespace"), "default")
 
     cluster_domain: str = _setting("CLUSTER_DOMAIN", _matching(_DNS_NAME, "a DNS name"), CLUSTER_DOMAIN)
-    """Ending of the names of Services in this Kubernetes cluster."""
+    """The DNS suffix of Services in this Kubernetes cluster."""
 
     kubelet_folder: str = _setting("KUBELET_FOLDER", _matching(_FOLDER, "an absolute path"), KUBELET_FOLDER)
-    """Where the kubelets of the machines keep their own."""
+    """The kubelet's root directory on the machines."""
 
     access: str = _setting("ACCESS", _one_of(MACHINES, OPEN), MACHINES)
     """Who may connect to glusterd and the bricks: this cluster's machines, or everybody."""
 
     client_networks: tuple[str, ...] = _setting("CLIENT_NETWORKS", _networks, ())
-    """Who may connect beside the machines."""
+    """Networks that may connect in addition to the machines."""
 
     authority: str = _setting("AUTHORITY", _matching(_DNS_NAME, "the name of a Secret"), AUTHORITY)
     """Secret with the authority that signs certificates, where connections are encrypted."""
@@ -155,7 +155,7 @@ class Settings:
         return cls(**_read(cls, environ, also_known=_variables(Identity)))
 
     def to_env(self) -> dict[str, str]:
-        """The environment from which `from_env` makes an equal value."""
+        """Returns the environment from which `from_env` builds an equal value."""
         env = {str(f.metadata["variable"]): str(getattr(self, f.name)) for f in fields(self)}
         env[PREFIX + "ARBITER"] = str(self.arbiter).lower()
         env[PREFIX + "POD_LABELS"] = _write_labels(self.pod_labels)

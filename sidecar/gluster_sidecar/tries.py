@@ -1,4 +1,4 @@
-"""What was tried, and when it is to be tried again: with pauses that grow. Pure."""
+"""Tracks attempts and schedules retries with exponential backoff. Pure."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ from .actions import (
 
 
 def trial(step: Step) -> str:
-    """What a try is remembered under: whoever does the same to the same thing tries again.
+    """Returns the key of an attempt: the same action on the same target counts as a retry.
 
-    Less than the step itself: a replacement that was refused is tried with another folder.
+    The key omits some fields of the step, because a refused replacement is retried with another folder.
     """
     match step:
         case SetOption(_, key, value):
@@ -53,32 +53,34 @@ def trial(step: Step) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Pauses:
-    """Between two tries of the same: the first, doubled with each, up to the longest."""
+    """The backoff between attempts: it starts at `first` and doubles up to `longest`."""
 
     first: timedelta
     longest: timedelta
     lasts: timedelta = timedelta()
-    """How long the next try may take to fail. Forgotten before that, the pause would never grow."""
+    """How long the next attempt may take to fail. If the record expired sooner, the pause would never
+    grow."""
 
 
 REFUSED: Final = Pauses(timedelta(seconds=10), timedelta(minutes=5))
 FILES_LEFT: Final = Pauses(timedelta(seconds=30), timedelta(hours=1), timedelta(days=1))
 """Files that are open, locked or written all the time are not moved."""
 FILES_LEFT_BEHIND: Final = Pauses(timedelta(seconds=2), timedelta(minutes=10), timedelta(days=1))
-"""On bricks that leave. The next removal moves those that were renamed during this one."""
+"""For files left on bricks being removed. The next removal moves those that were renamed during this one."""
 HEAL: Final = Pauses(timedelta(seconds=30), timedelta(minutes=10))
 TOGETHER: Final = Pauses(timedelta(hours=1), timedelta(hours=1))
-"""Of options that were refused together: meanwhile each is tried by itself."""
+"""For options that were refused as a batch. Meanwhile each is tried separately."""
 YIELDED: Final = Pauses(timedelta(minutes=2), timedelta(hours=1))
-"""If it did not help, glusterd rejects its peers for another reason."""
+"""For yielding to the peers' configuration. If that did not help, glusterd rejects them for another
+reason."""
 
 
 @dataclass(slots=True)
 class Tries:
-    """What was tried, how often, and until when it rests. Forgotten once it has rested twice as long."""
+    """Counts attempts and tracks their backoff. A record is kept for at least twice its pause."""
 
     _known: dict[str, tuple[int, datetime, datetime]] = field(default_factory=dict)
-    """By `trial`: how often, until when it rests, until when it is remembered."""
+    """By `trial`: the number of attempts, the end of the backoff, and when the record expires."""
 
     def note(self, what: str, at: datetime, pauses: Pauses) -> None:
         count = 1 + (self._known[what][0] if what in self._known else 0)
@@ -89,6 +91,6 @@ class Tries:
         self._known.pop(what, None)
 
     def resting(self, at: datetime) -> dict[str, datetime]:
-        """By `trial`, when it is to be tried again."""
+        """Returns the retry time of each `trial` that is still backing off."""
         self._known = {what: tried for what, tried in self._known.items() if at < tried[2]}
         return {what: until for what, (_, until, _) in self._known.items() if at < until}

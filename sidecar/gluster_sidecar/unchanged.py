@@ -1,7 +1,7 @@
-"""What has not changed since the last observation is not parsed again. Pure.
+"""Caches that avoid parsing what has not changed since the last observation. Pure.
 
-A mirror replaces an object that changes, and `Cli` gives the same tree for the same answer. So identity
-tells.
+A mirror replaces an object when it changes, and `Cli` returns the same tree for the same answer. So comparing
+identity is enough.
 """
 
 from __future__ import annotations
@@ -15,11 +15,12 @@ T = TypeVar("T")
 
 
 class Each(Generic[A, T]):
-    """`read`, for objects that nobody changes. It remembers those of this observation and of the last."""
+    """Caches `read` for objects that are never mutated. Keeps the results of this observation and the
+    last."""
 
     def __init__(self, read: Callable[[A], T]) -> None:
         self._read = read
-        # Each object is kept beside its result, so that no other one gets its id.
+        # Keep each object with its result, so that its id is not reused.
         self._last: dict[int, tuple[A, T]] = {}
         self._now: dict[int, tuple[A, T]] = {}
         self._list: tuple[Sequence[A], list[T]] = (), []
@@ -44,7 +45,7 @@ class Each(Generic[A, T]):
 
 
 class Last(Generic[T]):
-    """`read`, which is called again only for other arguments than its last."""
+    """Caches the last result of `read`, and calls it again only when the arguments change."""
 
     def __init__(self, read: Callable[..., T]) -> None:
         self._read = read

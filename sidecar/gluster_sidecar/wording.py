@@ -1,4 +1,4 @@
-"""What a step does, in words for a person: Events and logs show no values of Python. Pure."""
+"""Describes steps in plain words, so that Events and logs show no Python values. Pure."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from .contract import node_of_host
 
 
 def words(step: do.Action) -> str:
-    """One sentence without its full stop, for "the sidecar ..."."""
+    """Returns a phrase that completes "the sidecar ...", without a full stop."""
     match step:
         case do.ProbePeer(host):
             return f"invites {_node(host)} into the pool"

@@ -1,7 +1,7 @@
-"""Prints what the image is made of, as CycloneDX: Debian's packages from dpkg's own list, and our part.
+"""Prints the image's bill of materials as CycloneDX: the Debian packages that dpkg lists, and the sidecar.
 
-`python3 bill_of_materials.py VERSION PATCHES`: the version of our part, and the folder of the patches that
-parts of glusterfs were rebuilt with. It holds neither a time nor a random number, so the same packages give
+`python3 bill_of_materials.py VERSION PATCHES` takes the sidecar's version and the folder of the patches that
+parts of glusterfs were rebuilt with. The output has no timestamp or random number, so the same packages give
 the same text.
 """
 

@@ -1,4 +1,4 @@
-"""The verbs: one value for each thing that can be done to the cluster, and `Wait`.
+"""The steps: one value type for each change that can be made to the cluster, and `Wait`.
 
 A step carries all that its execution needs; `execute` adds nothing and decides nothing.
 """
@@ -92,11 +92,11 @@ __all__ = [
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """Something cannot be done safely before something changes; `reason` says what, for a person."""
+    """A step is not safe yet. `reason` explains to the operator what must change first."""
 
     reason: str
     alone: bool = False
-    """It concerns a part of the cluster only: the rules below go on, each by its own gates."""
+    """Whether only part of the cluster is affected. Later rules then still run, with their own gates."""
 
 
 Note = NoteHealth | NoteUnproven | NoteRebalance | NoteBalanced | NoteReplaced | NoteOptions | NoteEncryption

@@ -39,7 +39,7 @@ class SetOption:
 
 @dataclass(frozen=True, slots=True)
 class SetOptions:
-    """Several at once, for each command goes through all nodes. glusterd sets all of them or none."""
+    """Sets several options at once, because each command involves all nodes. glusterd sets all or none."""
 
     name: str
     options: tuple[tuple[str, str], ...]
@@ -56,7 +56,7 @@ class ResetOption:
 
 @dataclass(frozen=True, slots=True)
 class AddBricks:
-    """Never with a replica count: growth must not change the kind of the volume (mistake 19)."""
+    """Adds bricks, never with a replica count: growth must not change the volume type (mistake 19)."""
 
     name: str
     bricks: tuple[str, ...]
@@ -69,15 +69,15 @@ class StartRebalance:
 
 @dataclass(frozen=True, slots=True)
 class StopRebalance:
-    """What has been moved stays moved; it is started again later."""
+    """Stops a rebalance, to be restarted later. Files that have moved stay where they are."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class LaunchHeal:
-    """Has the heal daemons go through what is known to wait, at once: by themselves they do so every ten
-    minutes (`cluster.heal-timeout`), and when a brick comes back that they saw going."""
+    """Makes the heal daemons process the pending entries now. On their own they do so every ten minutes
+    (`cluster.heal-timeout`), and when a brick that they saw go down returns."""
 
     name: str
 
@@ -99,7 +99,7 @@ class CommitRemoval:
     name: str
     bricks: tuple[str, ...]
     force: bool = False
-    """As `Task.disputed`: glusterd refuses it otherwise."""
+    """Set if `Task.disputed`, because glusterd then refuses a plain commit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,16 +113,16 @@ class ReplaceBrick:
 
 @dataclass(frozen=True, slots=True)
 class RestartGlusterd:
-    """On this node: bricks that died are started, those that run go on."""
+    """Restarts this node's glusterd, which starts dead bricks and leaves running ones alone."""
 
     reason: str
     yields: bool = False
-    """Its configuration of the volume gives way to that of its peers."""
+    """Whether glusterd adopts its peers' volume configuration in place of its own."""
 
 
 @dataclass(frozen=True, slots=True)
 class EndBrick:
-    """On this node: the brick whose process that is (`Own.processes`) is killed."""
+    """Kills the given brick process (`Own.processes`) on this node."""
 
     process: str
     reason: str

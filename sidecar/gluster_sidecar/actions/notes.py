@@ -11,7 +11,7 @@ from gluster_sidecar.contract import Stage
 
 @dataclass(frozen=True, slots=True)
 class NoteHealth:
-    """As the fields of `Notes`."""
+    """Records `Notes.whole` and `Notes.away`."""
 
     whole: frozenset[str]
     away: Mapping[int, datetime]
@@ -19,15 +19,15 @@ class NoteHealth:
 
 @dataclass(frozen=True, slots=True)
 class NoteUnproven:
-    """As `Notes.unproven`: before a replacement, and again after it."""
+    """Records `Notes.unproven`, before and after a replacement."""
 
     bricks: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)
 class NoteRebalance:
-    """Written down before the rebalance is started, so that whoever acts next can tell its result
-    from the one before."""
+    """Records a rebalance before it starts, so that the next leader can tell its result from the previous
+    one."""
 
     bricks: frozenset[str]
     after: str
@@ -40,21 +40,20 @@ class NoteBalanced:
 
 @dataclass(frozen=True, slots=True)
 class NoteReplaced:
-    """As `Notes.replaced`: before a replacement, and before what was replaced once is removed by a
-    removal."""
+    """Records `Notes.replaced`: before a replacement, and before the removal of a brick listed there."""
 
     bricks: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)
 class NoteOptions:
-    """As `Notes.options`: before any of them is set, and once those that were taken back are reset."""
+    """Records `Notes.options`: before options are set, and after withdrawn ones are reset."""
 
     keys: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)
 class NoteEncryption:
-    """As `Notes.encryption`: all nodes and clients follow it."""
+    """Records `Notes.encryption`, which all nodes and clients follow."""
 
     stage: Stage | None

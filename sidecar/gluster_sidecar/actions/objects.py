@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class DeletePod:
-    """Its controller creates another from its template of today. Carried out only on this very pod."""
+    """Deletes the pod if its UID matches. Its controller recreates it from the current template."""
 
     name: str
     uid: str
@@ -15,7 +15,7 @@ class DeletePod:
 
 @dataclass(frozen=True, slots=True)
 class GrantStart:
-    """Lets a node start its glusterd anew, once, for what it has `asked` since."""
+    """Permits a node one restart of its glusterd, in answer to the request `asked`."""
 
     node: int
     asked: str
@@ -32,8 +32,9 @@ class HoldData:
 
 @dataclass(frozen=True, slots=True)
 class ReleaseData:
-    """Lets a node's controller and claim be deleted. Carried out only if the plan still names `plan`, and the
-    guard nothing but `bricks`; without a plan, only if every member is being deleted."""
+    """Allows the deletion of a node's controller and claim. Requires that the plan still names the nodes
+    `plan` and that the guard lists only `bricks`. Without a plan, requires that every member is being
+    deleted."""
 
     node: int
     plan: frozenset[int] | None
@@ -42,16 +43,16 @@ class ReleaseData:
 
 @dataclass(frozen=True, slots=True)
 class FreeVolume:
-    """Takes the identity of an earlier claim off a node's PersistentVolume: its claim of today gets it."""
+    """Clears an earlier claim's identity from a node's PersistentVolume, so that the current claim binds."""
 
     node: int
 
 
 @dataclass(frozen=True, slots=True)
 class LiftFinalizer:
-    """Lets Kubernetes finish the deletion of a member object. Carried out only if the plan still names
-    `plan`, spares included (None: there is none): a stale view of it once lost a node undrained
-    (facts/pulumi 7)."""
+    """Lets Kubernetes finish deleting a member object. Requires that the plan still names the nodes `plan`,
+    spares included (None: no plan). A stale view of the plan once released an undrained node (facts/pulumi
+    7)."""
 
     node: int
     plan: frozenset[int] | None
@@ -60,15 +61,15 @@ class LiftFinalizer:
 
 @dataclass(frozen=True, slots=True)
 class HoldMember:
-    """Puts our finalizer back on a living member object."""
+    """Restores our finalizer on a member object that is not being deleted."""
 
     node: int
 
 
 @dataclass(frozen=True, slots=True)
 class RemakeMember:
-    """Creates a node's member object, should it be missing; `leaves`: and asks for its deletion, so that it
-    goes as soon as the node is drained, for no stack knows of it."""
+    """Creates a node's member object if it is missing. With `leaves`, also requests its deletion, because no
+    stack knows of it. It then disappears as soon as the node is drained."""
 
     node: int
     leaves: bool = False
@@ -76,14 +77,14 @@ class RemakeMember:
 
 @dataclass(frozen=True, slots=True)
 class ForgetMember:
-    """Asks for the deletion of the member of a node that has neither a controller nor a claim: Pulumi was
-    killed after it had made it, and knows nothing of it."""
+    """Deletes the member object of a node that has neither a controller nor a claim. Pulumi was killed after
+    creating the object and has no record of it."""
 
     node: int
 
 
 @dataclass(frozen=True, slots=True)
 class SpendOverride:
-    """Removes an operator's word that the node's copy is right: it is used once."""
+    """Removes an operator's take-as-right annotation, which is valid for one use."""
 
     node: int

@@ -1,23 +1,23 @@
 """`kubectl gluster`: what is wrong with the storage cluster, what it means for data, and what to do.
 
-Runs on an operator's machine with `kubectl`, or in a pod of the cluster. It needs nothing but Python's own
-library there, so nothing here imports `kubernetes` at the top of a module.
+Runs on an operator's machine with `kubectl`, or in a pod of the cluster. On an operator's machine it needs
+only Python's standard library, so nothing here imports `kubernetes` at the top of a module.
 
 =============  ==============================================================================
-`source`       asks Kubernetes, through `kubectl` or as the pod; the only module that does
-`objects`      what was read, with what could not be
-`picture`      the same as the nouns of `model`, so that the planner's own functions judge it
-`copies`       how each copy is
-`verdict`      what all of it means
-`view`         the answer as values; `export` writes it as JSON, `screen` as lines
-`planned`      what the planner says to the last observation that the leader published
-`who`          which pods use the volume, and on which machines
-`where`        which sets hold a file
-`split_brain`  what the copies of a file have that differ, and keeping one of them
-`scrub`        what each copy of a set holds, compared by `differences`; `alike` tells and heals
-`on_node`      runs programs beside the disk of a copy
-`arguments`    what it can be told
-`take`         declares the only copy that is left right
-`bundle`       all of it in a file
+`source`       calls Kubernetes, through `kubectl` or as the pod; the only module that does
+`objects`      holds the objects that were read, and the errors for the others
+`picture`      converts them to `model` types, so that the planner's functions apply
+`copies`       determines the state of each copy
+`verdict`      derives the overall level, the summary and the advice
+`view`         holds the result; `export` renders it as JSON, `screen` as text
+`planned`      runs the planner on the last observation that the leader published
+`who`          lists the pods that use the volume, and their machines
+`where`        finds the sets that hold a file
+`split_brain`  shows the conflicting versions of a file, and keeps one of them
+`scrub`        lists each copy of a set; `differences` compares, `alike` reports and heals
+`on_node`      runs programs on the node of a copy
+`arguments`    defines the command line
+`take`         declares the only remaining copy authoritative
+`bundle`       writes a support bundle
 =============  ==============================================================================
 """

@@ -33,7 +33,7 @@ from .where import client_pods, path_of, sets_with
 from .who import User, claims_called, of_path, who, with_client_pods
 
 UNKNOWN = 2
-"""Exit code where nothing could be told; of wrong arguments, too."""
+"""The exit code for an unknown result, and for invalid arguments."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -58,7 +58,7 @@ def _status(options: argparse.Namespace) -> int:
     with contextlib.suppress(KeyboardInterrupt), contextlib.closing(reader.follow()) as followed:
         for objects in followed:
             view = reader.with_clients(status(objects))
-            code = EXIT.get(view.level, UNKNOWN)  # before it is seen, for Ctrl-C may follow at once
+            code = EXIT.get(view.level, UNKNOWN)  # set before printing: Ctrl-C may follow at once
             clear = "\033[H\033[2J" if sys.stdout.isatty() and not options.output else ""
             print(clear + _shown(view, options.output, indent=None), flush=True)
     return code
@@ -145,7 +145,7 @@ def _split_brain(options: argparse.Namespace) -> int:
             _tell(*split_brain.shown(entry), how)
             return 1
         for line in split_brain.settle(reader.source, view, entry, planned.named(view, options.keep)):
-            _tell(line)  # at once: to copy a large file takes long
+            _tell(line)  # print at once: copying a large file takes long
         return 0
     if options.keep:
         raise Unavailable("--keep needs the path of an entry")
@@ -169,12 +169,12 @@ def _scrub(options: argparse.Namespace) -> int:
     kept = planned.named(view, options.keep) if options.keep else None
     repair = Repair(reader.source, view, heals=options.heal, keeps=kept)
     for line in repair.run(question, _at):
-        _tell(line)  # at once: it takes hours
+        _tell(line)  # print at once: a scrub takes hours
     return repair.code
 
 
 def _at(path: str) -> None:
-    """How far it is, on a line that the next one replaces, where somebody sees it."""
+    """Shows the current path on a progress line, if stderr is a terminal."""
     if sys.stderr.isatty():
         width = shutil.get_terminal_size().columns
         print(f"\r\033[K{shown(path)[: width - 1]}\r", end="", file=sys.stderr, flush=True)
@@ -229,7 +229,7 @@ def _reader(options: argparse.Namespace) -> Reader:
 
 
 def _tell(*lines: str) -> None:
-    """Names in them come from anywhere, and a terminal obeys what cannot be printed."""
+    """Prints lines with control characters escaped, because they contain untrusted names."""
     print(*map(shown, lines), sep="\n")
 
 

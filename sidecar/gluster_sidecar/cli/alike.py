@@ -1,7 +1,7 @@
-"""Says what differs between copies though GlusterFS does not know it, and makes them alike.
+"""Reports and repairs differences between copies that GlusterFS does not know about.
 
-GlusterFS itself does the healing: a copy that is right is marked as one that the others lack something of
-(`daemon.blame`). What is overwritten is first copied aside.
+GlusterFS does the healing: this module makes a good copy blame the others (`daemon.blame`). It backs up
+contents before they are overwritten.
 """
 
 from __future__ import annotations
@@ -28,27 +28,27 @@ from .view import Copy, View
 MARK_SECONDS: Final = 40
 HEAL_SECONDS: Final = 60
 SETTLE_SECONDS: Final = 3.0
-"""A client tells all copies of a write at once, and has the marks of it taken back a second later."""
+"""A client sends a write to all copies at once, and clears the write's marks a second later."""
 MOST: Final = 50
-"""Differences of one set that are shown."""
+"""The maximum number of differences shown per set."""
 
 
 @dataclass(slots=True)
 class Repair:
-    """Of all sets, one after the other."""
+    """Scrubs all sets in turn, and repairs them on request."""
 
     source: Source
     view: View
     heals: bool = False
-    """What is known to be right becomes so everywhere."""
+    """Whether to heal the differences for which the good version is known."""
     keeps: frozenset[int] | None = None
-    """The node whose version of one entry becomes that of all copies."""
+    """The node whose version of one entry replaces the versions of all other copies."""
     wait: Callable[[float], None] = time.sleep
     code: int = field(default=0, init=False)
-    """Exit code: 0 the copies are alike, or are being made so; 1 some differ; 2 not known."""
+    """The exit code: 0 if the copies match or are being healed, 1 if some differ, 2 if unknown."""
 
     def run(self, question: Question, tell: Callable[[str], None]) -> Iterator[str]:
-        """`tell` hears how far it is. Raises Unavailable."""
+        """Yields the lines of the report, and passes the progress to `tell`. Raises Unavailable."""
         if self.view.volume is None:
             raise Unavailable("the volume is not known: see `kubectl gluster status`")
         marked = found = 0
@@ -83,11 +83,11 @@ class Repair:
             gluster(self.source, scrub.copies[0].pod, words, HEAL_SECONDS)
 
     def _treat(self, scrub: Scrub, found: Difference) -> Iterator[str]:
-        """Marks which copies are wrong; says nothing where that is not known. Raises Unavailable."""
+        """Marks the bad copies. Yields nothing if they are not known. Raises Unavailable."""
         if self.keeps is not None:
             yield from self._keep(scrub, found, _chosen(scrub, found, self.keeps))
         elif self.heals and found.what is What.NAME:
-            # All blame all: GlusterFS then merges the folder, and deletes nothing.
+            # When all copies blame each other, GlusterFS merges the folder and deletes nothing.
             for copy in scrub.copies:
                 others = [other for other in scrub.copies if other is not copy]
                 self._mark(copy, posixpath.dirname(found.path), "names", others)
@@ -107,14 +107,14 @@ class Repair:
         yield f"{found.path}: the other copies become as {place(right)} has it, within minutes."
 
     def _mark(self, right: Copy, path: str, operation: str, wrong: list[Copy]) -> None:
-        assert self.view.volume  # `run` has asked for it
+        assert self.view.volume  # `run` has checked this
         bricks = [copy.brick for copy in wrong]
         words = ("daemon.blame", self.view.volume.name, path_on_disk(right), path, operation, *bricks)
         ask(self.source, right, Done, words, MARK_SECONDS)
 
 
 def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
-    """The copy that an operator wants. Raises Unavailable where this cannot make the others so."""
+    """Returns the copy that the operator chose. Raises Unavailable if it cannot be the heal source."""
     if found.what not in (What.CONTENTS, What.ATTRIBUTES):
         raise Unavailable(f"{found.path}: {found.what}, and --keep is for contents and attributes")
     for copy in scrub.copies:
@@ -125,7 +125,7 @@ def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
 
 
 def shown(scrub: Scrub, view: View, found: Difference) -> Iterator[str]:
-    """What each copy has, and what can be done."""
+    """Describes the version on each copy, and the remedy."""
     yield f"{found.path} in set {scrub.one.number}: {found.what}"
     (entry,) = entries(scrub.source, [(scrub.one, found.path)])
     yield from versions(entry)

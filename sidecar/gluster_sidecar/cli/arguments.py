@@ -1,4 +1,4 @@
-"""What `kubectl gluster` can be told, and the texts of `--help`."""
+"""The command line of `kubectl gluster`, with the texts of `--help`."""
 
 from __future__ import annotations
 

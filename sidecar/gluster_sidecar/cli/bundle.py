@@ -1,4 +1,4 @@
-"""A file with everything that somebody far away needs to see what happened, and without secrets."""
+"""Writes a support bundle: one file with everything needed for a remote diagnosis, without secrets."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from .view import View
 
 LOG: Final = {"tailLines": "5000", "limitBytes": str(2 << 20), "timestamps": "true"}
 MOST_PODS: Final = 20
-"""Whose logs and glusterd are asked: those that are not in sync first, then the leader, then others."""
+"""The maximum number of pods whose logs and glusterd are read. `pods_of_interest` selects them."""
 GLUSTER: Final = {
     "volume-info": ("volume", "info"),
     "volume-status": ("volume", "status"),
@@ -46,7 +46,7 @@ REMOVED: Final = "REMOVED"
 
 
 def without_secrets(value: Any) -> Any:
-    """Of JSON: values of fields, and of environment variables, whose names tell that they are secret.
+    """Redacts the JSON fields and environment variables whose names suggest a secret.
 
     >>> without_secrets({"env": [{"name": "DB_PASSWORD", "value": "x"}], "note": "token=abcdef"})
     {'env': [{'name': 'DB_PASSWORD', 'value': 'REMOVED'}], 'note': 'token=REMOVED'}
@@ -73,7 +73,7 @@ class Bundle:
     _missing: dict[str, str] = field(default_factory=dict)
 
     def write(self, path: Path) -> list[str]:
-        """What is in it, a line each. Raises OSError."""
+        """Writes the bundle and returns its table of contents, one line per file. Raises OSError."""
         objects = self.reader.read()
         view = self.reader.with_clients(status(objects))
         self._files["status.txt"] = _clean("\n".join(screen(view, 110))).encode()
@@ -97,7 +97,7 @@ class Bundle:
         return lines
 
     def _parts(self, view: View) -> Iterator[tuple[str, Callable[[], bytes]]]:
-        """Names of files, and what reads them."""
+        """Yields each file name with the function that reads its contents."""
         core = f"/api/v1/namespaces/{self.reader.source.namespace}"
         yield OBSERVED, partial(self._objects, f"{core}/configmaps/{OBSERVED_NAME}", {})
         for kind in ("replicationcontrollers", "persistentvolumeclaims"):
@@ -133,7 +133,7 @@ class Bundle:
 
 
 def pods_of_interest(view: View) -> list[str]:
-    """At most `MOST_PODS`: of copies that are not in sync, the leader's, others."""
+    """Returns up to `MOST_PODS` pods: those of out-of-sync copies, then the leader's, then others."""
     copies = [copy for one in view.sets for copy in one.copies if copy.pod]
     bad = [copy.pod for copy in copies if copy.state != "in-sync"]
     leader = [view.leader.pod] if view.leader else []
@@ -146,7 +146,7 @@ def _json(value: object) -> bytes:
 
 
 def observed(path: Path) -> Any:
-    """The object with the observations, of a bundle; nothing is unpacked to disk. Raises ValueError."""
+    """Reads the observations ConfigMap from a bundle, without unpacking to disk. Raises ValueError."""
     try:
         with tarfile.open(path) as archive:
             entry = archive.extractfile(f"gluster-bundle/{OBSERVED}")

@@ -1,4 +1,4 @@
-"""How each copy is, and what that means for the files of its set. Pure."""
+"""Determines the state of each copy, and what it means for the files of its set. Pure."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .words import parse_time, short
 Bricks = tuple[Brick, ...]
 SERVES: Final = (CopyState.IN_SYNC, CopyState.CATCHING_UP)
 AHEAD: Final = 12
-"""The six hours that the leader remembers tell of three days, as the alert GlusterDiskFullSoon does."""
+"""The leader's six hours of history give a forecast of three days, as in the alert GlusterDiskFullSoon."""
 
 
 def sets(picture: Picture, volume: Volume) -> tuple[Set, ...]:
@@ -37,7 +37,7 @@ def sets(picture: Picture, volume: Volume) -> tuple[Set, ...]:
 
 
 def pace(picture: Picture) -> Pace:
-    """As the leader has seen it; nothing is known while nobody leads."""
+    """Returns the rates that the leader measured. They are unknown while there is no leader."""
     renewed = parse_time(picture.lease.get("renewTime"))
     stale = renewed is None or (picture.cluster.at - renewed).total_seconds() > STALE_SECONDS
     return Pace() if stale else parse(picture.said(STATUS_NAME, StatusKey.PACE))
@@ -71,10 +71,10 @@ def _disk(member: Member | None) -> Room | None:
 
 
 def _state(picture: Picture, volume: Volume, one: Bricks, brick: Brick) -> tuple[CopyState, int | None, str]:
-    """With the entries that it lacks, and why it is not in sync.
+    """Returns the state of a copy, the number of entries that it lacks, and why it is not in sync.
 
-    In sync is what its own node says by being Ready (`report.readiness`), as long as the leader sees it up
-    and no other copy blames it.
+    A copy is in sync if its pod is Ready (`report.readiness`), the leader sees its brick up, and no other
+    copy blames it.
     """
     cluster, notes = picture.cluster, picture.cluster.notes
     member, pod = cluster.holder(brick), cluster.pod(brick.node or 0)
@@ -95,20 +95,20 @@ def _state(picture: Picture, volume: Volume, one: Bricks, brick: Brick) -> tuple
         return CopyState.CATCHING_UP, lacks, ""
     if pod is not None and pod.ready:
         return CopyState.IN_SYNC, 0, ""
-    if lacks == 0 and member.caught_up:  # the kubelet asks every few seconds only
+    if lacks == 0 and member.caught_up:  # the kubelet probes only every few seconds
         said = "it reports that it is in sync, and Kubernetes has yet to see its pod Ready"
     return CopyState.UNKNOWN, None, said or "its pod is not Ready"
 
 
 def room(picture: Picture, volume: Volume, used: str, free: str) -> Room | None:
-    """As `planner.room.room_of`."""
+    """Returns the result of `planner.room.room_of` as a `Room`."""
     found = room_of(picture.cluster, volume, used, free)
     return Room(*found) if found else None
 
 
 def forecast(picture: Picture, room: Room | None) -> Forecast | None:
-    """Nobody can tell from one hour what comes in a week: told is what comes within `AHEAD` times as long as
-    was observed."""
+    """Estimates when the volume will be full. One hour cannot predict a week, so the forecast reaches at most
+    `AHEAD` times the observed period."""
     seen = pace(picture)
     if room is None or not seen.filled or not seen.hours:
         return None

@@ -1,4 +1,4 @@
-"""Where the copies of a set differ, of what each of them holds. Pure."""
+"""Compares the inventories of the copies of a set. Pure."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ class State(StrEnum):
     STAYS = "stays"
     """GlusterFS does not know of the difference, so it heals nothing."""
     HEALS = "heals"
-    """GlusterFS knows of it."""
+    """GlusterFS knows of the difference."""
     CHANGES = "changes"
-    """It was written at every look."""
+    """The entry changed between all observations."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +42,7 @@ class Difference:
 
 
 def aligned(copies: Sequence[Iterator[Held]]) -> Iterator[Row]:
-    """Of inventories, each in its order, what they have at each place."""
+    """Merges sorted inventories into one row per place."""
     heads = [next(copy, None) for copy in copies]
     while found := [head for head in heads if head]:
         place = min(found, key=_order).place
@@ -56,7 +56,7 @@ def _order(held: Held) -> tuple[list[str], int]:
 
 
 def difference(row: Row, arbiter: int | None = None) -> What | None:
-    """None: the copies are alike. `arbiter`: which of them has no contents."""
+    """Returns how the copies differ, or None. `arbiter` is the index of the copy without contents."""
     data = [held for number, held in enumerate(row) if number != arbiter]
     if any(held.contents.startswith(UNREADABLE) for held in row):
         return What.UNREADABLE
@@ -70,14 +70,14 @@ def difference(row: Row, arbiter: int | None = None) -> What | None:
 
 
 def alike(one: Held, other: Held) -> bool:
-    """An arbiter has no contents, so it is like any."""
+    """Whether two entries match. An arbiter has no contents, so it matches any contents."""
     contents = not one.contents or not other.contents or one.contents == other.contents
     return one.entry == other.entry and one.attributes == other.attributes and contents
 
 
 def suspects(rows: Iterable[Row], arbiter: int | None) -> Iterator[Place]:
-    """Places where copies differ: the first one of each file, and none in a folder that is not the same
-    folder on all copies."""
+    """Yields the first place in each file where the copies differ. Skips the contents of a folder that is not
+    the same folder on all copies."""
     known, folder = "", ""
     for row in rows:
         path, _ = row[0].place
@@ -96,9 +96,9 @@ def confirmed(
     look: Callable[[Collection[Place]], Mapping[Place, Row]],
     wait: Callable[[], None],
 ) -> Iterator[Difference]:
-    """Differences that are still there at a second look, `wait` later.
+    """Yields the differences that persist in a second observation, after `wait`.
 
-    A write reaches the copies one after the other, and may be between them at any look.
+    A write reaches the copies one after the other, so any single observation may catch it halfway.
     """
     before: Mapping[Place, Row] = {}
     for number in range(LOOKS):
@@ -123,7 +123,7 @@ def confirmed(
 
 
 def majority(found: Difference, arbiter: int | None) -> int | None:
-    """Which copy with contents has what more than half of the set have; None if there is none."""
+    """Returns the index of a data copy that matches more than half of the set, or None."""
     if found.what not in (What.CONTENTS, What.ATTRIBUTES):
         return None
     data = [number for number in range(len(found.row)) if number != arbiter]

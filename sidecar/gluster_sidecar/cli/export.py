@@ -10,7 +10,7 @@ from .view import EXIT, Set, View
 
 
 def document(view: View) -> dict[str, Any]:
-    """As docs/status.md describes it: fields are added, and never renamed or given another meaning."""
+    """Returns the document of docs/status.md. Fields may be added, but never renamed or redefined."""
     found = plain(view)
     assert isinstance(found, dict)
     return {"exitCode": EXIT.get(view.level, 2), **found}

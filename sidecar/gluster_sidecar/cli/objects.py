@@ -1,4 +1,4 @@
-"""What was read of one storage cluster. Pure."""
+"""The Kubernetes objects read from one storage cluster. Pure."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ Object = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Objects:
-    """Kubernetes' objects as they are, and what could not be read."""
+    """The raw Kubernetes objects, and the errors for those that could not be read."""
 
     at: datetime
     """When they were read, by the clock of this machine."""
@@ -20,12 +20,12 @@ class Objects:
     maps: tuple[Object, ...] = ()
     """Our ConfigMaps."""
     pods: tuple[Object, ...] = ()
-    """Of the nodes."""
+    """The pods of the storage nodes."""
     lease: Object | None = None
     machines: tuple[Object, ...] = ()
-    """Kubernetes' own nodes."""
+    """The Kubernetes Node objects."""
     events: tuple[Object, ...] = ()
     missing: Mapping[str, str] = field(default_factory=dict)
-    """By field of this class: why it could not be read."""
+    """Maps a field of this class to the reason why it could not be read."""
     elsewhere: tuple[str, ...] = ()
     """Namespaces that have a storage cluster; looked up only if this one has none."""

@@ -1,5 +1,5 @@
-"""Runs programs on the node of a copy, in the container `glusterd`: there its disk can be written, and the
-attributes of GlusterFS can be read."""
+"""Runs programs on the node of a copy, in the container `glusterd`. That container can write to the disk and
+read the extended attributes of GlusterFS."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from .view import Copy, View
 from .where import TOGETHER
 
 MARGIN_SECONDS: Final = 10
-"""That a command may take longer than what it waits for."""
+"""The extra time that a command gets beyond its own timeout."""
 
 
 class Answer(Protocol):
     @property
     def error(self) -> str:
-        """Why there is no other answer; empty if there is."""
+        """Why the program failed; empty on success."""
 
 
 A = TypeVar("A", bound=Answer)
 
 
 def ask(source: Source, copy: Copy, kind: type[A], words: tuple[str, ...], seconds: float, *how: str) -> A:
-    """The answer of a module of `gluster_sidecar`, which prints it as JSON. `words`: its name, and then its
-    arguments; `how`: what it is run by, such as `nice`. Raises Unavailable."""
+    """Runs a module of `gluster_sidecar` and decodes its JSON output. `words` holds the module's name and
+    arguments. `how` is a command prefix, such as `nice`. Raises Unavailable."""
     if not copy.pod:
         raise Unavailable("it has no pod")
     module, *arguments = words
@@ -38,20 +38,20 @@ def ask(source: Source, copy: Copy, kind: type[A], words: tuple[str, ...], secon
     try:
         answer = decode(kind, json.loads(last))
     except ValueError:
-        raise Unavailable(last) from None  # such as: an older image has no such module
+        raise Unavailable(last) from None  # for example, an older image lacks the module
     if answer.error:
         raise Unavailable(answer.error)
     return answer
 
 
 def gluster(source: Source, pod: str, words: tuple[str, ...], seconds: int) -> str:
-    """What the command says, be it of its failure. Raises Unavailable."""
+    """Runs `gluster` and returns its output, including error messages. Raises Unavailable."""
     command = (*TOGETHER, "timeout", "--signal=KILL", str(seconds), "gluster", "--mode=script", *words)
     return source.execute(pod, DATA_CONTAINER, command, seconds + MARGIN_SECONDS)
 
 
 def any_pod(view: View) -> str:
-    """One whose glusterd most likely answers. Raises Unavailable."""
+    """Returns the pod whose glusterd is most likely to respond. Raises Unavailable."""
     copies = [copy for one in view.sets for copy in one.copies if copy.pod]
     if not copies:
         raise Unavailable("no pod of the storage runs")

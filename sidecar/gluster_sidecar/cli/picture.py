@@ -1,6 +1,6 @@
-"""Kubernetes' objects as the nouns of `model`, as the leader would have them. Pure.
+"""Converts Kubernetes objects to the `model` types that the leader uses. Pure.
 
-Whatever makes no sense is set aside and named (law 13).
+Malformed objects are skipped and reported (law 13).
 """
 
 from __future__ import annotations
@@ -27,28 +27,28 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class Host:
-    """Where a node runs, by Kubernetes."""
+    """Where a node runs, according to Kubernetes."""
 
     machine: str = ""
     zone: str = ""
     silent: str = ""
-    """Why what the node reported last may no longer be so; empty while its sidecar runs."""
+    """Why the node's last report may be stale; empty while its sidecar runs."""
     answers: bool = True
-    """Kubernetes hears of the machine, as far as it is known."""
+    """False if Kubernetes reports that the machine is not Ready."""
     pod: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Picture:
     cluster: Cluster
-    """Without what only a sidecar sees: peers, controllers, claims."""
+    """Lacks the parts that only a sidecar observes: peers, controllers, claims."""
     hosts: Mapping[int, Host]
     data: Mapping[str, Mapping[str, str]]
-    """Of our ConfigMaps, by name."""
+    """The data of our ConfigMaps, by name."""
     lease: Mapping[str, object]
-    """Who leads: the `spec` of the lease; empty if nobody ever did."""
+    """The `spec` of the lease, which names the leader; empty if there never was one."""
     wrong: tuple[str, ...]
-    """What was set aside."""
+    """Describes the malformed data that was skipped."""
 
     def host(self, node: int | None) -> Host:
         return self.hosts.get(node or 0, Host())
@@ -102,7 +102,7 @@ def machine_names(objects: Objects) -> frozenset[str]:
 
 
 def _by_name(items: Iterable[Any], kind: str, wrong: list[str]) -> dict[str, Object]:
-    """Objects with a name, and with data that is texts only."""
+    """Indexes objects by name. Reports in `wrong` those without a name or with non-string data."""
     found = dict[str, Object]()
     for item in items:
         match item:
@@ -121,7 +121,7 @@ def _is_texts(data: object) -> bool:
 
 
 def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wrong: list[str]) -> T | None:
-    """None also for an object that makes no sense, which is then named."""
+    """Parses an object. Returns None if it is absent or malformed, and reports the latter in `wrong`."""
     if item is None:
         return None
     try:
@@ -134,7 +134,7 @@ def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wr
 
 
 def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Volume | None:
-    """As `report.shape` and `StatusKey.BRICKS` have it. Raises one of `NONSENSE`."""
+    """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of `NONSENSE`."""
     if not (text := said.get(StatusKey.SHAPE)):
         if said.get(StatusKey.BRICKS):
             raise ValueError(f"no {StatusKey.SHAPE}: older sidecars?")

@@ -1,4 +1,4 @@
-"""The planner's own answers, from what the leader observed last. Pure."""
+"""Answers questions by running the planner on the leader's last observation. Pure."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Answer:
 
 
 def named(view: View, what: str) -> frozenset[int]:
-    """Nodes by number, name, machine, or set; none for an empty text. Raises Unavailable."""
+    """Selects nodes by number, name, machine or set. An empty string selects none. Raises Unavailable."""
     word = what.removeprefix("node ").removeprefix("gluster-")
     known = {(copy.node, copy.machine) for one in view.sets for copy in one.copies}
     known |= {(idle.node, idle.machine) for idle in view.idle}
@@ -61,7 +61,7 @@ def without_node(view: View, machines: Collection[str], what: str) -> Answer | N
 
 
 def is_followed(view: View) -> bool:
-    """A leader keeps up what is known."""
+    """Whether a leader keeps the published state up to date."""
     leader = view.leader
     return (
         leader is not None and leader.renewed_seconds is not None and leader.renewed_seconds <= STALE_SECONDS
@@ -69,7 +69,7 @@ def is_followed(view: View) -> bool:
 
 
 def may_drain(view: View, nodes: frozenset[int]) -> Answer:
-    """Their pods go, and come back with their disks: by what a disruption budget of one lets happen."""
+    """Whether the pods may be evicted under a disruption budget of one. They return with their disks."""
     cannot, left = list[str](), list[str]()
     for one in view.sets:
         others = [copy for copy in one.copies if copy.node not in nodes]
@@ -89,7 +89,7 @@ def may_drain(view: View, nodes: frozenset[int]) -> Answer:
 
 
 def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
-    """Their disks go for good: by what the planner asks before it replaces a brick."""
+    """Whether the disks may be lost permanently. Uses the planner's checks for replacing a brick."""
     volume = _with_heals(cluster)
     if volume is None:
         return Answer(None, ("the leader's glusterd does not tell of the volume.",))
@@ -114,7 +114,7 @@ def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
 
 
 def may_remove(cluster: Cluster, settings: Settings, nodes: frozenset[int]) -> Answer:
-    """By a smaller `nodeCount`, which takes whole sets with the highest numbers."""
+    """Whether a smaller `nodeCount` can remove the nodes. It removes entire sets, highest numbers first."""
     volume, asked = _with_heals(cluster), cluster.plan
     if volume is None or cluster.pool is None or asked is None or not asked.is_read:
         return Answer(None, ("the volume or the plan is not known.",))
@@ -146,7 +146,7 @@ def unwell_nodes(view: View) -> frozenset[int]:
 
 
 def explain(observation: Observation, settings: Settings, view: View, nodes: frozenset[int]) -> Iterator[str]:
-    """Why the copies on these nodes are as they are, and what each rule says now."""
+    """Explains the state of the copies on these nodes, and what each rule decides now."""
     cluster = observation.cluster
     volume = _with_heals(cluster)
     copies = {copy.node: (one, copy) for one in view.sets for copy in one.copies if copy.node in nodes}
@@ -169,7 +169,7 @@ def explain(observation: Observation, settings: Settings, view: View, nodes: fro
 
 
 def replay(observations: Iterable[Observation], settings: Settings) -> Iterator[tuple[str, str]]:
-    """Of each observation what was decided, and what this release decides on it, if that is another thing."""
+    """Yields the recorded decision for each observation, with this release's decision if it differs."""
     for one in observations:
         decision = plan(one.cluster, settings)
         now = (decision.rule, said(decision))
@@ -187,7 +187,7 @@ _BLAME: Final = {
 
 
 def _of_brick(cluster: Cluster, volume: Volume, node: int | None) -> Iterator[str]:
-    """What the others of its set say of a node's brick, and what follows from that."""
+    """Describes what the rest of the set reports about a node's brick, and the consequences."""
     for one in volume.sets:
         for brick in (brick for brick in one if brick.node == node):
             for other in (other for other in one if other != brick):
@@ -203,7 +203,7 @@ def _of_brick(cluster: Cluster, volume: Volume, node: int | None) -> Iterator[st
 
 
 def _why_not_lost(cluster: Cluster, volume: Volume, brick: Brick) -> str:
-    """Why the others of its set could not be relied on if its disk were gone; empty if they could."""
+    """Returns why the rest of the set could not replace this brick's disk; empty if it could."""
     gone = replace(brick, online=False)
     bricks = tuple(gone if other == brick else other for other in volume.bricks)
     volume = replace(volume, bricks=bricks, rebalance=None, removal=None)
@@ -216,7 +216,8 @@ def _why_not_lost(cluster: Cluster, volume: Volume, brick: Brick) -> str:
 
 
 def _with_heals(cluster: Cluster) -> Volume | None:
-    """The leader asks glusterd for pending heals only where it needs them; else what the nodes report."""
+    """Returns the volume with its pending heals. The leader queries glusterd for them only when it needs
+    them, so this falls back on the nodes' reports."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or volume.pending:
         return volume

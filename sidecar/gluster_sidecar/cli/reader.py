@@ -35,19 +35,19 @@ from .who import User, users
 from .words import parse_time
 
 RENEWED: Final = timedelta(seconds=20)
-"""A lease that is held is renewed every five seconds. Where one looks older, or is of the future, it may be
-this machine's clock that is wrong: it is read again after `RENEWAL_SECONDS`."""
+"""The leader renews its lease every five seconds. If a renewal is this far in the past or the future, the
+local clock may be wrong, so the lease is read again after `RENEWAL_SECONDS`."""
 RENEWAL_SECONDS: Final = 6.0
 SETTLE_SECONDS: Final = 2.0
-"""After a change others follow, and each reading costs several requests."""
+"""The delay after a change. Changes come in bursts, and each read costs several requests."""
 REST: Final = 4
-"""A pause is so many times as long as the last reading took, up to `MOST_REST_SECONDS`: of a thousand nodes
-it takes seconds, and something changes all the time."""
+"""The pause between reads as a multiple of the last read's duration, up to `MOST_REST_SECONDS`. With a
+thousand nodes, a read takes seconds and changes never stop."""
 MOST_REST_SECONDS: Final = 10.0
 RETRY_SECONDS: Final = 10.0
-"""Before a watch that ended is opened again."""
+"""The delay before a watch that ended is reopened."""
 REFRESH_SECONDS: Final = 30.0
-"""Ages are shown, and a lease that nobody renews is no change."""
+"""The refresh interval without changes. The output shows ages, and an expiring lease triggers no watch."""
 CLIENTS_AGE: Final = timedelta(minutes=1)
 MOST_NAMESPACES: Final = 32
 """Each namespace with a claim costs a request, so `status` reads only so many, once in `CLIENTS_AGE`."""
@@ -63,15 +63,15 @@ class Reader:
     clock: Callable[[], datetime] = _local_now
     sleep: Callable[[float], None] = time.sleep
     settle: float = SETTLE_SECONDS
-    """Seconds from a change to the next reading, at least."""
+    """The minimum number of seconds between a change and the next read."""
     _ahead: timedelta = timedelta()
-    """How much later it is by this machine's clock than by the leader's."""
+    """How far the local clock is ahead of the leader's."""
     _dead: datetime | None = None
-    """A renewal of the lease that was seen to be the last."""
+    """The last renewal time of a lease that proved to be abandoned."""
     _clients: tuple[datetime, Clients] | None = None
 
     def read(self) -> Objects:
-        """What could not be read is in `Objects.missing`."""
+        """Reads the cluster's objects, and records failures in `Objects.missing`."""
         space = self.source.namespace
         core = f"/api/v1/namespaces/{space}"
         wanted = {
@@ -105,14 +105,13 @@ class Reader:
         )
 
     def observed(self) -> tuple[tuple[Observation, ...], Settings]:
-        """What the leader observed last, the oldest first, and the settings that it decided by. Raises
-        Unavailable."""
+        """Returns the leader's recent observations, oldest first, and its settings. Raises Unavailable."""
         path = f"/api/v1/namespaces/{self.source.namespace}/configmaps/{OBSERVED_NAME}"
         return observations(self.source.get(path, {}))
 
     def users(self, most: int | None = None) -> tuple[tuple[Claim, ...], tuple[User, ...], dict[str, str]]:
-        """Claims of the volume, the pods that use them, and by namespace why its pods are not known. It reads
-        the pods of `most` namespaces at most. Raises Unavailable."""
+        """Returns the volume's claims, the pods that use them, and a reason for each namespace whose pods are
+        unknown. Reads the pods of up to `most` namespaces. Raises Unavailable."""
         volumes = _items(self.source.get("/api/v1/persistentvolumes", {}))
         known = claims(volumes, self.source.namespace)
         spaces = sorted({claim.namespace for claim in known})
@@ -130,7 +129,7 @@ class Reader:
         return known, users(pods, known), {s: hidden.get(s, skipped) for s in spaces if s not in pods}
 
     def with_clients(self, view: View) -> View:
-        """Adds the clients. It asks nothing without a volume, because Kubernetes may be away then."""
+        """Adds the clients. Does nothing without a volume, because Kubernetes may be unreachable then."""
         if view.volume is None:
             return view
         if self._clients is None or abs(self.clock() - self._clients[0]) >= CLIENTS_AGE:
@@ -143,7 +142,7 @@ class Reader:
         return replace(view, clients=self._clients[1])
 
     def follow(self) -> Generator[Objects]:
-        """At first, and after each change. To be closed, for it has watches open."""
+        """Yields the objects now and after each change. The caller must close it to end the watches."""
         changed, stop = threading.Event(), threading.Event()
         core = f"/api/v1/namespaces/{self.source.namespace}"
         for path, label in ((f"{core}/configmaps", KIND_LABEL), (f"{core}/pods", NODE_LABEL)):
@@ -170,7 +169,7 @@ class Reader:
                 for _ in self.source.watch(path, query):
                     changed.set()
             except (SidecarError, OSError, ValueError):
-                changed.set()  # the next reading tells what is wrong
+                changed.set()  # the next read reports the error
             stop.wait(RETRY_SECONDS)
 
     @property
@@ -178,7 +177,7 @@ class Reader:
         return f"/apis/coordination.k8s.io/v1/namespaces/{self.source.namespace}/leases/{LEASE_NAME}"
 
     def _now(self, lease: Object | None) -> datetime:
-        """The time by the clock of the leader, as far as its lease tells."""
+        """Estimates the time on the leader's clock from its lease."""
         now, renewed = self.clock(), _renewed(lease)
         if renewed is None or renewed == self._dead or abs(now - self._ahead - renewed) < RENEWED:
             return now - self._ahead
@@ -194,7 +193,7 @@ class Reader:
         return now - self._ahead
 
     def _elsewhere(self) -> tuple[str, ...]:
-        """Namespaces with a storage cluster, if this caller may look for them."""
+        """Returns the namespaces with a storage cluster, if the caller has permission to list them."""
         try:
             found = self.source.get("/api/v1/configmaps", {"labelSelector": f"{KIND_LABEL}={Kind.STATUS}"})
         except SidecarError:
@@ -203,7 +202,7 @@ class Reader:
 
 
 def observations(item: Object) -> tuple[tuple[Observation, ...], Settings]:
-    """Of the object that the leader publishes them in. Raises Unavailable."""
+    """Parses the ConfigMap in which the leader publishes its observations. Raises Unavailable."""
     try:
         packed = b64decode((item.get("binaryData") or {})[ObservedKey.OBSERVATIONS])
         settings = decode(Settings, json.loads(item["data"][ObservedKey.SETTINGS]))
@@ -222,6 +221,6 @@ def _items(answer: Object | None) -> tuple[Object, ...]:
 
 
 def _renewed(lease: Object | None) -> datetime | None:
-    """When it was renewed last; None for one that nobody holds."""
+    """Returns when the lease was last renewed; None if it has no holder."""
     spec = (lease or {}).get("spec") or {}
     return parse_time(spec.get("renewTime")) if spec.get("holderIdentity") else None

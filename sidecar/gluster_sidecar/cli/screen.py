@@ -1,6 +1,6 @@
-"""A `View` as lines for a terminal. Pure.
+"""Renders a `View` as lines for a terminal. Pure.
 
-Colour only repeats what the words say. What is well is folded where it would push the rest off the screen.
+Colour only repeats what the words say. Healthy sets are collapsed if they would push the rest off the screen.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from .view import Copy, CopyState, Forecast, Idle, Level, Progress, Room, Set, V
 from .words import duration
 
 MOST_WHOLE: Final = 4
-"""Sets in sync that are shown one by one; of more, a line tells how many there are."""
+"""The maximum number of in-sync sets to list. Above it, one line gives their count."""
 MOST_SETS: Final = 10
-"""Sets that are not, and nodes without a brick, that are shown; of more, the number of the rest."""
+"""The maximum number of out-of-sync sets, and of nodes without a brick, to list. The rest are counted."""
 WORDS: Final = {
     Level.HEALTHY: "HEALTHY",
     Level.WORKING: "WORKING",
@@ -44,7 +44,7 @@ Row = tuple[str, ...]
 
 
 def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
-    """Lines of at most `width` characters, without colours counted."""
+    """Returns lines of at most `width` characters, not counting colour codes."""
 
     def paint(text: str, kind: Level | CopyState) -> str:
         return f"\033[1;{_COLOURS[kind]}m{text}\033[0m" if colour and kind in _COLOURS else text
@@ -72,7 +72,7 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
         lines += _wrap(f"Not as planned yet: {waits}", width, "  ")
     lines += [""] if view.sets else []
     for line, state in _sets(view.sets, width):
-        word = f"  {state_words(state)}"  # it begins its column
+        word = f"  {state_words(state)}"  # the state is at the start of its column
         lines.append(line.replace(word, f"  {paint(word[2:], state)}", 1) if state else line)
     lines += _idle(view.idle, width)
     if view.events:
@@ -89,12 +89,12 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
 
 
 def unplanned(view: View) -> str:
-    """What of the plan does not hold yet, without what the leader says that it waits for."""
+    """Returns the unmet parts of the plan, except those that the leader's line already shows."""
     return view.waits.replace(view.leader.doing if view.leader else "", "").strip("; ")
 
 
 def _wrap(text: str, width: int, indent: str) -> list[str]:
-    """What cannot be printed is escaped: names of files and messages come from anywhere."""
+    """Wraps text and escapes control characters, because file names and messages are untrusted."""
     return textwrap.wrap(
         shown(text), width, subsequent_indent=indent, break_on_hyphens=False, drop_whitespace=True
     ) or [""]
@@ -127,7 +127,7 @@ def room_words(room: Room) -> str:
 
 
 def _sets(sets: Sequence[Set], width: int) -> Iterator[tuple[str, CopyState | None]]:
-    """Lines, each with the state that it tells of."""
+    """Yields the lines of the table of sets, each with the copy state that it shows."""
     whole = [one for one in sets if one.is_whole]
     others = [one for one in sets if not one.is_whole]
     told = [*others[:MOST_SETS], *(whole if len(whole) <= MOST_WHOLE else ())]
@@ -189,7 +189,7 @@ def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
 
 
 def _table(rows: Iterable[Row], width: int) -> Iterator[list[str]]:
-    """Each row as lines: its last column is wrapped under itself, or under the row if there is no room."""
+    """Yields the lines of each row. The last column wraps in place, or below the row if it is too narrow."""
     rows = [tuple(map(shown, row)) for row in rows]
     widths = [max(len(row[i]) for row in rows) for i in range(len(rows[0]) - 1)]
     for row in rows:

@@ -1,7 +1,7 @@
-"""`kubectl gluster scrub`: compares what the copies of a set hold. `alike` tells and heals what differs.
+"""`kubectl gluster scrub`: compares the copies of a set. `alike` reports and heals the differences.
 
-GlusterFS heals what its marks name: writes that did not reach a copy. It knows nothing of what a disk lost or
-altered by itself. Each node lists its own brick (`world.inventory`); the lists are compared here.
+GlusterFS heals only what it has marked: writes that did not reach a copy. It does not notice when a disk
+loses or corrupts data. Each node lists its own brick (`world.inventory`), and this module compares the lists.
 """
 
 from __future__ import annotations
@@ -23,29 +23,29 @@ from .verdict import place
 from .view import Copy, CopyState, Set
 
 IDLE: Final = ("nice", "--adjustment=19", "ionice", "--class=idle")
-"""Whoever uses the volume goes first."""
+"""Gives priority to the volume's clients."""
 AT_ONCE: Final = 50
-"""Places in one question: they go into an address that Kubernetes takes up to a megabyte of."""
+"""The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""
 COMPARED: Final = (CopyState.IN_SYNC, CopyState.CATCHING_UP)
 
 
 @dataclass(slots=True)
 class Scrub:
-    """Of one set."""
+    """The scrub of one set."""
 
     source: Source
     one: Set
     question: Question
     wait: Callable[[], None]
-    """Until a write that was under way has reached all copies."""
+    """Waits until a write in flight has reached all copies."""
     tell: Callable[[str], None]
-    """How far it is."""
+    """Receives the current path, to show the progress."""
     entries: int = field(default=0, init=False)
-    """Compared so far."""
+    """The number of entries compared so far."""
 
     @property
     def copies(self) -> list[Copy]:
-        """Those that can be asked."""
+        """The copies that can be queried."""
         return [copy for copy in self.one.copies if copy.state in COMPARED and copy.pod]
 
     @property
@@ -53,7 +53,7 @@ class Scrub:
         return next((number for number, copy in enumerate(self.copies) if copy.arbiter), None)
 
     def run(self) -> Iterator[Difference]:
-        """Raises Unavailable: what came until then holds, and the rest is not known."""
+        """Yields the differences. If it raises Unavailable, the results so far are valid but incomplete."""
         with ThreadPoolExecutor(len(self.copies)) as pool:
             listed = [self._list(pool, copy) for copy in self.copies]
             found = suspects(self._counted(aligned(listed)), self.arbiter)
@@ -66,7 +66,7 @@ class Scrub:
             yield row
 
     def _list(self, pool: ThreadPoolExecutor, copy: Copy) -> Iterator[Held]:
-        """The next part is read while this one is compared."""
+        """Yields the inventory of a copy. Fetches the next part while the current one is compared."""
         coming = pool.submit(self._ask, copy, self.question)
         while True:
             part = coming.result()

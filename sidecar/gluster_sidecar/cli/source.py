@@ -1,4 +1,4 @@
-"""Asks Kubernetes: through `kubectl`, which has the credentials, or as the pod that this runs in."""
+"""Calls Kubernetes through `kubectl`, which has the credentials, or with the pod's service account."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from .objects import Object
 
 ANSWER_SECONDS: Final = 10.0
 WRITER: Final = "gluster-operator"
-"""Field manager of what a person writes by this command. The Pulumi provider takes over the fields of whoever
-is called `kubectl...`."""
+"""The field manager for an operator's writes through this command. The Pulumi provider takes over the fields
+of any manager named `kubectl...`."""
 
 
 class Unavailable(ObservationError):
@@ -27,7 +27,7 @@ class Unavailable(ObservationError):
 
 
 class Changed(Unavailable):
-    """Somebody wrote the object since it was read."""
+    """The object was modified after it was read."""
 
 
 class Source(Protocol):
@@ -38,23 +38,24 @@ class Source(Protocol):
         """The answer to a GET. Raises Unavailable."""
 
     def text(self, path: str, query: Mapping[str, str]) -> str:
-        """The same of an answer that is no JSON, such as a log. Raises Unavailable."""
+        """Like `get`, for a response that is not JSON, such as a log. Raises Unavailable."""
 
     def execute(
         self, pod: str, container: str, command: tuple[str, ...], seconds: float = ANSWER_SECONDS
     ) -> str:
-        """What a program in a container prints, if it ends within `seconds`. Raises Unavailable."""
+        """Runs a program in a container for up to `seconds` and returns its output. Raises Unavailable."""
 
     def merge(self, name: str, change: Object) -> None:
-        """Merges `change` into a ConfigMap of the namespace. If it holds the `resourceVersion` that was read,
-        nothing is written over what others wrote since. Raises Changed, Unavailable."""
+        """Merges `change` into a ConfigMap of the namespace. A `resourceVersion` in `change` prevents it from
+        overwriting concurrent writes. Raises Changed, Unavailable."""
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
-        """What is there, and then something for each change, until the server ends it. Raises Unavailable."""
+        """Yields an item per existing object, then one per change, until the server ends the watch. Raises
+        Unavailable."""
 
     def forward(self, what: str, port: int, to: int) -> Iterator[int]:
-        """Leads a port of this machine, any that is free if `port` is 0, to the port `to` of a pod of `what`,
-        such as `deployment/NAME`. Gives that port once it listens, and ends with the pod. Raises
+        """Forwards a local port (any free one if `port` is 0) to port `to` of a pod of `what`, such as
+        `deployment/NAME`. Yields the local port once it listens, and ends with the pod. Raises
         Unavailable."""
 
     def close(self) -> None:
@@ -63,7 +64,7 @@ class Source(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Kubectl:
-    """`kubectl get --raw`: one request each, without asking first which kinds there are."""
+    """Uses `kubectl get --raw`, which sends one request per call and skips API discovery."""
 
     namespace: str
     options: tuple[str, ...] = ()
@@ -72,7 +73,7 @@ class Kubectl:
 
     @classmethod
     def of(cls, namespace: str | None, options: tuple[str, ...]) -> Kubectl:
-        """In the namespace of its context, if none is given. Raises Unavailable."""
+        """The namespace defaults to that of the kubeconfig context. Raises Unavailable."""
         if namespace is None:
             words = ("config", "view", "--minify", "--output=jsonpath={..namespace}")
             namespace = _run(("kubectl", *options, *words)).strip()
@@ -102,7 +103,7 @@ class Kubectl:
         try:
             _run(("kubectl", *self.options, *what, *how))
         except Unavailable as error:
-            if "(Conflict)" in str(error):  # kubectl prints the reason of the API server's answer so
+            if "(Conflict)" in str(error):  # this is how kubectl prints the API server's reason
                 raise Changed(str(error)) from error
             raise
 
@@ -139,10 +140,10 @@ class Kubectl:
 
 
 def _run(command: tuple[str, ...], seconds: float = ANSWER_SECONDS) -> str:
-    """What it printed. Raises Unavailable.
+    """Runs a command and returns its output. Raises Unavailable.
 
-    Not by `programs.run`, which needs more of the system than an operator's machine may have (macOS), and
-    takes the terminal away from a plugin of kubectl that asks for a password.
+    Avoids `programs.run`, which needs system features that an operator's machine may lack (macOS). It would
+    also take the terminal away from a kubectl plugin that prompts for a password.
     """
     try:
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
@@ -161,7 +162,7 @@ def _run(command: tuple[str, ...], seconds: float = ANSWER_SECONDS) -> str:
 
 @dataclass(frozen=True, slots=True)
 class InPod:
-    """As the service account of a pod, by the sidecar's own caller of the API."""
+    """Uses the sidecar's API client with the pod's service account."""
 
     namespace: str
     api: Any
@@ -200,11 +201,11 @@ class InPod:
         raise Unavailable("a pod of the storage has no browser: run this where kubectl is")
 
     def close(self) -> None:
-        """They end with this process."""
+        """Does nothing: the watches end with this process."""
 
 
 def source(namespace: str | None, options: tuple[str, ...]) -> Source:
-    """As the pod where there is no kubectl. Raises Unavailable or ApiError."""
+    """Uses kubectl, or the service account in a pod without kubectl. Raises Unavailable or ApiError."""
     if shutil.which("kubectl") is None and "KUBERNETES_SERVICE_HOST" in os.environ:
         return InPod.of(namespace)
     return Kubectl.of(namespace, options)

@@ -1,7 +1,6 @@
-"""Entries of which GlusterFS cannot tell which copy is right: what each copy has, and keeping one of them.
+"""Shows the versions of entries in split-brain, where GlusterFS cannot choose a copy, and keeps one version.
 
-A version that is not kept is copied aside first, on its own node's disk (`world.versions`): GlusterFS
-overwrites it.
+GlusterFS overwrites the other versions, so each is first backed up on its own node's disk (`world.versions`).
 """
 
 from __future__ import annotations
@@ -27,29 +26,29 @@ from .where import path_of
 
 LIST_SECONDS: Final = 60
 READ_SECONDS: Final = 20
-"""For the contents of files on one node. Larger ones are told apart by size and time alone."""
+"""The time limit for reading file contents on one node. Larger files are compared by size and time only."""
 MOST: Final = 20
-"""Entries that are shown at once."""
+"""The maximum number of entries shown."""
 _DONE: Final = re.compile(r"^(Healed |GFID split-brain resolved for file )", re.MULTILINE)
-"""What glfsheal prints (heal/src/glfs-heal.c). Its status is 0 for some refusals too."""
+"""The success messages of glfsheal (heal/src/glfs-heal.c). It exits with 0 for some refusals too."""
 _XML: Final = re.compile(r"<\?xml.*</cliOutput>", re.DOTALL)
-"""Among warnings."""
+"""Finds the XML in output that also contains warnings."""
 
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """What one copy has."""
+    """One copy's version of an entry."""
 
     copy: Copy
     version: Version | None
     why: str = ""
-    """Why that is not known; empty if it is."""
+    """Why the version is unknown; empty if it is known."""
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
     name: str
-    """Path of the volume, from its root on; `gfid:` and the GFID where no path is known."""
+    """The path from the volume's root, or `gfid:GFID` if no path is known."""
     one: Set
     sides: tuple[Side, ...]
 
@@ -68,8 +67,8 @@ class Entry:
 
 
 def listed(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tuple[Copy, ...]]:
-    """What GlusterFS says is in split-brain, by set and name; and the copies that it could not ask. Raises
-    Unavailable."""
+    """Returns the set and name of each entry that GlusterFS reports in split-brain, and the copies that it
+    could not query. Raises Unavailable."""
     if view.volume is None:
         raise Unavailable("the volume is not known: see `kubectl gluster status`")
     words = ("--xml", "volume", "heal", view.volume.name, "info", "split-brain")
@@ -92,10 +91,10 @@ def listed(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tup
 
 
 def find(source: Source, view: View, what: str) -> Entry:
-    """That of a path or `gfid:GFID`. Raises Unavailable if it is not in split-brain.
+    """Returns the entry for a path or `gfid:GFID`. Raises Unavailable if it is not in split-brain.
 
-    Of two files of the same name GlusterFS lists only the folder, or nothing. So a path that it does not list
-    is looked up on all copies.
+    For two different files with the same name, GlusterFS lists only the folder, or nothing. So this looks up
+    an unlisted path on all copies.
     """
     name = what if what.startswith("gfid:") else f"/{path_of(what)}"
     known = [one for one, other in listed(source, view)[0] if other == name]
@@ -110,7 +109,7 @@ def find(source: Source, view: View, what: str) -> Entry:
 
 
 def entries(source: Source, some: Sequence[tuple[Set, str]]) -> list[Entry]:
-    """What the copies have of these. Each copy is asked once."""
+    """Reads every copy's version of these entries, with one query per copy."""
     names, copies = dict[int, list[str]](), dict[str, tuple[Copy, int]]()
     for one, name in some:
         names.setdefault(one.number, []).append(name)
@@ -136,7 +135,7 @@ def shown(entry: Entry) -> Iterator[str]:
 
 
 def versions(entry: Entry) -> Iterator[str]:
-    """What each copy has."""
+    """Describes the version on each copy."""
     for side in entry.sides:
         yield f"  {place(side.copy)}: {_version(side)}"
 
@@ -172,7 +171,7 @@ def _advice(entry: Entry) -> str:
 
 
 def _unsettled(entry: Entry) -> str:
-    """Why GlusterFS has no command that settles it; empty if it has."""
+    """Returns why no GlusterFS command can resolve the entry; empty if one can."""
     if len(entry.kinds) > 1 or (entry.is_another and "folder" in entry.kinds):
         return (
             f"The copies have different entries of this name ({', '.join(sorted(entry.kinds))}). GlusterFS"
@@ -183,7 +182,7 @@ def _unsettled(entry: Entry) -> str:
 
 
 def _other_names(entry: Entry) -> list[str]:
-    """Paths in a folder that are other entries on one copy than on another."""
+    """Returns the paths in a folder whose GFIDs differ between the copies."""
     found = dict[str, set[str]]()
     for version in entry.versions:
         for name, gfid in (version.names or {}).items():
@@ -192,10 +191,10 @@ def _other_names(entry: Entry) -> list[str]:
 
 
 def settle(source: Source, view: View, entry: Entry, nodes: frozenset[int]) -> Iterator[str]:
-    """Keeps the version of one node, and says what is done. Raises Unavailable."""
+    """Keeps the version of one node, and reports each step. Raises Unavailable."""
     kept, others = _chosen(entry, nodes)
     yield from put_aside(source, view, entry.name, others)
-    assert view.volume  # `listed` has asked for it
+    assert view.volume  # `listed` has checked this
     words = ("volume", "heal", view.volume.name, "split-brain", "source-brick", kept.copy.brick, entry.name)
     said = gluster(source, kept.copy.pod, words, COPY_SECONDS)
     if not _DONE.search(said):
@@ -206,8 +205,7 @@ def settle(source: Source, view: View, entry: Entry, nodes: frozenset[int]) -> I
 
 
 def put_aside(source: Source, view: View, name: str, sides: Sequence[Side]) -> Iterator[str]:
-    """Copies these versions of an entry to where nothing is overwritten, and says where. Raises
-    Unavailable."""
+    """Backs up these versions of an entry, and reports the locations. Raises Unavailable."""
     folder = view.at.astimezone(UTC).strftime("%Y-%m-%dT%H-%M-%SZ")
     for side in sides:
         if side.version is None or side.version.kind == "folder" or side.copy.arbiter:
@@ -218,7 +216,8 @@ def put_aside(source: Source, view: View, name: str, sides: Sequence[Side]) -> I
 
 
 def _chosen(entry: Entry, nodes: frozenset[int]) -> tuple[Side, list[Side]]:
-    """The side to keep, and the others. Raises Unavailable where something would be lost, or not settled."""
+    """Returns the side to keep and the others. Raises Unavailable if the choice would lose data or cannot
+    resolve the entry."""
     if why := _unsettled(entry):
         raise Unavailable(f"{entry.name}: {why}")
     holders = " or ".join(
@@ -237,6 +236,6 @@ def _chosen(entry: Entry, nodes: frozenset[int]) -> tuple[Side, list[Side]]:
 
 
 def _ask(source: Source, copy: Copy, seconds: int, question: str, *words: str) -> Answer:
-    """Of `world.versions`. Raises Unavailable."""
+    """Runs `world.versions` on the node of a copy. Raises Unavailable."""
     program = ("world.versions", question, path_on_disk(copy), *words)
     return ask(source, copy, Answer, program, seconds)

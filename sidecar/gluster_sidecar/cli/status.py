@@ -1,4 +1,4 @@
-"""The answer of `status`, from Kubernetes' objects. Pure."""
+"""Builds the result of `status` from Kubernetes objects. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .view import Happened, Leader, Level, View, Volume
 from .words import parse_time, short
 
 EVENTS: Final = 6
-"""How many of the last are told."""
+"""The number of recent Events shown."""
 
 
 def status(objects: Objects) -> View:
@@ -54,7 +54,7 @@ def status(objects: Objects) -> View:
         waits=(waits := _waits(seen)),
         split_brain=int(split_brain) if split_brain.isdecimal() and len(split_brain) < 19 else None,
         full=full_sets(seen.cluster, volume) if volume else (),
-        # What is not asked of the sidecars' own objects is of no weight: zones, events.
+        # Unreadable machines (zones) and Events do not affect the verdict.
         unknown=(*seen.wrong, *(why for kind, why in objects.missing.items() if kind in ("pods", "lease"))),
     )
     verdict = judge(facts)
@@ -72,7 +72,7 @@ def status(objects: Objects) -> View:
 
 
 def _where(advice: tuple[str, ...], objects: Objects, seen: Picture) -> Iterator[str]:
-    """Where commands of gluster run, if any is advised."""
+    """Explains where to run gluster commands, if the advice contains one."""
     pod = next((pod.name for pod in seen.cluster.pods if pod.ready), "")
     if pod and any("`gluster " in item for item in advice):
         yield (
@@ -105,7 +105,7 @@ def _nothing(objects: Objects) -> View:
 
 
 def _leader(objects: Objects, seen: Picture) -> Leader | None:
-    """By the lease; None while nobody holds it, or that cannot be read."""
+    """Returns the holder of the lease; None if it has no holder or cannot be read."""
     pod, renewed = str(seen.lease.get("holderIdentity") or ""), parse_time(seen.lease.get("renewTime"))
     if not pod:
         return None
@@ -123,7 +123,7 @@ def _leader(objects: Objects, seen: Picture) -> Leader | None:
 
 
 def _waits(seen: Picture) -> str:
-    """What of the plan does not hold yet, as `pulumi up` shows it; empty if all does."""
+    """Returns the unmet parts of the plan, as `pulumi up` shows them; empty if there are none."""
     if PLAN_NAME not in seen.data:
         return "there is no plan: `pulumi up` writes it, and a destroy deletes it first"
     settled = seen.said(SETTLED_NAME, SettledKey.SETTLED)
@@ -132,7 +132,7 @@ def _waits(seen: Picture) -> str:
 
 
 def happened(objects: Objects) -> tuple[Happened, ...]:
-    """Events, the newest last; one that makes no sense is left out."""
+    """Returns the Events, newest last. Skips malformed ones."""
     found = []
     for item in objects.events:
         try:

@@ -1,7 +1,7 @@
-"""Which copy an operator may declare right, what that gives up, and the annotation that says it.
+"""Lets an operator declare a copy authoritative: checks the copy, states the loss, writes the annotation.
 
-The leader relies on such a copy only where nothing else decides (`planner.gates.copy_in_doubt`), and only on
-that start of its brick which the annotation names. So it is written only over the object that named it.
+The leader relies on such a copy only as a last resort (`planner.gates.copy_in_doubt`), and only for the run
+of the brick process that the annotation names. So the write requires the object version that named this run.
 """
 
 from __future__ import annotations
@@ -21,28 +21,28 @@ from .reader import Reader
 from .source import Changed, Unavailable
 
 TRIES: Final = 5
-"""The node's sidecar writes the same object, whenever a number changes."""
+"""A write can conflict, because the node's sidecar updates the same object whenever a number changes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A copy that may be taken as right."""
+    """A copy that may be declared authoritative."""
 
     node: int
     lost: tuple[int, ...]
     """The nodes of the copies that are recreated."""
     half_done: frozenset[int]
-    """Those of them whose copies were never filled: their disks are there."""
+    """The nodes in `lost` that still have their disks, but whose copies were never complete."""
     copy: str
-    """As `Member.copy`: the brick and which start of it."""
+    """Identifies the brick and the run of its process, like `Member.copy`."""
     version: str
-    """`resourceVersion` of the object that named it."""
+    """The `resourceVersion` of the object that `copy` came from."""
     blamed: bool
-    """The last report of a lost copy was that this one lacks writes."""
+    """Whether a lost copy blamed this one in its last report."""
 
 
 def choice(objects: Objects, node: int) -> Choice:
-    """Raises Unavailable, with the reason, where the leader would not rely on the operator's word."""
+    """Checks the node's copy. Raises Unavailable with the reason if the leader would ignore the override."""
     seen = picture(objects)
     cluster = seen.cluster
     volume = cluster.pool.volume if cluster.pool else None
@@ -68,7 +68,7 @@ def choice(objects: Objects, node: int) -> Choice:
 
 
 def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
-    """Why it is not needed, or cannot be; empty where it decides."""
+    """Returns why the override is unnecessary or impossible; empty if it would take effect."""
     cluster, node = seen.cluster, brick.node
     if said_lost(cluster, brick):
         return f"node {node} has lost its own disk: there is nothing on it to take as right"
@@ -96,7 +96,7 @@ def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
 
 
 def price(chosen: Choice) -> Iterator[str]:
-    """What the operator gives up."""
+    """Describes which data the override loses."""
     lost = the_nodes(chosen.lost)
     what = " ".join(
         f"The copy of node {node} was never complete."

@@ -12,8 +12,8 @@ from .view import Copy, CopyState, Leader, Level, Set, Volume
 from .words import duration
 
 STALE_SECONDS: Final = 60
-"""A lease runs out after fifteen seconds, and another node leads soon after. Without a leader for so long,
-what the last one reported may no longer be so."""
+"""A lease expires after fifteen seconds, and another node takes over soon after. After this long without a
+leader, the last report may be stale."""
 
 
 _TASKS: Final = {
@@ -24,7 +24,7 @@ _TASKS: Final = {
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What a verdict is made of."""
+    """The inputs of a verdict."""
 
     volume: Volume | None
     sets: tuple[Set, ...]
@@ -32,7 +32,7 @@ class Facts:
     troubles: tuple[str, ...]
     """What needs an operator, as the leader reports it."""
     waits: str
-    """What of the plan does not hold yet."""
+    """The parts of the plan that are not met yet."""
     split_brain: int | None
     full: tuple[int, ...]
     """Sets whose disks are full."""
@@ -47,7 +47,7 @@ class Verdict:
 
 
 def judge(facts: Facts) -> Verdict:
-    """The worst that is so decides the level; the summary tells of data in any case."""
+    """The worst condition decides the level. The summary always describes the state of the data."""
     if facts.volume is None:
         return _without_volume(facts)
     data = " ".join(_data(facts))
@@ -83,7 +83,7 @@ def _without_volume(facts: Facts) -> Verdict:
 
 
 def _stale(leader: Leader | None) -> str:
-    """Why nobody keeps what is shown up to date; empty if somebody does."""
+    """Returns why the status is stale; empty if a leader keeps it up to date."""
     if leader is None or leader.renewed_seconds is None:
         return "No sidecar leads."
     if leader.renewed_seconds > STALE_SECONDS:
@@ -166,7 +166,7 @@ def place(copy: Copy) -> str:
 
 
 def numbers(some: Sequence[Set], of: tuple[Set, ...]) -> str:
-    """Sets by number, as long as a person can read them."""
+    """Names sets by number, or counts them if a list would be too long."""
     if len(some) == len(of) > 1:
         return f"all {len(of)} sets"
     if len(some) > 5:

@@ -1,4 +1,4 @@
-"""The answer of `status`, as values. `export` documents the names that programs see. Pure."""
+"""The result of `status`, as values. `export` documents the names that programs see. Pure."""
 
 from __future__ import annotations
 
@@ -8,46 +8,46 @@ from enum import StrEnum
 
 
 class Level(StrEnum):
-    """How the cluster is as a whole, the best first."""
+    """The overall health of the cluster, from best to worst."""
 
     HEALTHY = "healthy"
     """Every copy is known to be in sync, and nothing is under way."""
     WORKING = "working"
-    """The same, and data is being moved or a change is being carried out."""
+    """Every copy is in sync, and data is being moved or a change is being applied."""
     DEGRADED = "degraded"
     """All data is available; some of it has fewer copies in sync than it should. It heals by itself."""
     UNKNOWN = "unknown"
-    """Something that must be known for any of the others is not."""
+    """Information that is needed to choose another level is missing."""
     OPERATOR = "needs-operator"
-    """Something does not get better by itself."""
+    """A problem will not resolve without an operator."""
     OUTAGE = "outage"
     """Some files cannot be used now."""
 
 
 EXIT = {Level.HEALTHY: 0, Level.WORKING: 1, Level.DEGRADED: 1}
-"""Exit codes; of all others it is 2."""
+"""The exit code of each level. All other levels exit with 2."""
 
 
 class CopyState(StrEnum):
     IN_SYNC = "in-sync"
     CATCHING_UP = "catching-up"
-    """It serves, and lacks entries that the others have."""
+    """The brick is up, but lacks entries that the others have."""
     DOWN = "down"
     LOST = "lost"
-    """Its disk was lost: it is to be filled from the others."""
+    """The disk was lost, and the copy must be rebuilt from the others."""
     UNKNOWN = "unknown"
 
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """Of bytes or inodes, as the volume has them: each set counts once, by its fullest disk."""
+    """Used and free bytes or inodes. For the volume, each set counts once, by its fullest disk."""
 
     used: int
     free: int
 
     @property
     def percent(self) -> int:
-        """Used, rounded up: what is not empty is not 0 %.
+        """The percentage used, rounded up so that only an empty disk shows 0 %.
 
         >>> Room(1, 999).percent, Room(0, 0).percent
         (1, 0)
@@ -68,33 +68,33 @@ class Copy:
     brick: str
     state: CopyState
     entries: int | None
-    """How many it lacks; None if not known."""
+    """The number of entries that the copy lacks; None if not known."""
     why: str
-    """Empty for one that is in sync."""
+    """Why the copy is not in sync; empty if it is."""
     machine_answers: bool = True
-    """Kubernetes hears of its machine, as far as it is known."""
+    """False if Kubernetes reports that the machine is not Ready."""
     pod: str = ""
-    """Empty while there is none."""
+    """Empty while the node has no pod."""
     arbiter: bool = False
-    """It keeps names and attributes, no content."""
+    """An arbiter stores names and attributes, but no contents."""
     fewer_an_hour: int | None = None
-    """About how many entries fewer it lacks after an hour; None if they do not get fewer, or not known."""
+    """The estimated decrease of `entries` per hour; None if it is unknown or there is no decrease."""
     seconds_left: int | None = None
-    """About how long it takes at that pace until it is in sync."""
+    """The estimated time until the copy is in sync, at that rate."""
     room: Room | None = None
-    """Of its disk, in bytes; None if not known."""
+    """The disk usage in bytes; None if not known."""
     pending: int | None = None
-    """Entries on it that another copy of its set lacks; None if not known."""
+    """The number of entries on this copy that another copy of the set lacks; None if not known."""
 
 
 @dataclass(frozen=True, slots=True)
 class Set:
-    """A replica set: its files are in it and in no other."""
+    """A replica set. Each file is stored in exactly one set."""
 
     number: int
     copies: tuple[Copy, ...]
     started: bool
-    """The volume is."""
+    """Whether the volume is started."""
 
     @property
     def available(self) -> bool | None:
@@ -111,8 +111,8 @@ class Set:
 
     @property
     def pending(self) -> int | None:
-        """Entries that wait to be healed; None if not known. All copies that serve know of them, so the
-        largest number counts."""
+        """The number of entries that await healing; None if not known. Every running copy counts the same
+        entries, so this takes the maximum."""
         known = [
             copy.pending for copy in self.copies if copy.state in (CopyState.IN_SYNC, CopyState.CATCHING_UP)
         ]
@@ -124,12 +124,12 @@ class Set:
 
     @property
     def needed(self) -> int:
-        """Copies that must be up for its files to be read and written: one of two, else a majority."""
+        """The number of copies that must be up for reads and writes: one of two, otherwise a majority."""
         return len(self.copies) // 2 + 1 if len(self.copies) > 2 else 1
 
     @property
     def critical(self) -> tuple[Copy, ...]:
-        """Copies in sync of which none may fail now."""
+        """The in-sync copies that a degraded set cannot afford to lose."""
         return self.in_sync if not self.is_whole and len(self.in_sync) <= self.needed else ()
 
 
@@ -147,17 +147,17 @@ class Idle:
 
 @dataclass(frozen=True, slots=True)
 class Forecast:
-    """When the volume is full, if it goes on filling as it did."""
+    """When the volume will be full at its recent rate of growth."""
 
     seconds: int
-    """From now, about."""
+    """The estimated time from now."""
     hours: int
-    """For how many it was observed."""
+    """The length of the observed period."""
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far a rebalance or a removal is, estimated from the use of the disks."""
+    """The progress of a rebalance or a removal, estimated from disk usage."""
 
     percent: int
     bytes_left: int
@@ -187,11 +187,11 @@ class Volume:
     arbiter: bool
     room: Room | None
     inodes: Room | None
-    """None: not known of every set."""
+    """None unless it is known for every set."""
     tasks: tuple[str, ...]
-    """What moves data now: `rebalance`, `removal`."""
+    """The running tasks that move data: `rebalance`, `removal`."""
     full: Forecast | None = None
-    """None also if that is too far away to be told from what was observed."""
+    """None if unknown, or too far ahead to predict from the observed period."""
     progress: Progress | None = None
     """None if no data moves, or if the amount is not known."""
 
@@ -204,7 +204,7 @@ class Leader:
     pod: str
     machine: str
     renewed_seconds: int | None
-    """Since it renewed its lease, by the clock of this machine; None if it never did."""
+    """The time from the last lease renewal to `View.at`; None if there was no renewal."""
     doing: str
     """What it does or waits for."""
     next: int | None = None
@@ -223,24 +223,24 @@ class Happened:
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """Everything that `status` says."""
+    """Everything that `status` reports."""
 
     at: datetime
     namespace: str
     level: Level
     summary: str
-    """What it means for data."""
+    """What the cluster's state means for the data."""
     advice: tuple[str, ...]
-    """What to do, one thing each; empty if nothing."""
+    """The recommended actions, one per item; empty if there are none."""
     volume: Volume | None = None
     sets: tuple[Set, ...] = ()
     idle: tuple[Idle, ...] = ()
     leader: Leader | None = None
     waits: str = ""
-    """What of the plan does not hold yet."""
+    """The parts of the plan that are not met yet."""
     events: tuple[Happened, ...] = ()
     """The newest last."""
     unknown: tuple[str, ...] = ()
-    """What could not be read, and what was set aside because it makes no sense."""
+    """What could not be read, and what was skipped as malformed."""
     clients: Clients | None = None
     """None if they were not read."""

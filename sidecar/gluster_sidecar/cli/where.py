@@ -1,8 +1,8 @@
-"""Which sets hold a file or folder: asked of a client that has the volume mounted.
+"""Finds the sets that hold a file or folder, by querying a client that has the volume mounted.
 
-Every machine has a pod with the FUSE processes of its other pods (`csi.hold`). There GlusterFS tells on which
-bricks an entry is, by an attribute that is on no disk. A client may hang, and whoever looks into its mount
-then does not end: so this takes the same lock as all who look there, and there is one such process at most.
+Every machine has a pod that runs the FUSE processes for its other pods (`csi.hold`). There GlusterFS reports
+the bricks of an entry in a virtual extended attribute. A process that accesses the mount of a hung client
+never exits. So the query takes the same lock as every other access there, and at most one process gets stuck.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from .source import Source, Unavailable
 
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
 MOST_PODS: Final = 3
-"""That are asked for a mount of the volume."""
+"""The maximum number of client pods to search for a mount of the volume."""
 TOGETHER: Final = ("sh", "-c", '"$@" 2>&1; true', "sh")
-"""What a command says of its failure is the answer: kubectl tells the number of the status alone."""
+"""Turns a command's error messages into normal output. Otherwise kubectl reports only the exit status."""
 _IN_TURN: Final = ("flock", "--timeout=2")
 _IN_TIME: Final = ("timeout", "--signal=KILL", "5")
 _ASK: Final = ("getfattr", "--no-dereference", "--absolute-names", "--only-values", f"--name={ATTRIBUTE}")
 
 
 def path_of(what: str) -> str:
-    """A path of the volume, without its first slash; empty for the whole of it. Raises Unavailable.
+    """Normalizes a path in the volume: no leading slash, and empty for the root. Raises Unavailable.
 
     >>> path_of("/teams//a/x/"), path_of("/")
     ('teams/a/x', '')
@@ -38,7 +38,7 @@ def path_of(what: str) -> str:
 
 
 def sets_of(said: str) -> tuple[int, ...]:
-    """Numbers of the sets, as the status has them; none for anything but that attribute.
+    """Parses `ATTRIBUTE` into set numbers as `status` shows them. Returns none for any other text.
 
     >>> sets_of("(<DISTRIBUTE:data-dht> (<REPLICATE:data-replicate-1> <POSIX(/data/brick):m3:/data/x>))")
     (2,)
@@ -49,7 +49,7 @@ def sets_of(said: str) -> tuple[int, ...]:
 
 
 def mount_of(volume: str, mounts: str) -> str:
-    """Where a client of the volume has it, by the text of /proc/self/mounts; empty if none has.
+    """Finds a client's mount point of the volume in the text of /proc/self/mounts; empty if there is none.
 
     >>> mount_of("data", "10.0.0.1:/data /run/gluster-clients/0a1b fuse.glusterfs rw 0 0")
     '/run/gluster-clients/0a1b'
@@ -62,14 +62,14 @@ def mount_of(volume: str, mounts: str) -> str:
 
 
 def sets_with(source: Source, volume: str, path: str, machines: Collection[str]) -> tuple[int, ...]:
-    """The sets on which the entry is. `machines`: where pods use the volume. Raises Unavailable."""
+    """Returns the sets that hold the entry. `machines` run pods that use the volume. Raises Unavailable."""
     pods = sorted(pod for machine, pod in client_pods(source).items() if machine in machines)
     for pod in pods[:MOST_PODS]:
         mounts = source.execute(pod, CLIENT_CONTAINER, ("cat", "/proc/self/mounts"))
         if place := mount_of(volume, mounts):
             command = (*TOGETHER, *_IN_TURN, f"{place}.turn", *_IN_TIME, *_ASK, "--", f"{place}/{path}")
             said = source.execute(pod, CLIENT_CONTAINER, command)
-            if sets := sets_of(said.replace(f"/{path}>", ">")):  # a name may look like anything
+            if sets := sets_of(said.replace(f"/{path}>", ">")):  # a file name could mimic the syntax
                 return sets
             why = said.strip().splitlines()[-1:] or [f"volume {volume} does not answer there"]
             raise Unavailable(f"pod {pod}: {why[0].removeprefix('getfattr: ').removeprefix(place)}")

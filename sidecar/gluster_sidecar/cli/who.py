@@ -1,4 +1,4 @@
-"""Who uses the volume, by which claim, and on which machine. Pure."""
+"""Lists the pods that use the volume, with their claims and machines. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class User:
 
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
-    """`pods`: by namespace."""
+    """Returns the pods that use the known claims. `pods` is keyed by namespace."""
     found = []
     for claim in known:
         for item in pods.get(claim.namespace, ()):
@@ -79,8 +79,8 @@ def _heals(view: View, sets: list[Set]) -> Iterator[str]:
 def of_path(
     view: View, known: tuple[Claim, ...], using: tuple[User, ...], path: str, held: tuple[int, ...]
 ) -> Iterator[str]:
-    """Who uses a file or folder of the volume. `path`: without its first slash. `held`: the sets that it is
-    in; empty if not known."""
+    """Describes which pods use a file or folder of the volume. `path` has no leading slash. `held` lists the
+    sets that hold it, and is empty if they are not known."""
     sets = [one for one in view.sets if one.number in held]
     if len(sets) == 1:
         yield f"/{path} is in {numbers(sets, view.sets)}: {', '.join(map(place, sets[0].copies))}"
@@ -95,7 +95,7 @@ def of_path(
 
 
 def _within(path: str, folder: str) -> str | None:
-    """The path as whoever mounts the folder sees it; None if it is not in there.
+    """Returns the path relative to the folder; None if it is outside the folder.
 
     >>> _within("teams/a/x", "teams/a"), _within("teams/ab", "/teams/a/"), _within("teams", "")
     ('x', None, 'teams')
@@ -116,7 +116,7 @@ def who(
     what: str,
     all_machines: Collection[str] = (),
 ) -> Iterator[str]:
-    """Of a claim, a machine, or everything. Raises Unavailable for a name that nobody has."""
+    """Describes the pods of a claim, a machine, or all claims. Raises Unavailable for an unknown name."""
     copies = [(one, copy) for one in view.sets for copy in one.copies]
     machines = {copy.machine for _, copy in copies} | {user.machine for user in using} | {*all_machines}
     if what and what in machines:

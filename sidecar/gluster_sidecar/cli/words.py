@@ -11,7 +11,7 @@ from .view import Copy
 
 
 def parse_time(text: object) -> datetime | None:
-    """With a time zone; None for anything else.
+    """Parses an ISO 8601 time with a time zone. Returns None for anything else.
 
     >>> parse_time("2026-01-01T00:00:00"), parse_time(None)
     (None, None)
@@ -24,7 +24,7 @@ def parse_time(text: object) -> datetime | None:
 
 
 def duration(seconds: float) -> str:
-    """In the largest unit of which there are two.
+    """Formats a duration in the largest unit that gives a value of at least two.
 
     >>> duration(7), duration(119), duration(150), duration(7200), duration(200_000)
     ('7 s', '119 s', '2 min', '2 h', '2 d')
@@ -36,7 +36,7 @@ def duration(seconds: float) -> str:
 
 
 def short(text: str, namespace: str) -> str:
-    """Without the part of host names that all nodes share. Not for commands that are to be copied.
+    """Strips the domain that all nodes share from host names. Do not use it on commands that users copy.
 
     >>> short("its brick gluster-2.default.svc.cluster.local:/data/brick is not running", "default")
     'its brick gluster-2:/data/brick is not running'

@@ -1,7 +1,7 @@
-"""The one place where the stack (what exists) and the sidecar (what happens) meet.
+"""The contract between the stack, which declares the objects, and the sidecar, which acts on them.
 
 `gluster_stack` writes these names into Kubernetes objects and the sidecar reads them back, so no
-key is spelled twice. Nothing here touches the world; everything is a constant or a pure function.
+key is spelled twice. Nothing here does I/O; everything is a constant or a pure function.
 
 The objects of one storage cluster, all in its namespace:
 
@@ -9,16 +9,16 @@ The objects of one storage cluster, all in its namespace:
 ReplicationController     `gluster-<n>`: one pod of two containers on the network of its machine
 Service                   `gluster-<n>`: headless; its DNS name is the node's name in the pool
 ConfigMap (member)        `gluster-member-<n>`: node n exists. A finalizer holds it until the node is
-                          drained, and with it all of the node that Pulumi deletes after it
-ConfigMap (plan)          `gluster-plan`: what the stack wants of the cluster as a whole. Where it is
+                          drained, which also holds back the node's resources that Pulumi deletes after it
+ConfigMap (plan)          `gluster-plan`: the desired state of the cluster as a whole. If it is
                           gone and every member is being deleted, the cluster is torn down
-ConfigMap (settled)       `gluster-settled`: whether all of that holds; `pulumi up` waits for it
+ConfigMap (settled)       `gluster-settled`: whether the cluster matches the plan; `pulumi up` waits for it
 ConfigMap (status)        `gluster-status`: the whole cluster in one document, for people
 ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people. It has
-                          no `KIND_LABEL`, so no sidecar is told of its changes
+                          no `KIND_LABEL`, so no sidecar watches it
 Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file
-Secret                    `gluster-authority`, `gluster-client-certificate`: where connections are encrypted
-Lease                     `gluster-actor`: the one sidecar that may change the cluster
+Secret                    `gluster-authority`, `gluster-client-certificate`: keys for encrypted connections
+Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster
 ========================  =====================================================================
 
 The stack owns the keys it declares (`MemberKey.NODE`, `PlanKey.NODES`, ...); the sidecars own the

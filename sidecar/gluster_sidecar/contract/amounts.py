@@ -1,4 +1,4 @@
-"""Amounts as people read them, of the stack and of the sidecars. Pure."""
+"""Human-readable amounts, for the stack and the sidecars. Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ _DIGITS: Final = (1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10)
 
 
 def coarse(value: float) -> int:
-    """A number as people say it.
+    """Rounds a number to a figure that is easy to read.
 
     >>> [coarse(value) for value in (0.2, 7.3, 14, 88, 1234, 5_600_000)]
     [0, 7, 15, 80, 1200, 6000000]
@@ -20,7 +20,7 @@ def coarse(value: float) -> int:
 
 
 def about(seconds: float) -> str:
-    """How long something takes that nobody knows exactly.
+    """Formats an estimated duration.
 
     >>> about(20), about(70), about(5400), about(86_400), about(1_000_000)
     ('less than a minute', 'about 1 minute', 'about 80 minutes', 'about 25 hours', 'about 12 days')

@@ -1,4 +1,4 @@
-"""The CSI driver of a storage cluster: its name, and where it is on every machine. Pure."""
+"""The name of a storage cluster's CSI driver, and its paths on every machine. Pure."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import Final
 from .objects import DOMAIN
 
 KUBELET_FOLDER: Final = "/var/lib/kubelet"
-"""Where the kubelet of GKE, and of nearly everybody, keeps its own; seen at the same path in our pods."""
+"""The kubelet's root directory on GKE and most other clusters. Our pods see it at the same path."""
 
 
 def registration_socket(namespace: str, kubelet: str = KUBELET_FOLDER) -> str:
-    """A socket that appears in this folder is asked by the kubelet what it is."""
+    """Returns the path of the socket through which the kubelet discovers the driver."""
     return f"{kubelet}/plugins_registry/{driver_name(namespace)}-reg.sock"
 
 
@@ -23,16 +23,16 @@ CLIENT: Final = "gluster-client"
 """Name of the DaemonSet whose pods hold the FUSE processes of their machines, and their label `name`."""
 CLIENT_CONTAINER: Final = "holder"
 CLIENT_FOLDER: Final = "/run/gluster-clients"
-"""Of that container alone: the mount of each FUSE process, and beside it, as `MOUNT.turn`, the lock of
-whoever looks into it."""
+"""A folder private to that container. It holds the mount of each FUSE process and `MOUNT.turn`, the lock to
+take before inspecting that mount."""
 
 MACHINE_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
 """Environment of the CSI plugin: the name of the Kubernetes node that it runs on."""
 
 
 def driver_name(namespace: str) -> str:
-    """Name of the CSI driver of the storage cluster in that namespace. It is the whole Kubernetes
-    cluster's, so the namespace is in it, shortened if need be: such a name has 63 letters at most.
+    """Returns the name of the CSI driver of the storage cluster in that namespace. Driver names are
+    cluster-wide, so it includes the namespace, shortened if necessary to fit the limit of 63 characters.
 
     >>> driver_name("default")
     'default.gluster-stack.dev'
@@ -45,5 +45,5 @@ def driver_name(namespace: str) -> str:
 
 
 def driver_folder(namespace: str, kubelet: str = KUBELET_FOLDER) -> str:
-    """On every machine: the sockets of the driver's two pods, and the record of what is mounted."""
+    """Returns the host folder with the sockets of the driver's two pods and the record of mounts."""
     return f"{kubelet}/plugins/{driver_name(namespace)}"

@@ -9,23 +9,23 @@ from .objects import DOMAIN
 
 
 class Stage(StrEnum):
-    """How far a cluster is on its way to encryption. Machines that are one stage apart understand each other,
-    so a cluster in use goes from one to the next."""
+    """A stage of enabling encryption. Machines that are one stage apart can still connect to each other, so a
+    cluster in use moves one stage at a time."""
 
     OFFERED = "offered"
-    """Encrypted connections are accepted, and others are made."""
+    """Machines accept encrypted connections but still open unencrypted ones."""
     USED = "used"
-    """Encrypted connections are made, and others are accepted."""
+    """Machines open encrypted connections but still accept unencrypted ones."""
     REQUIRED = "required"
-    """There are no others."""
+    """Machines open and accept only encrypted connections."""
 
 
 ENCRYPTED: Final = "tls"
 """Value of `PlanKey.ENCRYPTION`."""
 
 AUTHORITY: Final = "gluster-authority"
-"""Secret with the certificate and key of the authority that all machines trust. For the sidecars only, which
-sign their nodes' certificates themselves."""
+"""Secret with the certificate and key of the certificate authority that all machines trust. Only the sidecars
+use it: they sign their nodes' certificates themselves."""
 
 CLIENT_CERTIFICATE: Final = "gluster-client-certificate"
 """Secret with the certificate and key of the machines that mount the volume, kept by the sidecars."""
@@ -35,12 +35,13 @@ KEY: Final = "tls.key"
 TRUSTED: Final = "ca.crt"
 """Data of both Secrets, named as Kubernetes and cert-manager name them."""
 SINCE: Final = "since"
-"""Since when the authority is there, in seconds of the epoch; where the sidecars made it."""
+"""When the sidecars created the authority, in seconds since the epoch. Set only if they created it."""
 
 ENCRYPTION_FOLDER: Final = "/run/gluster-encryption"
-"""In each container with GlusterFS: its keys, and `stage`, which the patched transport reads at each
-connection (`patches/socket-encryption.patch`). In memory, never on a disk."""
+"""The folder with the keys in each container that runs GlusterFS. It also holds `stage`, which the patched
+transport reads for each connection (`patches/socket-encryption.patch`). It is in memory, never on a disk."""
 
 ENCRYPTION_ANNOTATION: Final = f"{DOMAIN}/encryption"
 """On the clients' EndpointSlice, written by the leader: the `Stage` of the cluster. On the status object,
-written by the stack: what the first plan will ask for. A pool may form before there is one."""
+written by the stack: the encryption that the first plan will ask for, because a pool may form before that
+plan exists."""

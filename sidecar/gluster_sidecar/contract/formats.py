@@ -1,4 +1,4 @@
-"""Values of the documents that are more than a word, as texts and back. Pure."""
+"""Formats and parses the structured values in our ConfigMaps. Pure."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ def parse_nodes(text: str) -> frozenset[int]:
 
 
 def settled_mark(data: Mapping[str, str]) -> str:
-    """What `SettledKey.SETTLED` says once everything that the stack wrote into the plan holds.
+    """Returns the value that `SettledKey.SETTLED` has once the cluster matches the plan.
 
-    The nodes for a person, and a digest, so that a change of anything else is waited for too.
+    It lists the nodes for human readers and adds a digest, so that `up` also waits for any other change.
 
     >>> settled_mark({"nodes": "1,2", "settled": "anything"}) == settled_mark({"nodes": "1,2"})
     True
     """
-    # Without a key that is not set and that earlier releases do not know: theirs must come out alike.
+    # Omit an unset key that earlier releases do not know: they must compute the same digest.
     known = (key for key in DECLARED if key is not PlanKey.ENCRYPTION or data.get(key))
     declared = {str(key): data.get(key, "") for key in known}
     digest = hashlib.sha256(json.dumps(declared, sort_keys=True).encode()).hexdigest()[:8]
@@ -43,7 +43,7 @@ _ONLINE: Final = {True: "online", False: "offline", None: "unknown"}
 
 
 def format_brick(number: int, brick: str, online: bool | None) -> str:
-    """A line of `StatusKey.BRICKS`. `number`: of its set; `brick`: `host:path`.
+    """Formats a line of `StatusKey.BRICKS`. `number` is the set's number, `brick` is `host:path`.
 
     >>> format_brick(2, "gluster-3:/data/brick", None)
     '2 gluster-3:/data/brick unknown'
@@ -65,11 +65,11 @@ def parse_brick(line: str) -> tuple[int, str, bool | None]:
 
 
 LEFT_NAMES: Final = 5
-"""Names of files that `format_left` keeps of each folder."""
+"""How many file names to keep per folder for `format_left`."""
 
 
 def format_left(found: Mapping[str, tuple[int, Iterable[str]]]) -> str:
-    """By brick folder: how many files a walk found there, and the names of the first few.
+    """Formats, per brick folder, the number of files that a scan found and the first few names.
 
     >>> format_left({"/data/brick": (0, [])})
     '{"/data/brick": [0]}'
@@ -98,7 +98,7 @@ def template_mark(template: object) -> str:
 
 
 def format_marked(marked: Mapping[str, Marked]) -> str:
-    """As `MemberKey.MARKED`.
+    """Formats the value of `MemberKey.MARKED`.
 
     >>> format_marked({"b2": Marked.BY_OTHERS, "a1": Marked.RIGHT})
     'a1 right\\nb2 others'
@@ -107,6 +107,6 @@ def format_marked(marked: Mapping[str, Marked]) -> str:
 
 
 def parse_marked(text: str) -> dict[str, Marked]:
-    """The reverse of `format_marked`. Of a line that does not parse, nothing is known."""
+    """The reverse of `format_marked`. Skips lines that do not parse."""
     pairs = (line.partition(" ") for line in text.splitlines())
     return {life: Marked(how) for life, _, how in pairs if how in set(Marked)}

@@ -1,4 +1,4 @@
-"""What the documents hold, key by key. Pure."""
+"""The data keys of our ConfigMaps. Pure."""
 
 from __future__ import annotations
 
@@ -12,118 +12,122 @@ class MemberKey(StrEnum):
     NODE = "node"
     """Written by the stack: the node's number."""
     SPARE = "spare"
-    """Written by the stack: `true` if the node is a spare, else absent. It stands here as well as in the
-    plan, and wins over it, for a node that becomes a spare must not be given a brick meanwhile."""
+    """Written by the stack: `true` if the node is a spare, else absent. It overrides the plan, so that a node
+    that becomes a spare gets no brick before the plan is updated."""
     JOINED = "joined"
     """`true` while the node holds a started brick of the volume, else what it waits for."""
     STATE = "state"
-    """One word of `MemberState`."""
+    """One of `MemberState`."""
     WHY = "why"
     """What the node waits for, or what is wrong with it, in one sentence."""
     UUID = "uuid"
-    """The node's glusterd UUID; given back to it when its disk was lost."""
+    """The UUID of the node's glusterd. The node gets it back after losing its disk."""
     OP_VERSION = "opVersion"
-    """The operating version of its glusterd, which goes with the UUID: with a UUID and without this, glusterd
-    takes its files for those of a release that had none and starts with 1, and one that has a volume lets
-    nobody in who brings that ("cannot reduce operating version", seen on 11.1)."""
+    """The operating version of the node's glusterd, restored together with the UUID. With the UUID alone,
+    glusterd assumes that its files predate operating versions and starts with version 1. A peer that has a
+    volume then refuses it ("cannot reduce operating version", seen on 11.1)."""
     BRICK = "brick"
-    """`host:path` of its brick."""
+    """The node's brick, as `host:path`."""
     PROCESS = "process"
-    """Of the brick that runs: another one for each start of it; empty while it does not run."""
+    """Identifies the running brick process and changes with each start. Empty while the brick is down."""
     BLAMES = "blames"
-    """What its brick says of the others of its set: `host:path PROCESS clear` or `blamed` a line, where
-    PROCESS is the other's as it was known when the brick's marks were read. Not known of who is missing.
-    Of a brick that does not run, its last report stands."""
+    """Whether the node's brick blames the other bricks of its set. Each line is `host:path PROCESS` followed
+    by `clear` or `blamed`. PROCESS is the other brick's process as known when the marks were read. The state
+    of an unlisted brick is unknown. While the node's brick is down, its last report stays."""
     UNHEALED = "unhealed"
-    """A few entries of its brick by path, one a line, that have blamed other bricks for minutes."""
-    UNMOVED = "unmoved"
-    """A few files that the last rebalance or removal of bricks left on this node, and why, one a line."""
-    STRANDED = "stranded"
-    """Of a node that was replaced while it was cut off: how many entries of its old brick have writes that no
-    other copy has, and the first few, as by `format_left`; empty if none."""
-    PLACE = "place"
-    """Where on its disk its next brick would be made; empty when not known."""
-    EARLIER = "earlier"
-    """Folders on its disk, separated by spaces, in which a brick of another volume once ran."""
-    HEALS = "heals"
-    """Entries that wait to be healed onto or from its brick; empty when not known."""
-    CAUGHT_UP = "caughtUp"
-    """`StatusKey.WATCH` as it stood when its sidecar last knew that its brick was in sync since its start;
-    empty while it is not, or that is not known."""
-    UNCLEAN = "unclean"
-    """After its machine lost power: `LIFE SINCE LATEST`. These are a word for this start, since when its
-    brick may lack changes (seconds of the epoch), and when its latest change was (milliseconds). Empty once
-    the copies that are right have marked what it lacks."""
-    MARKED = "marked"
-    """`LIFE` of each other node for which its own brick needs no mark any more, and a word of `Marked`, one a
+    """The paths of a few entries on the node's brick that have blamed other bricks for minutes, one per
     line."""
+    UNMOVED = "unmoved"
+    """A few files that the last rebalance or brick removal left on this node, and why, one per line."""
+    STRANDED = "stranded"
+    """For a node that was replaced while it was unreachable: the number of entries on its old brick with
+    writes that no other copy has, and the first few names (see `format_left`). Empty if there are none."""
+    PLACE = "place"
+    """The path on the node's disk for its next brick; empty if unknown."""
+    EARLIER = "earlier"
+    """Folders on the node's disk in which an earlier brick ran, separated by spaces."""
+    HEALS = "heals"
+    """The number of entries on the node's brick that another brick of its set lacks; empty if unknown."""
+    CAUGHT_UP = "caughtUp"
+    """The value of `StatusKey.WATCH` when the sidecar last confirmed that its brick had come in sync since
+    the brick started. Empty while the brick is not known to be in sync."""
+    UNCLEAN = "unclean"
+    """`LIFE SINCE LATEST`, set after the node's machine lost power. LIFE identifies this start. The brick may
+    lack changes made after SINCE (seconds since the epoch). LATEST is the time of its latest change
+    (milliseconds). Empty once the good copies have marked what the brick lacks."""
+    MARKED = "marked"
+    """The power cuts of other nodes for which this node's brick needs no further marking. Each line has the
+    other node's `LIFE` and one of `Marked`."""
     KNOWS = "knows"
-    """Numbers of the nodes whose addresses are in its hosts file; many of them as ranges, `1-998,1000`."""
+    """The numbers of the nodes in this node's hosts file. A long list uses ranges: `1-998,1000`."""
     DISK = "disk"
-    """Why its disk takes no writes; empty if it does."""
+    """Why the node's disk accepts no writes; empty if it accepts them."""
     EXPOSED = "exposed"
-    """Why everybody may connect to its ports, though only machines shall; empty if it is not so."""
+    """Why the node's ports are open to everyone instead of only to machines; empty if they are not."""
     ENCRYPTION = "encryption"
-    """The `Stage` by which its connections are made and accepted; empty if GlusterFS's options decide."""
+    """The stage in which the node opens and accepts connections, one of `Stage`. Empty if the options of
+    GlusterFS decide."""
     PLAIN = "plain"
-    """Addresses with connections to it that are not encrypted, separated by spaces."""
+    """Addresses that have unencrypted connections to the node, separated by spaces."""
     PLAIN_BEFORE = "plainBefore"
-    """Those of them with connections from before encryption was used: a restart of its pod renews them."""
+    """The addresses in `plain` whose connections were opened before encryption was in use. A restart of the
+    node's pod reopens these connections."""
     LOST = "lost"
     """Bricks of the volume on this node, `host:path`, whose folders are not on its disk; empty if none."""
     USED = "usedBytes"
-    """Used bytes of its disk; empty when not known."""
+    """Used bytes on the node's disk; empty if unknown."""
     FREE = "freeBytes"
-    """Free bytes of its disk; empty when not known."""
+    """Free bytes on the node's disk; empty if unknown."""
     INODES_USED = "usedInodes"
-    """Used inodes of its disk; empty when not known."""
+    """Used inodes on the node's disk; empty if unknown."""
     INODES_FREE = "freeInodes"
-    """Free inodes of its disk; empty when not known."""
+    """Free inodes on the node's disk; empty if unknown."""
     START_ASKED = "startAsked"
-    """Since when it wants to restart its glusterd, if the leader must allow that; empty if it does not. It
-    stands until the glusterd that was started answers."""
+    """A request for the leader's permission to restart glusterd, as the time when the need arose. It stays
+    until the restarted glusterd answers. Empty if there is no request."""
     START_GRANTED = "startGranted"
-    """Written by the actor: the `START_ASKED` that it has given leave to, once."""
+    """Written by the leader: the `START_ASKED` request that it granted. It permits one restart."""
     ORDER = "order"
-    """Written by the actor: why what the stack asks of the node is not done; empty when it is."""
+    """Written by the leader: why the stack's request for this node is still pending; else empty."""
     LEFT = "left"
-    """Of a node that leaves and holds no brick of the volume any more: what a walk through the brick
-    folders on its disk found, as by `format_left`; empty while that is not known."""
+    """For a leaving node that no longer holds a brick of the volume: the files that a scan found in the brick
+    folders on its disk (see `format_left`). Empty while unknown."""
     LEFT_PLAN = "leftPlan"
-    """Which version of the plan it knew then: what was found under another says nothing of today."""
+    """The plan's version at the time of the scan in `left`. The result is valid only for that version."""
     SEARCH = "search"
-    """Written by the actor: the removal, by the id of GlusterFS's task, that has come to its end and moved
-    the files off this node's brick; empty while there is none."""
+    """Written by the leader: the GlusterFS task id of a completed removal that moved the files off this
+    node's brick. It asks the node to search the brick for remaining files. Empty if there is no such
+    removal."""
     SEARCHED = "searched"
-    """The `SEARCH` after which its brick was searched, and a few files that were still in it, one a line."""
+    """The `SEARCH` that the node has completed, then a few files still in its brick, one per line."""
     LEAVES = "leaves"
-    """`true` in an object that the sidecars made for a node that leaves: its deletion is to be asked for."""
+    """`true` if the sidecars created this object for a leaving node. The leader requests its deletion."""
 
 
 class Marked(StrEnum):
-    """How a brick was marked for another one, which lost power."""
+    """How a brick was marked after another brick of its set lost power."""
 
     RIGHT = "right"
-    """Where the two differ, it is right."""
+    """This brick wins where the two differ."""
     JOINED = "joined"
-    """It is not known which is right: GlusterFS joins what they have."""
+    """Neither brick is known to be right, so GlusterFS merges their contents."""
     BY_OTHERS = "others"
     """Another copy is right."""
 
 
 class MemberState(StrEnum):
     STARTING = "starting"
-    """Its sidecar has not reported yet."""
+    """The node's sidecar has not reported yet."""
     WAITING = "waiting"
-    """Its glusterd answers; it waits to be invited (the original's serverX)."""
+    """The node's glusterd answers and waits to be invited into the pool (the original's serverX)."""
     PEER = "peer"
-    """In the pool, without a brick yet."""
+    """The node is in the pool and has no brick yet."""
     JOINED = "joined"
-    """It holds a brick of the volume."""
+    """The node holds a brick of the volume."""
     DRAINING = "draining"
-    """It holds a brick of the volume and leaves."""
+    """The node is leaving and still holds a brick of the volume."""
     BLOCKED = "blocked"
-    """Stopped for a reason that needs a person; `MemberKey.WHY` says which."""
+    """The node has stopped and needs an operator. `MemberKey.WHY` gives the reason."""
 
 
 MEMBER_TELEMETRY: Final = frozenset(
@@ -132,25 +136,25 @@ MEMBER_TELEMETRY: Final = frozenset(
         *(MemberKey.USED, MemberKey.FREE, MemberKey.INODES_USED, MemberKey.INODES_FREE),
     }
 )
-"""What people read of a member object, and rules at their leisure: a change of it wakes no sidecar."""
+"""Member keys whose changes wake no sidecar. People read them, and no rule needs them promptly."""
 
 
 class PlanKey(StrEnum):
     """Data of the plan object."""
 
     NODES = "nodes"
-    """Written by the stack: the wanted nodes, as by `format_nodes`."""
+    """Written by the stack: the desired nodes (see `format_nodes`)."""
     SPARES = "spares"
-    """Written by the stack: nodes that wait to take the place of one that stays away."""
+    """Written by the stack: nodes that stand by to replace a node that stays unreachable."""
     TEMPLATE = "template"
-    """Written by the stack: `template_mark` that every node's pod shall have; empty for any. It is what
-    `settled` waits for. Which pods are replaced, their controllers say (`TEMPLATE_ANNOTATION`)."""
+    """Written by the stack: the `template_mark` that every node's pod must have; empty for any. `settled`
+    waits for it. The controllers' `TEMPLATE_ANNOTATION` decides which pods are replaced."""
     OPTIONS = "options"
-    """Written by the stack: volume options as a JSON object of texts; they win over our own."""
+    """Written by the stack: volume options as a JSON object of strings. They override our defaults."""
     ENCRYPTION = "encryption"
-    """Written by the stack: `tls` if connections shall be encrypted, else absent."""
+    """Written by the stack: `tls` if connections must be encrypted, else absent."""
     GRACE = "graceSeconds"
-    """Written by the stack: seconds that a node may stay away before a spare takes its place."""
+    """Written by the stack: how many seconds a node may be unreachable before a spare replaces it."""
 
 
 DECLARED: Final = tuple(PlanKey)
@@ -158,70 +162,73 @@ DECLARED: Final = tuple(PlanKey)
 
 
 class SettledKey(StrEnum):
-    """Data of the settled object. It is apart from the plan, so that an interrupted wait leaves the plan in
-    Pulumi's state as it is in the API: Pulumi's provider forgets an update whose wait was cancelled."""
+    """Data of the settled object. Pulumi's provider forgets an update whose wait was cancelled. This object
+    is therefore separate from the plan: after an interrupted wait, the plan in Pulumi's state still matches
+    the API."""
 
     PLAN = "plan"
-    """Written by the stack: `settled_mark` of the plan that `up` waits for. The leader empties it while
-    that plan does not hold and puts it back when it does: a preview after a refresh then shows the
+    """Written by the stack: the `settled_mark` of the plan that `up` waits for. The leader empties it while
+    the cluster does not match the plan, and restores it afterwards. A preview after a refresh then shows the
     difference, and the next `up` waits again."""
     SETTLED = "settled"
-    """Written by the actor: `settled_mark` of the plan once all of it holds, else what is missing; `up`
-    waits for this field and shows what it holds."""
+    """Written by the leader: the plan's `settled_mark` once the cluster matches the plan, else what is
+    missing. `up` waits for this field and shows its value."""
 
 
 class StatusKey(StrEnum):
-    """Data of the status object, all written by the actor."""
+    """Data of the status object, all written by the leader."""
 
     ACTOR = "actor"
     """The leading node's number."""
     VOLUME = "volume"
     """The volume's name, whether it is started, and its replica sets."""
     SHAPE = "shape"
-    """The volume for programs, as by `report.shape`; empty while there is none, or it is not known."""
+    """A machine-readable description of the volume (see `report.shape`); empty if absent or unknown."""
     BRICKS = "bricks"
-    """`SET host:path online` a line, or `offline` or `unknown`; sets are counted from 1. From line 17 on,
-    domain and path are left out where the line above has the same."""
+    """One line per brick: `SET host:path` followed by `online`, `offline` or `unknown`. Sets are numbered
+    from 1. From line 17 on, domain and path are omitted if they match the line above."""
     DOING = "doing"
-    """The rule that spoke last and what it said."""
+    """The rule that made the last decision, and what the leader waits for."""
     BALANCED = "balanced"
-    """The bricks over which the data was last spread; growth is unfinished while it lags behind."""
+    """The bricks over which the data was last spread. Growth is unfinished until it lists all bricks."""
     REBALANCE_BRICKS = "rebalanceBricks"
-    """A rebalance that was asked for: over which bricks."""
+    """The bricks for which the leader last requested a rebalance."""
     REBALANCE_AFTER = "rebalanceAfter"
-    """The id of the rebalance that was seen before it."""
+    """The id of the last rebalance seen before that request."""
     WHOLE = "whole"
-    """Bricks whose set was seen with nothing to heal and that have been up at every look since: only
-    they are known to have every write. What is not noted is not known (law 4). Many bricks are one word,
-    `gluster-[1-998,1000].DOMAIN:PATH`; so also in `balanced` and `rebalanceBricks`."""
+    """Bricks that are known to have every write: their set was seen with nothing to heal, and they were up in
+    every observation since. The state of an unlisted brick is unknown (law 4). A long list is shortened to
+    `gluster-[1-998,1000].DOMAIN:PATH`, as in `balanced` and `rebalanceBricks`."""
     UNPROVEN = "unproven"
-    """Bricks that were to be put in the place of others; here from before the command until it is known to
-    have succeeded. One that failed halfway leaves an empty brick in the volume that nobody knows to be so:
-    its set looks whole, and clients miss files (seen on 11.1)."""
+    """Replacement bricks, listed from before the `replace-brick` command until it is known to have succeeded.
+    A command that fails halfway leaves an empty brick in the volume that nothing marks as empty. Its set then
+    appears to be in sync, and clients miss files (seen on 11.1)."""
     REPLACED = "replaced"
-    """Bricks whose place in the volume another has taken: what is left on their disks is needed only until
-    the copies in the volume are in sync."""
+    """Bricks that were replaced. The data left on their disks is needed only until the copies in the volume
+    are in sync."""
     OPTIONS = "options"
-    """Keys of the volume options that were set for the stack: what it asks for no more is reset."""
+    """The keys of the volume options that were set for the stack. The leader resets those that the stack no
+    longer asks for."""
     ENCRYPTION = "encryption"
-    """The `Stage` that all nodes and clients take next, or have; empty if GlusterFS's options decide."""
+    """The stage that all nodes and clients must adopt, one of `Stage`. Empty if the options of GlusterFS
+    decide."""
     WATCH = "watch"
-    """Name of the actor's unbroken run of looks. What is noted as whole was seen by those who acted before,
-    too; in between a brick may have been away and back, so each node must have answered this name by
-    `MemberKey.CAUGHT_UP` before its brick is relied on."""
+    """Identifies the leader's current uninterrupted series of observations. `whole` also rests on what
+    earlier leaders observed, and a brick may have gone down and come back in a gap. So the leader relies on a
+    brick only after its node has echoed this value in `MemberKey.CAUGHT_UP`."""
     AWAY = "away"
-    """Nodes that stay away and since when, `3=2026-01-01T00:00:00+00:00` one a line."""
+    """Unreachable nodes and when each was first seen so, one per line: `3=2026-01-01T00:00:00+00:00`."""
     PEERS = "peers"
-    """Nodes in the pool as the actor's glusterd knows it: a node among them whose own glusterd is blank
-    has lost its disk."""
+    """The nodes in the pool, according to the leader's glusterd. A listed node whose own glusterd has no
+    state has lost its disk."""
     TROUBLE = "trouble"
-    """What needs an operator, one a line; empty if nothing does."""
+    """Problems that need an operator, one per line; empty if there are none."""
     SPLIT_BRAIN = "splitBrain"
-    """Entries of which no copy is known to be right; empty when not known."""
+    """The number of entries in split-brain, where no copy is known to be right; empty if unknown."""
     PACE = "pace"
-    """How fast copies catch up and the volume fills, as by `pace.text`; empty when not known."""
+    """How fast copies heal and the volume fills (see `pace.text`); empty if unknown."""
     TOLD = "told"
-    """What the claims of the volume were told last by Events: `well`, `degraded`, `full`, `read-only` or
+    """The state last announced in Events on the volume's claims: `well`, `degraded`, `full`, `read-only` or
     `unavailable`."""
 
 
@@ -231,13 +238,13 @@ STATUS_TELEMETRY: Final = frozenset(
         *(StatusKey.TROUBLE, StatusKey.SPLIT_BRAIN, StatusKey.PACE, StatusKey.TOLD),
     }
 )
-"""The same of the status object."""
+"""Status keys whose changes wake no sidecar."""
 
 
 class ObservedKey(StrEnum):
     """Data of the object with the last observations, all written by the leader."""
 
     OBSERVATIONS = "observations"
-    """Binary: as by `observed.pack`."""
+    """The latest observations and decisions, as binary data (see `observed.pack`)."""
     SETTINGS = "settings"
-    """The `Settings` that the decisions were made with, as by `codec.encode`."""
+    """The `Settings` that the decisions were made with (see `codec.encode`)."""

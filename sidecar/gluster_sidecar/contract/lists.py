@@ -1,7 +1,7 @@
 """Lists of nodes and bricks that stay short in a pool of a thousand nodes. Pure.
 
-Up to `PLAIN` items are written out, as people and earlier releases read them. An earlier release takes a
-shortened list for one that names nothing. So only lists of what is known to be well may be shortened.
+Up to `PLAIN` items are written in full, for people and earlier releases. To an earlier release a shortened
+list names nothing. So only lists of what is known to be healthy may be shortened.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from .formats import format_brick, format_nodes
 
 PLAIN: Final = 16
 MOST_NODES: Final = 10_000
-"""In one list. Anybody may write `1-9999999999` into an object."""
+"""The limit for one list, because anybody can write `1-9999999999` into an object."""
 _BRICK: Final = re.compile(r"gluster-([1-9][0-9]*)(\..*)")
 _BRICKS: Final = re.compile(r"gluster-\[([0-9,-]+)\](\..*)")
 _DITTO: Final = re.compile(r"(\S+ gluster-[0-9]+)(\.\S*)?( \S+)")
@@ -48,7 +48,7 @@ def parse_ranges(text: str) -> frozenset[int]:
 
 
 def format_bricks(bricks: Iterable[str]) -> str:
-    """Bricks (`host:path`), separated by spaces. Many that differ only in the node's number are one word.
+    """Joins bricks (`host:path`) with spaces. Uses ranges if many differ only in the node number.
 
     >>> format_bricks(["gluster-7.ns:/other", *(f"gluster-{n}.ns:/brick" for n in range(1, 101))])
     'gluster-7.ns:/other gluster-[1-100].ns:/brick'
@@ -67,7 +67,7 @@ def format_bricks(bricks: Iterable[str]) -> str:
 
 @lru_cache(maxsize=4)
 def parse_bricks(text: str) -> frozenset[str]:
-    """The reverse of `format_bricks`. Raises ValueError for a range that is none, or too many bricks."""
+    """The reverse of `format_bricks`. Raises ValueError for an invalid range or too many bricks."""
     found = list[str]()
     for word in text.split():
         match = _BRICKS.fullmatch(word)
@@ -78,8 +78,8 @@ def parse_bricks(text: str) -> frozenset[str]:
 
 
 def format_brick_lines(bricks: Iterable[tuple[int, str, bool | None]]) -> str:
-    """As `StatusKey.BRICKS`, of what `format_brick` takes. After `PLAIN` lines, a brick's domain and path are
-    left out where the line above has the same."""
+    """Formats `StatusKey.BRICKS` from tuples of `format_brick` arguments. After `PLAIN` lines, omits a
+    brick's domain and path if they match the line above."""
     lines, above = list[str](), ""
     for number, brick, online in bricks:
         node, _, rest = brick.partition(".")

@@ -1,4 +1,4 @@
-"""Objects, containers and ports by name, and the marks on objects. Pure."""
+"""Names of objects and containers, ports, labels and annotations. Pure."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ DRAIN_FINALIZER: Final = f"{DOMAIN}/drain"
 """Holds a member object in Kubernetes until its node's data is safe elsewhere."""
 
 KIND_LABEL: Final = f"{DOMAIN}/kind"
-"""On every ConfigMap of ours; one of `Kind`. The sidecars watch by it."""
+"""On our ConfigMaps; one of `Kind`. The sidecars watch the ConfigMaps that have it."""
 
 CLUSTER_LABEL: Final = f"{DOMAIN}/cluster"
 """On every object of a storage cluster; the cluster's name."""
@@ -22,26 +22,27 @@ NODE_LABEL: Final = f"{DOMAIN}/node"
 """On a node's pod and member object; the node's number."""
 
 TEMPLATE_ANNOTATION: Final = f"{DOMAIN}/template"
-"""On a pod and in its controller's template: `template_mark` of that template. A pod whose mark is not its
-controller's is outdated, for a ReplicationController does not replace pods when its template changes."""
+"""On a pod and in its controller's template: the `template_mark` of that template. A pod is outdated if its
+value differs from its controller's. This happens because a ReplicationController does not replace pods when
+its template changes."""
 
 OVERRIDE_ANNOTATION: Final = f"{DOMAIN}/take-as-right"
-"""On a member object, written by `kubectl gluster take-as-right`: `host:path PROCESS` of its brick as it
-runs, whose copy shall be relied on although nobody can tell whether it has every write. The leader removes
-it once it is used."""
+"""On a member object, written by `kubectl gluster take-as-right`: `host:path PROCESS` of the node's running
+brick. It makes the leader trust this copy although it may lack writes. The leader removes the annotation
+after using it."""
 BRICKS_ANNOTATION: Final = f"{DOMAIN}/bricks"
-"""On a node's controller and claim, written by the leader: paths of the bricks on the node's disk that may
-hold data of the volume, separated by spaces. It is written before a brick is made and emptied once the
-disk is proven to hold nothing that is needed. While it is not empty the API server refuses to delete the
-object, by the policy that the stack declares (`gluster_stack/guard.py`), whoever asks and whatever they
-believe."""
+"""On a node's controller and claim, written by the leader: the paths of the bricks on the node's disk that
+may hold data of the volume, separated by spaces. The leader sets it before creating a brick, and clears it
+once the disk is proven to hold no needed data. While it is set, the stack's admission policy
+(`gluster_stack/guard.py`) makes the API server refuse every request to delete the object."""
 
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
-"""On the clients' EndpointSlice, written by the leader: the state of the data that pods are to be told of, as
-`StatusKey.TOLD` has it; absent where too many machines may mount the volume."""
+"""On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
+values of `StatusKey.TOLD`. Absent if too many machines can mount the volume."""
 
 FIELD_MANAGER: Final = "gluster-sidecar"
-"""Who writes status. Must not begin with `kubectl`: the Pulumi provider takes such fields over."""
+"""The sidecars' field manager. It must not begin with `kubectl`, because the Pulumi provider takes over the
+fields of such managers."""
 
 GLUSTERD_PORT: Final = 24007
 """glusterd, on the machine's network: for the other nodes, and for clients that fetch the volume file."""
@@ -54,13 +55,14 @@ HEALTH_PORT: Final = 24098
 PAGE: Final = "gluster-page"
 """The Deployment that serves the status page, its ServiceAccount and Role."""
 PAGE_PORT: Final = 9809
-"""The status page, for who comes from within its pod, as `kubectl port-forward` does; /healthz for all."""
+"""Serves the status page only to connections from within its pod, such as those of `kubectl port-forward`.
+/healthz is open to all."""
 
 DATA_CONTAINER: Final = "glusterd"
 SIDECAR_CONTAINER: Final = "sidecar"
 
 RUN_DIRECTORY: Final = "/run"
-"""Shared by both containers of a pod: glusterd's socket, and what they tell each other (`run_files`)."""
+"""Shared by both containers of a pod. Holds glusterd's socket and the files they exchange (`run_files`)."""
 
 
 class Kind(StrEnum):
@@ -76,7 +78,7 @@ def controller_name(node: int) -> str:
 
 
 CLUSTER_DOMAIN: Final = "cluster.local"
-"""Ending of the names of Services, in nearly every cluster."""
+"""The DNS suffix of Services in nearly every cluster."""
 
 
 @lru_cache(maxsize=4096)

@@ -1,6 +1,6 @@
-"""Which replica sets leave a volume that shrinks, and whether the others have room. Pure.
+"""Which replica sets leave a shrinking volume, and whether the others have room. Pure.
 
-The sidecars act by it, and a preview of the stack tells it before.
+The sidecars decide with these functions, and the stack's preview uses them to predict the result.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ class Disk(NamedTuple):
 @dataclass(frozen=True, slots=True)
 class Removal:
     needed: int
-    """Bytes that the leaving sets hold: so much moves."""
+    """The bytes on the leaving sets, which have to move."""
     room: float
-    """Bytes that the others can take; below 0 where they are too full already."""
+    """The bytes that the remaining sets can take; negative if they are already too full."""
 
     @property
     def too_much(self) -> str:
-        """Why the others cannot take it; empty if they can."""
+        """Why the remaining sets cannot take the data; empty if they can."""
         if self.needed <= self.room:
             return ""
         return (
@@ -41,13 +41,13 @@ class Removal:
 
 
 def leaving_sets(sets: Sequence[Sequence[int | None]], wanted: int, leaving: Collection[int]) -> set[int]:
-    """As many sets as are too many, those first that hold the most leaving nodes; whole sets only.
+    """Returns the indices of the surplus sets, preferring those with the most leaving nodes.
 
-    A spare may stand in the place of a node that leaves, and a node that leaves may stand in another
-    set than it once did; so it is not the nodes that say which set goes, but how many sets are wanted.
+    A spare may have replaced a leaving node, and a leaving node may have moved to another set. So the desired
+    number of sets decides what is removed, not the leaving nodes alone. Only complete sets are removed.
 
-    `sets`: the nodes of each, None for a host that is not ours; `wanted`: how many nodes shall hold a brick.
-    The answer are indices of `sets`.
+    `sets` lists each set's nodes, with None for a foreign host. `wanted` is the number of nodes that should
+    hold a brick.
 
     >>> leaving_sets([[1, 2], [3, 4], [5, 6]], 4, {5, 6}), leaving_sets([[1, 2], [3, 4]], 4, set())
     ({2}, set())
@@ -61,7 +61,7 @@ def leaving_sets(sets: Sequence[Sequence[int | None]], wanted: int, leaving: Col
 
 
 def weigh(leaving: Iterable[Sequence[Disk]], staying: Iterable[Sequence[Disk]]) -> Removal | None:
-    """Of the disks of each set; None unless all are known."""
+    """Compares the leaving sets' data with the room on the others; None unless all disks are known."""
     needed, kept = [held(one) for one in leaving], list(staying)
     sizes, free = [held(one) for one in kept], [_known(min, (disk.free for disk in one)) for one in kept]
     if any(value is None for value in (*needed, *free, *sizes)):
@@ -72,8 +72,8 @@ def weigh(leaving: Iterable[Sequence[Disk]], staying: Iterable[Sequence[Disk]]) 
 
 
 def held(disks: Iterable[Disk]) -> int | None:
-    """Bytes of one set's data; None unless all its disks are known. They have copies of the same, so the
-    fullest counts."""
+    """Returns the bytes of one set's data; None unless all its disks are known. The disks hold the same data,
+    so the fullest one counts."""
     return _known(max, (disk.used for disk in disks))
 
 

@@ -1,17 +1,17 @@
-"""A node-only CSI driver: any pod of the cluster may name a claim and gets the GlusterFS volume.
+"""A node-only CSI driver: any pod of the cluster can mount the GlusterFS volume through a claim.
 
-Two pods on every machine, apart because of what people hated most about all predecessors: mounts that
-died with the driver.
+Every machine runs two separate pods, because the main complaint about earlier drivers was that mounts died
+with the driver.
 
 - The *plugin* (`plugin`, `node`, `serve`) speaks gRPC with the kubelet and mounts nothing. It may be
   restarted, upgraded or crash at any time.
 - The *holder* (`hold`, `holder`, `clients`, `client`, `targets`, `show`, `layers`, `mounts`, `record`,
-  `names`) is the parent of the FUSE processes and makes every mount. Nothing rolls it; a person deletes its
-  pod when it suits.
+  `names`) is the parent of the FUSE processes and makes every mount. It gets no rolling updates: an operator
+  deletes its pod at a convenient time.
 
-They talk over a socket (`link`). `options`, `request` and `errors` decide and touch nothing.
+They talk over a socket (`link`). `options`, `request` and `errors` are pure.
 
-A volume may hang, and a process whose request it has taken does not die. So the holder itself never looks
-into a mount: a child does (`show`, and `world.filesystem`), one at a time for each client, and
-`patience` keeps calls that wait for it from using up the plugin's workers.
+A volume may hang, and a process with a request in flight on it cannot be killed. So the holder itself never
+accesses a mount. Child processes do (`show`, `world.filesystem`), one at a time per client. `patience` keeps
+the waiting calls from using up the plugin's workers.
 """

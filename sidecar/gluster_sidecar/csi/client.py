@@ -1,4 +1,4 @@
-"""One FUSE process and the mount that it serves, seen by this container alone."""
+"""One FUSE process and its mount, which only this container sees."""
 
 from __future__ import annotations
 
@@ -22,17 +22,16 @@ START_SECONDS: Final = 60
 """The kubelet gives a publish two minutes."""
 STOP_SECONDS: Final = 10
 KILL_SECONDS: Final = 5
-"""How long a killed process may take to be gone: one that hangs in the kernel stays."""
+"""How long to wait for a killed process to exit. One that hangs in the kernel does not exit."""
 LOOK_SECONDS: Final = 10.0
 LOG_BYTES: Final = 8_000_000
 _NO_VOLUME: Final = "failed to fetch volume file"
 
 
 class Client:
-    """Not thread-safe: whoever starts, ends or mounts it holds `lock`, and never for longer than that takes
-    when nothing answers. `key`: names it on this machine. `turn`: held by whatever process looks into its
-    mount, see `filesystem`.
-    """
+    """Not thread-safe: a caller holds `lock` to start, stop or mount the client, at most until that operation
+    times out. `key` identifies the client on this machine. `turn` is the lock file that a process holds while
+    it accesses the mount, see `filesystem`."""
 
     def __init__(self, key: str, volume: str, chosen: Sequence[str], place: Path, logs: Path) -> None:
         self.key = key
@@ -45,20 +44,20 @@ class Client:
         self._silent: float | None = None
         self._left: subprocess.Popen[bytes] | None = None
         self.asked = 0.0
-        """When a call wanted it last, by the monotonic clock."""
+        """When a call last needed this client, by the monotonic clock."""
         self.pause = 0.0
-        """Seconds before it is started again."""
+        """The delay in seconds before the next restart."""
         self.process: subprocess.Popen[bytes] | None = None
-        """The one that runs, or ended by itself; None once it was ended on purpose."""
+        """The process, running or exited unexpectedly; None after a deliberate stop."""
 
-    # -- whether it hangs
+    # -- hang detection
 
     def is_silent(self) -> bool:
-        """Whether it did not answer when it was asked last."""
+        """Whether the last request to this client timed out."""
         return self._silent is not None
 
     def went_silent(self) -> Refusal:
-        """To be called when it did not answer in time; what to tell whoever waits for it."""
+        """Records a timeout, and returns the error for the waiting caller."""
         if self._silent is None:
             self._silent = time.monotonic()
             log.error("volume %s does not answer: %s", self.volume, self._who())
@@ -80,14 +79,14 @@ class Client:
         return f"client process {process.pid}" if process else f"its client said: {self.last_words()}"
 
     def device(self) -> str | None:
-        """Number of the file system it serves now; None if it serves none."""
+        """Returns the device number of the client's file system; None if it serves none."""
         if self.process is None or self.process.poll() is not None:
             return None
         found = mounts.at(str(self.place))
         return found[-1].device if found and found[-1].kind == mounts.FUSE else None
 
     def start(self, servers: Sequence[str]) -> subprocess.Popen[bytes]:
-        """Returns when the volume answers. Raises Refusal; then no process is left."""
+        """Starts the process and waits until the volume responds. On failure, stops it and raises Refusal."""
         process = self._begin(servers)
         try:
             self._await(process)
@@ -116,7 +115,7 @@ class Client:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
-            process_group=0,  # the init's stop reaches us alone: we end the clients, in our order
+            process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
         )
         return self.process
 
@@ -127,7 +126,8 @@ class Client:
             if process.poll() is not None:
                 raise self._why_ended()
             if self.device() is not None:
-                # Or all targets of this client would be peers, and what is laid upon one reach the others.
+                # Otherwise all targets of this client would be peers, and a mount on one would propagate to
+                # the others.
                 mounts.make_private(str(self.place))
                 mounts.harden(str(self.place))
                 try:
@@ -157,8 +157,8 @@ class Client:
         return errors[-1].rpartition("] ")[2].strip() if errors else "it said nothing"
 
     def stop(self) -> None:
-        """Ends the process, which flushes first, and takes its mount away. One that cannot be ended is
-        remembered: there never is a second one beside it."""
+        """Stops the process, which flushes first, and unmounts it. Remembers a process that cannot be killed,
+        so that no second one starts beside it."""
         process, self.process = self.process, None
         self._left = self._left if self._left and self._left.poll() is None else None
         if process is not None and process.poll() is None:
@@ -171,13 +171,13 @@ class Client:
         mounts.clear(str(self.place))
 
     def trim_log(self) -> None:
-        """The process appends, so what was said before can be cut off under its feet."""
+        """Truncates an oversized log. That is safe while the process runs, because it appends."""
         if self._log.exists() and self._log.stat().st_size > LOG_BYTES:
             os.truncate(self._log, 0)
 
 
 def _killed(process: subprocess.Popen[bytes]) -> bool:
-    """Whether it is gone."""
+    """Kills the process and returns whether it exited."""
     process.kill()
     try:
         process.wait(KILL_SECONDS)
@@ -187,4 +187,4 @@ def _killed(process: subprocess.Popen[bytes]) -> bool:
 
 
 Servers = Callable[[], Sequence[str]]
-"""Where the volume file can be fetched now, the best first."""
+"""Returns the servers that can supply the volume file now, best first."""

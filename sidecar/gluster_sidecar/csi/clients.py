@@ -1,6 +1,6 @@
-"""The FUSE processes of this machine: who starts them, again if need be, and who ends them.
+"""Starts, restarts and stops the FUSE processes of this machine.
 
-At most one thread starts a client and one brings it back to its targets, however many calls wait for it.
+At most one thread starts a client and one remounts its targets, however many calls wait for it.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ log = logging.getLogger(__name__)
 
 FIRST_PAUSE: Final = 0.2
 LAST_PAUSE: Final = 10.0
-"""Seconds before a client that ended or could not start is started again; doubled each time."""
+"""The bounds, in seconds, of the restart delay after an exit or a failed start. It doubles each time."""
 STEADY_SECONDS: Final = 60
-"""A client that lived this long is started again at once."""
+"""A client that ran this long is restarted without delay."""
 IDLE_SECONDS: Final = 300
-"""How long a client waits for the next attempt of a kubelet whose first it kept waiting too long."""
+"""How long a client without targets keeps running, so that the kubelet can retry a timed-out publish."""
 
 
 class Clients:
@@ -40,7 +40,7 @@ class Clients:
         self._clients: dict[str, Client] = {}
         self._starts: dict[Client, Future[None]] = {}
         self._reviving: dict[Client, bool] = {}
-        """Those that a thread brings back to their targets, and whether to begin again when it is done."""
+        """The clients that a thread is remounting, and whether the thread must repeat when it is done."""
         self._releasing: set[Client] = set()
         self._lock = threading.Lock()
         self._stopping = threading.Event()
@@ -53,7 +53,7 @@ class Clients:
             return self._clients[key]
 
     def with_device(self, device: str) -> Client | None:
-        """The one that serves this file system now."""
+        """Returns the client that serves this device now, if any."""
         return next((client for client in self._all() if client.device() == device), None)
 
     def _all(self) -> list[Client]:
@@ -64,9 +64,9 @@ class Clients:
 
     @contextmanager
     def serving(self, client: Client, end: float) -> Iterator[float]:
-        """Holds the client's lock while it serves; yields how many seconds are left until `end`.
+        """Starts the client if necessary, holds its lock, and yields the seconds left until `end`.
 
-        Raises Refusal: at `end` at the latest, while the start goes on.
+        Raises Refusal at `end` at the latest. The start then continues in the background.
         """
         client.asked = time.monotonic()
         while True:
@@ -93,7 +93,7 @@ class Clients:
             raise client.went_silent() from None
 
     def _start(self, client: Client, start: Future[None]) -> None:
-        """Ends within START_SECONDS, and some for ending what could not be started."""
+        """Starts the client. Takes at most START_SECONDS, plus the time to clean up a failed start."""
         began = time.monotonic()
         wrong: BaseException | None = None
         try:
@@ -118,10 +118,10 @@ class Clients:
         name = f"{what.__name__} {client.key}"
         threading.Thread(target=what, args=(client, *more), name=name, daemon=True).start()
 
-    # -- bringing back
+    # -- recovery
 
     def _watch(self, client: Client, process: subprocess.Popen[bytes]) -> None:
-        """Waits for the end of one process; if nobody ended it on purpose, sees to the next."""
+        """Waits for the process to exit, and restarts the client unless it was stopped deliberately."""
         began = time.monotonic()
         process.wait()
         if client.process is not process or self._stopping.is_set():
@@ -132,7 +132,7 @@ class Clients:
         self.revive(client)
 
     def revive(self, client: Client) -> None:
-        """Sees to it, in the background, that the client serves all its targets, or ends if it has none."""
+        """Remounts all of the client's targets in the background, or stops the client if it has none."""
         with self._lock:
             if client in self._reviving:
                 self._reviving[client] = True
@@ -149,7 +149,7 @@ class Clients:
                 log.error("volume %s: %s", client.volume, error)
                 done = False
             except Exception:
-                # Not let through: pods wait for their mounts.
+                # Retry instead of raising, because pods wait for their mounts.
                 log.exception("volume %s", client.volume)
                 done = False
             with self._lock:
@@ -159,7 +159,7 @@ class Clients:
                 self._reviving[client] = False
 
     def _is_back(self, client: Client) -> bool:
-        """Whether it serves all its targets, or has none. Raises Refusal or OSError."""
+        """Makes one attempt for `revive`, and returns whether it succeeded. Raises Refusal or OSError."""
         if not self._targets.of(client.key):
             with client.lock:
                 if not self._targets.of(client.key):
@@ -168,10 +168,10 @@ class Clients:
         with self.serving(client, time.monotonic() + 2 * START_SECONDS):
             return self._targets.show_again(client, LOOK_SECONDS)
 
-    # -- ending
+    # -- stopping
 
     def release(self, client: Client) -> None:
-        """Ends the client, in the background, if nothing is published of it any more."""
+        """Stops the client in the background if it has no published targets left."""
         with self._lock:
             if client in self._releasing:
                 return
@@ -181,12 +181,12 @@ class Clients:
     def _release(self, client: Client) -> None:
         with client.lock:
             with self._lock:
-                self._releasing.discard(client)  # who comes from now on may not be seen below
+                self._releasing.discard(client)  # the check below may miss a later release
             if not self._targets.of(client.key):
                 client.stop()
 
     def tend(self) -> None:
-        """To be called now and then."""
+        """Trims logs and releases idle clients. Call it periodically."""
         for client in self._all():
             client.trim_log()
             idle = client.process is not None and time.monotonic() - client.asked > IDLE_SECONDS
@@ -194,7 +194,7 @@ class Clients:
                 self.release(client)
 
     def stop(self) -> None:
-        """Ends all of them, at the same time."""
+        """Stops all clients in parallel."""
         self._stopping.set()
         ends = [threading.Thread(target=_end, args=[client], daemon=True) for client in self._all()]
         for thread in ends:

@@ -1,7 +1,7 @@
 """`python3 -m gluster_sidecar.csi.hold`: the process that holds this machine's mounts.
 
-As little as can be: whatever would make it end or be restarted ends the I/O of every pod that uses the
-volume on this machine, if only for seconds.
+It does as little as possible. Any exit or restart interrupts the I/O of every pod that uses the volume on
+this machine, if only for seconds.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ from .told import Told
 log = logging.getLogger("gluster_sidecar.csi.hold")
 
 PLACE: Final = Path(CLIENT_FOLDER)
-"""Of this container alone: no pod and no other holder ever sees the clients' own mounts."""
+"""Private to this container: no pod and no other holder ever sees the clients' own mounts."""
 LOGS: Final = Path("/var/log/glusterfs/clients")
 TEND_SECONDS: Final = 60
 LEAVE_SECONDS: Final = 10
-"""When a machine goes down, its kubelet ends all pods at once, and most have something to write yet: so
-long they keep their mounts. A holder that is only to be replaced loses nothing by it but this time."""
+"""How long pods keep their mounts after the holder is told to stop. At machine shutdown the kubelet stops all
+pods at once, and most still have data to write. Replacing only the holder just takes this much longer."""
 FIRST_NAMES_SECONDS: Final = 5
-"""How long a start waits for the API; without it, cluster DNS has to do."""
+"""How long the holder waits for the API at startup before it falls back on cluster DNS."""
 
 
 def main() -> int:
@@ -68,7 +68,7 @@ def main() -> int:
 
 
 def run(settings: Settings, api: Api, stop: threading.Event) -> None:
-    """Holds until `stop`."""
+    """Runs the holder until `stop` is set."""
     changed = threading.Event()
     names, slices = _names(settings, api, changed)
     encryption = Encryption(ClientKeys(api, settings), changed.set)
@@ -97,7 +97,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
 
 def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
-    """Does what the plugin asks until `stop`, then lets the pods of a machine that goes down go first."""
+    """Serves the plugin until `stop`. Then lets the pods stop first, in case the machine is shutting down."""
     holder.start()
     server = link.Server(folder / link.SOCKET, holder.methods())
     threading.Thread(target=server.serve_forever, name="link", daemon=True).start()
@@ -109,7 +109,7 @@ def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
 
 
 def _keep_pods_apart(settings: Settings, names: Names, stop: threading.Event) -> None:
-    """From the storage machines: there they might be taken for this machine."""
+    """Blocks traffic from pods to the storage machines, which could mistake it for this machine's."""
     table = access_rules.pods_table_name(settings.namespace)
     clients = access_rules.parse(settings.client_networks)
 
@@ -125,7 +125,7 @@ def _keep_pods_apart(settings: Settings, names: Names, stop: threading.Event) ->
 
 
 def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Mirror]:
-    """With the clients' EndpointSlice."""
+    """Returns the `Names` and the mirror of the clients' EndpointSlice."""
     labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
     pods = Mirror(
         api,

@@ -1,6 +1,6 @@
-"""What the plugin may ask for: to show a volume at a target, to take it away, how it is.
+"""The operations that the plugin calls: publish a volume at a target, unpublish it, and read its statistics.
 
-Nothing here waits for ever, and no call keeps a lock while it waits for a volume that hangs: `patience`.
+Nothing here waits forever, so a hung volume cannot make a call keep a lock indefinitely: see `patience`.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ from .targets import Targets, is_ours
 log = logging.getLogger(__name__)
 
 PUBLISH_SECONDS: Final = 20.0
-"""How long a publish waits for a volume. The start of its client goes on, and the kubelet asks again."""
+"""How long a publish waits for a volume. After that the client keeps starting, and the kubelet retries."""
 LEAVE_LOOK_SECONDS: Final = 0.1
 
 
 class Holder:
-    """Thread-safe. `place`: a folder of this container alone, for the clients' own mounts."""
+    """Thread-safe. `place` is a folder private to this container, for the clients' own mounts."""
 
     def __init__(
         self,
@@ -42,7 +42,7 @@ class Holder:
         folder: str,
         remounted: Callable[[Use], None] = lambda use: None,
     ) -> None:
-        """`remounted`: called when a pod's mount was laid anew."""
+        """`remounted` is called after a pod's volume is remounted."""
         place.mkdir(parents=True, exist_ok=True)
         self._record = record
         self._targets = Targets(record, folder, remounted)
@@ -51,13 +51,13 @@ class Holder:
         self._strange = place / "strange.turn"
 
     def start(self) -> None:
-        """Goes on from the record: what is still published is mounted again, in the background."""
+        """Resumes from the record: remounts the targets that are still published, in the background."""
         waiting: set[Client] = set()
         for target, use in self._record.all().items():
             if is_ours(mounts.at(target)):
                 waiting.add(self._clients.of(use))
             else:
-                self._record.drop(target)  # the machine was started anew since: the kubelet publishes
+                self._record.drop(target)  # the machine has rebooted: the kubelet publishes again
         for target in self._record.aside():
             if not is_ours(mounts.at(target)):
                 self._record.drop(target)
@@ -73,15 +73,15 @@ class Holder:
             log.warning("%s is still in use and loses %s for now", target, use.words())
 
     def stop(self) -> None:
-        """Ends the clients, which flush what they hold; targets stay, dead, for the next holder."""
+        """Stops the clients, which flush their data. The dead mounts stay for the next holder."""
         self._clients.stop()
 
     def tend(self) -> None:
-        """To be called now and then."""
+        """Trims logs and releases idle clients. Call it periodically."""
         self._clients.tend()
 
     def methods(self) -> dict[str, Callable[..., Any]]:
-        """What the plugin may ask for."""
+        """Returns the methods that the plugin can call."""
         return {
             link.PING: lambda: "pong",
             "publish": lambda target, use: self.publish(target, Use.from_json(use)),
@@ -91,12 +91,12 @@ class Holder:
         }
 
     def publish(self, target: str, use: Use) -> None:
-        """Shows `use` at `target`; a second call makes sure of it. Raises Refusal."""
+        """Mounts `use` at `target`. Idempotent. Raises Refusal."""
         with self._targets.alone(target, SHORT_SECONDS):
             known = self._record.get(target)
             if known is not None and known != use:
                 raise Refusal(Code.ALREADY_EXISTS, f"{target} shows {known.words()}, not {use.words()}")
-            use = known or use  # with its pod
+            use = known or use  # keeps the recorded pod
             there = mounts.at(target)
             if there and not is_ours(there):
                 raise Refusal(Code.FAILED_PRECONDITION, f"{target} has a mount of {there[-1].source} already")
@@ -116,14 +116,14 @@ class Holder:
                     raise
 
     def name(self, target: str, pod: str) -> None:
-        """Notes who sees the target, as `Use.pod`."""
+        """Records which pod uses the target, in `Use.pod`."""
         with self._targets.alone(target, SHORT_SECONDS):
             use = self._record.get(target)
             if use is not None and use.pod != pod:
                 self._record.put(target, replace(use, pod=pod))
 
     def _answers_again(self, client: Client) -> None:
-        """Raises Refusal if it hangs as it did before."""
+        """Probes a client that hung earlier. Raises Refusal if it still hangs."""
         if client.is_silent() and client.device() is not None:
             try:
                 self._usage(str(client.place), client)
@@ -133,7 +133,7 @@ class Holder:
                 client.answered()
 
     def unpublish(self, target: str) -> None:
-        """Takes away what is at `target`, whether or not it was published. Raises Refusal."""
+        """Unmounts and removes `target`, whether or not it was published. Raises Refusal."""
         with self._targets.alone(target, SHORT_SECONDS):
             use = self._record.get(target)
             there = mounts.at(target)
@@ -147,7 +147,7 @@ class Holder:
             self._clients.release(self._clients.of(use))
 
     def stats(self, path: str) -> dict[str, Any]:
-        """`wrong`: what a person should know of the mount, or null; else the file system's numbers."""
+        """Returns the mount's problem in `wrong`, or null there and the file system's usage."""
         there = mounts.at(path)
         if not is_ours(there):
             raise Refusal(Code.NOT_FOUND, f"nothing of ours is mounted at {path}")
@@ -174,7 +174,7 @@ class Holder:
         }
 
     def _usage(self, path: str, client: Client | None) -> filesystem.Usage:
-        """`client`: None for the dead mount of a holder whose record was lost."""
+        """`client` is None for a dead mount whose record was lost."""
         hangs = client is not None and client.is_silent()
         turn = self._strange if client is None else client.turn
         with self._patience.lend(LOOK_SECONDS, hangs=hangs) as seconds:

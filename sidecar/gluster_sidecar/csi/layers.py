@@ -1,12 +1,12 @@
 """Keeps the stack of mounts at a target low, however often the client is restarted.
 
-A container has the mount that was uppermost when it was started, and gets a later one only if that is laid,
-on the machine, upon the mount that it has. So of the dead mounts at a target those are kept that a running
-container hangs on, and the lowest, so that nothing beneath is ever seen; the others go. Which they are the
-kernel tells: a container's mount names the peer group of the one that it follows. The stack is therefore no
-higher than the number of running containers, and three.
+A container has the mount that was on top when it started. It receives a later mount only if the host stacks
+that on the container's mount. So this module keeps the dead mounts that running containers depend on, and the
+lowest, which hide the folder beneath. It removes the others. The kernel shows the dependency: a container's
+mount names the peer group of its master. The stack is therefore no higher than the number of running
+containers plus three.
 
-Works on mounts alone and never looks into a file system: all of these are dead.
+It works on mounts only and never accesses their file systems, which are dead.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from . import mounts
 from .mounts import Mount
 
 LOW: Final = 2
-"""A floor and one mount: there is nothing to take away."""
+"""The floor (`mounts.FLOOR`) and the first mount, which always stay."""
 
 
 def lower(targets: Collection[str], scratch: Path) -> None:
-    """Takes the dead mounts that no container has away from the targets, before another is laid upon them.
+    """Removes the dead mounts that no container uses from the targets, before a new one is stacked on them.
 
-    All mounts there but the floor must be dead. A container that is being started at this moment may be
-    missed: it meets errors, as at any moment at which the client is dead, and must be started again.
+    All mounts there except the floor must be dead. This may miss a container that is just starting. That
+    container gets errors, as it would whenever the client is dead, and must be restarted.
     """
     stacks = {target: stack for target in targets if len(stack := mounts.at(target)) > LOW}
     if not stacks:
@@ -40,14 +40,14 @@ def lower(targets: Collection[str], scratch: Path) -> None:
 
 
 def plan(stack: Sequence[Mount], followed: Collection[int]) -> list[Mount]:
-    """Those that stay, the lowest first."""
+    """Returns the mounts to keep, lowest first."""
     return [one for index, one in enumerate(stack) if index < LOW or one.shared in followed]
 
 
 def _rebuild(target: str, stack: Sequence[Mount], kept: Sequence[Mount], scratch: Path) -> None:
-    """Only the uppermost can be reached. So from the first that goes, all are taken away, and those that are
-    kept are held aside meanwhile: a clone is in the same peer group, so who follows it loses nothing.
-    """
+    """Reduces the stack to `kept`. Only the top mount is reachable, so this unmounts down to the lowest
+    unwanted one and parks the kept ones in `scratch` meanwhile. A clone stays in the same peer group, so
+    propagation to containers continues."""
     good = next(index for index, one in enumerate(stack) if index >= len(kept) or one != kept[index])
     held = list[Path]()
     mounts.clear(str(scratch))
@@ -62,21 +62,21 @@ def _rebuild(target: str, stack: Sequence[Mount], kept: Sequence[Mount], scratch
             mounts.detach(target)
         for place in reversed(held):
             mounts.clone(str(place), target)
-            mounts.detach(str(place))  # before anything is laid upon its group
+            mounts.detach(str(place))  # before a new mount propagates to its peer group
     finally:
         mounts.clear(str(scratch))
 
 
 def _followed(groups: Collection[int]) -> set[int]:
-    """Those of the peer groups that a mount of a container follows, in whatever namespace of the machine."""
+    """Returns the `groups` that propagate to a container's mount, in any mount namespace of the machine."""
     return {group for found in _namespaces() for group in followed(found, groups)}
 
 
 def followed(found: Sequence[Mount], groups: Collection[int]) -> set[int]:
-    """Those of `groups` that a mount of one namespace follows on its own account.
+    """Returns the `groups` that the mounts of one namespace depend on directly.
 
-    Not counted is one that lies upon another of them: it is a copy of a stack, in the machine's own
-    namespace, or in one that sees all mounts of the machine, and what is laid on top reaches it by itself.
+    Ignores a mount whose parent is also in `groups`. It belongs to a copy of the stack, in the host's
+    namespace or in one that sees all host mounts, and new mounts propagate there anyway.
     """
     copies = {one.number for one in found if not one.groups().isdisjoint(groups)}
     return {
@@ -98,4 +98,4 @@ def _namespaces() -> Iterator[list[Mount]]:
                 seen.add(namespace)
                 yield found
         except OSError:
-            continue  # it has ended
+            continue  # the process has exited

@@ -1,6 +1,6 @@
-"""How the plugin asks the holder: one line of JSON each way over a Unix socket of the machine.
+"""The protocol between plugin and holder: one line of JSON each way over a Unix socket on the host.
 
-Not gRPC: the holder shall need nothing that could be a reason to restart it.
+It avoids gRPC so that the holder has no dependency that could force a restart.
 """
 
 from __future__ import annotations
@@ -18,20 +18,20 @@ from .errors import Code, Refusal
 log = logging.getLogger(__name__)
 
 SOCKET: Final = "holder.sock"
-"""In the driver's folder of the machine."""
+"""The socket's name in the driver's folder on the host."""
 CALL_SECONDS: Final = 110
 """Less than the two minutes that the kubelet gives the plugin."""
 PING: Final = "ping"
 PING_SECONDS: Final = 4
-"""Less than a probe of the kubelet takes: it comes again and again, and would use up the plugin's workers."""
+"""Shorter than the kubelet's probe timeout. Otherwise repeated probes would use up the plugin's workers."""
 _LINE: Final = 65_536
 
 Method = Callable[..., Any]
-"""Takes the members of a request as keywords, answers with what JSON can hold. Raises Refusal."""
+"""Takes the fields of a request as keyword arguments and returns a JSON value. Raises Refusal."""
 
 
 def call(path: Path, method: str, /, **words: Any) -> Any:
-    """Raises Refusal: the holder's own, or UNAVAILABLE if it does not answer."""
+    """Calls a method of the holder. Raises the holder's Refusal, or UNAVAILABLE if it does not respond."""
     try:
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(PING_SECONDS if method == PING else CALL_SECONDS)
@@ -72,7 +72,7 @@ def _answer(method: Method, words: Mapping[str, Any]) -> dict[str, Any]:
         log.warning("refused, %s: %s", refusal.code, refusal)
         return {"code": refusal.code, "message": str(refusal)}
     except Exception as error:
-        # Not let through: the process holds mounts that pods are using.
+        # Report the error instead of raising it: this process holds mounts that pods are using.
         log.exception("%s failed", words)
         return {"code": Code.INTERNAL, "message": f"{type(error).__name__}: {error}"}
 

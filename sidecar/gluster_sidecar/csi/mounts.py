@@ -1,7 +1,7 @@
-"""What is mounted where, and mounting, by the kernel's own calls.
+"""Lists mounts, and mounts and unmounts through system calls.
 
-`mount` and `umount` look at their target first, and a look at a dead FUSE mount is an error: they
-would refuse just what is to be mended.
+The programs `mount` and `umount` inspect their target first, which fails on a dead FUSE mount. They would
+refuse exactly the mounts that need repair.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from typing import Final
 
 FUSE: Final = "fuse.glusterfs"
 FLOOR: Final = "gluster-floor"
-"""Source of the empty file system beneath every published mount; by it we know our own."""
+"""The source name of the floor: the empty file system under every published mount. It marks our targets."""
 
 _READ_ONLY: Final = 0x1
 _NOSUID, _NODEV, _NOEXEC = 0x2, 0x4, 0x8
 _HARMLESS: Final = _NOSUID | _NODEV
-"""Whoever may write to the volume as root, on any machine, would else be root on all of them: by a set-uid
-program for who has a shell there, by a device node for who runs in a container."""
+"""Without these flags, root access to the volume on one machine would give root on all of them: through a
+set-uid program from a shell, or through a device node from a container."""
 _REMOUNT: Final = 0x20
 _BIND: Final = 0x1000
 _PRIVATE: Final = 1 << 18
@@ -37,25 +37,25 @@ _libc.umount2.argtypes = [ctypes.c_char_p, ctypes.c_int]
 @dataclass(frozen=True, slots=True)
 class Mount:
     device: str
-    """Major and minor number of the file system: another FUSE process, another number."""
+    """The major and minor number of the file system. Each FUSE process has its own."""
     point: str
     read_only: bool
     kind: str
     source: str
     number: int
     parent: int
-    """Number of the mount that it lies upon."""
+    """The ID of the parent mount."""
     shared: int
-    """Peer group that it hands on to what is laid upon it; 0 for none."""
+    """The peer group to which it propagates mounts (`shared:N`); 0 for none."""
     follows: int
-    """Peer group that it takes over from what is laid upon them; 0 for none."""
+    """The peer group from which it receives mounts (`master:N`); 0 for none."""
 
     def groups(self) -> set[int]:
         return {self.shared, self.follows} - {0}
 
 
 def parse(mountinfo: str) -> list[Mount]:
-    """The text of /proc/self/mountinfo, each place's lowest mount first."""
+    """Parses /proc/self/mountinfo. At each mount point, the lowest mount comes first."""
     return [_line(line) for line in mountinfo.splitlines()]
 
 
@@ -77,7 +77,7 @@ def _line(line: str) -> Mount:
 
 
 def _plain(text: str) -> str:
-    """Without the kernel's octal numbers for blanks."""
+    """Decodes the kernel's octal escapes for whitespace."""
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), text)
 
 
@@ -98,44 +98,43 @@ def _mount(source: str, target: str, kind: str | None, flags: int, data: str | N
 
 
 def lay_floor(target: str) -> None:
-    """An empty file system that nobody can write to. Raises OSError."""
+    """Mounts an empty, read-only file system. Raises OSError."""
     flags = _READ_ONLY | _NOSUID | _NODEV | _NOEXEC
     _mount(FLOOR, target, "tmpfs", flags, "size=4k,nr_inodes=2,mode=0555")
 
 
 def lay_private(target: str) -> None:
-    """A file system in memory, and what is mounted in it is seen nowhere else. Raises OSError."""
+    """Mounts a private tmpfs, so that mounts inside it do not propagate. Raises OSError."""
     _mount(FLOOR, target, "tmpfs", _NOSUID | _NODEV | _NOEXEC, "size=64k,mode=0700")
     make_private(target)
 
 
 def make_private(target: str) -> None:
-    """What is laid upon the mount reaches no other, and the reverse. Raises OSError."""
+    """Turns off propagation to and from the mount. Raises OSError."""
     _mount("none", target, None, _PRIVATE, None)
 
 
 def harden(target: str) -> None:
-    """Set-uid programs and device nodes do nothing by this mount, nor by any that is bound from it. Raises
-    OSError."""
+    """Disables set-uid programs and device nodes on this mount and later binds of it. Raises OSError."""
     _mount("none", target, None, _REMOUNT | _BIND | _HARMLESS, None)
 
 
 def clone(source: str, target: str) -> None:
-    """Lays the uppermost mount at `source` upon `target` as well. Raises OSError."""
+    """Bind-mounts the top mount at `source` on `target`. Raises OSError."""
     _mount(source, target, None, _BIND, None)
 
 
 def bind(source: str, target: str, *, read_only: bool, scratch: Path) -> None:
-    """Shows `source` at `target`, above whatever is mounted there. Raises OSError.
+    """Bind-mounts `source` at `target`, on top of any existing mounts. Raises OSError.
 
-    A mount becomes read-only by a second call, and what other pods see of it is copied at the first:
-    so it is made read-only aside, on `scratch`, and bound from there.
+    A bind mount becomes read-only in a second call, but propagates to other pods in the first. So this makes
+    it read-only on `scratch` and binds it from there.
     """
     if not read_only:
         _mount(source, target, None, _BIND, None)
         return
     aside = str(scratch)
-    clear(aside)  # of one that was killed in the middle
+    clear(aside)  # left by a process that was killed halfway
     scratch.mkdir(parents=True, exist_ok=True)
     _mount(source, aside, None, _BIND, None)
     try:
@@ -146,20 +145,20 @@ def bind(source: str, target: str, *, read_only: bool, scratch: Path) -> None:
 
 
 def detach(target: str) -> None:
-    """Takes the uppermost mount away from the path; never waits for the file system. Raises OSError."""
+    """Unmounts the top mount at the path, without waiting for the file system. Raises OSError."""
     _call(_libc.umount2(os.fsencode(target), _DETACH | _NOFOLLOW), f"unmount of {target}")
 
 
 def clear(target: str) -> None:
-    """Takes all mounts away from the path."""
+    """Unmounts all mounts at the path."""
     while at(target):
         detach(target)
 
 
 def open_directory(root: str, path: str, *, make: bool) -> int:
-    """A descriptor of the folder `path` of `root`, to be closed by the caller. Raises OSError.
+    """Opens the folder `path` under `root`. The caller closes the descriptor. Raises OSError.
 
-    Never follows a symbolic link: whoever may write to the volume could lead it out of the volume.
+    Never follows a symbolic link, because any writer to the volume could point one outside it.
     """
     flags = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
     here = os.open(root, flags)

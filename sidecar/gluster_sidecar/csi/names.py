@@ -1,8 +1,8 @@
-"""Where the members are: their names in this pod's hosts file, and who serves the volume file now.
+"""Keeps the members' addresses in this pod's hosts file, and selects the servers for the volume file.
 
-The bricks' names resolve by cluster DNS as well, but a client must go on when DNS is slow or down, and
-find a member that moved. So the addresses come from the API as they change, as they do for the
-sidecars; when the API is down, too, the last ones known stay.
+Cluster DNS resolves the bricks' names too, but a client must keep working when DNS is slow or down, and must
+find a member that moved. So the holder watches the API for addresses, as the sidecars do. If the API is down
+too, it keeps the last known addresses.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ log = logging.getLogger(__name__)
 
 PROBE_SECONDS: Final = 2.0
 _RESOLVE_SECONDS: Final = 1.0
-"""The resolver knows no deadline: it is left behind after this."""
+"""The resolver has no timeout, so a lookup is abandoned after this extra time."""
 MOST_NAMED: Final = 8
-"""Servers named to one client: each dead one that it tries costs it 3 s or more."""
+"""The maximum number of servers given to a client. Each dead server that it tries costs 3 s or more."""
 MOST_ASKED: Final = 16
-"""Servers that one start asks whether they answer, all at once."""
+"""The maximum number of servers probed, in parallel, when a client starts."""
 _BEGIN: Final = "# gluster-client: members with a running brick"
 _END: Final = "# gluster-client: end"
 
 Objects = Callable[[], list[Object]]
-"""Raises ApiError while they are not known."""
+"""Returns the objects. Raises ApiError while they are not known."""
 
 
 def service_name(settings: Settings) -> str:
@@ -44,7 +44,7 @@ def service_name(settings: Settings) -> str:
 
 
 def addresses(pods: Iterable[Object]) -> dict[int, str]:
-    """Of each node's machine; that of the pod made last, should there be two."""
+    """Returns the address of each node's machine. If a node has two pods, the newer one wins."""
     found = [seen for item in pods if (seen := pod(item)) is not None]
     return {p.node: p.address for p in sorted(found, key=lambda p: p.created) if p.address}
 
@@ -63,14 +63,13 @@ def serving(slices: Iterable[Object]) -> list[str]:
 
 
 def stage(slices: Iterable[Object]) -> Stage | None:
-    """How to connect to them."""
+    """Returns the encryption stage that the EndpointSlices announce to clients."""
     found = ((item["metadata"].get("annotations") or {}).get(ENCRYPTION_ANNOTATION) for item in slices)
     return next((Stage(word) for word in found if word in set(Stage)), None)
 
 
 def with_service(text: str, name: str, behind: Sequence[str]) -> str:
-    """A hosts file in which `name` has the first few of these addresses; without a line for it if there are
-    none."""
+    """Returns the hosts file with `name` mapped to the first few addresses, or removed if there are none."""
     kept = [
         line for line in text.splitlines() if line not in (_BEGIN, _END) and not line.endswith(f"\t{name}")
     ]
@@ -100,12 +99,12 @@ class Names:
         self._stage: Stage | None = None
 
     def refresh(self) -> None:
-        """Brings the hosts file up to date. What is not known now stays as it was known last."""
+        """Updates the hosts file. Keeps the last known values for anything that is unknown now."""
         with self._lock:
             self._nodes = addresses(_known(self._pods)) or self._nodes
             slices = _known(self._slices)
             self._behind = serving(slices) or self._behind
-            # One without members is new, and the leader has yet to fill it.
+            # An EndpointSlice without members is new, and the leader has yet to fill it.
             self._stage = stage(slices) if serving(slices) else self._stage
             text = self._file.read_text()
             new = hosts.merged(text, {self._settings.host(n): address for n, address in self._nodes.items()})
@@ -116,20 +115,20 @@ class Names:
 
     @property
     def stage(self) -> Stage | None:
-        """How to connect to the members, as known last."""
+        """The last known encryption stage for connections to the members."""
         return self._stage
 
     def members(self) -> list[str]:
-        """Addresses of the storage machines, as known last."""
+        """Returns the last known addresses of the storage machines."""
         with self._lock:
             return sorted(self._nodes.values())
 
     def servers(self) -> list[str]:
-        """The clients' Service and some members that serve, drawn by lot so that the clients of a large
-        cluster do not all hang on the same few; those that answer now before those that do not.
+        """Returns the clients' Service and some serving members, the reachable ones first. The members are
+        random, so that the clients of a large cluster do not all depend on the same few.
 
-        Without this order a client that begins with a machine without power waits for TCP to give up,
-        for two minutes. A member that does not serve may know no volume yet, and the client would end.
+        Without this order, a client that tries a powered-off machine first waits two minutes for the TCP
+        timeout. A member that is not serving may not know the volume yet, which would make the client exit.
         """
         with self._lock:
             serving = [node for node, address in self._nodes.items() if address in self._behind]
@@ -145,7 +144,7 @@ class Names:
         return sorted(names, key=lambda name: name not in alive)
 
     def _alive(self, names: Sequence[str]) -> set[str]:
-        """Those that answer in time. One that has not answered yet to a start before is not asked again."""
+        """Returns the servers that respond in time. Reuses probes still pending from an earlier start."""
         with self._lock:
             self._asked = {name: one for name, one in self._asked.items() if not one.done()}
             for name in names:
@@ -154,7 +153,7 @@ class Names:
             asked = {name: self._asked[name] for name in names}
         wait(asked.values(), PROBE_SECONDS + _RESOLVE_SECONDS)
         for one in asked.values():
-            one.cancel()  # if it waits for a thread yet
+            one.cancel()  # if it is still queued
         return {name for name, one in asked.items() if one.done() and not one.cancelled() and one.result()}
 
 

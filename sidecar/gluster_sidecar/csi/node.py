@@ -1,6 +1,6 @@
-"""The Identity and Node services of CSI, on the protocol's messages; the holder does what they ask.
+"""The Identity and Node services of CSI. They handle the protocol's messages and delegate to the holder.
 
-Every method may be called twice: kubelet repeats what it did not hear the end of.
+Every method is idempotent, because the kubelet repeats a call whose response it missed.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ VERSION: Final = "1"
 FILE_SYSTEMS: Final = ("", "glusterfs", "fuse.glusterfs")
 
 Ask = Callable[..., Any]
-"""`ask(method, **words)` of the holder. Raises Refusal."""
+"""Calls the holder as `ask(method, **words)`. Raises Refusal."""
 
 _Mode = csi.VolumeCapability.AccessMode
 READ_ONLY_MODES: Final = (_Mode.SINGLE_NODE_READER_ONLY, _Mode.MULTI_NODE_READER_ONLY)
@@ -37,11 +37,11 @@ class Identity:
     def get_plugin_capabilities(
         self, _: csi.GetPluginCapabilitiesRequest
     ) -> csi.GetPluginCapabilitiesResponse:
-        """None: volumes are declared, not made on demand, and are the same from every machine."""
+        """Reports no capabilities: volumes are provisioned statically and are the same on every machine."""
         return csi.GetPluginCapabilitiesResponse()
 
     def probe(self, _: csi.ProbeRequest) -> csi.ProbeResponse:
-        """Ready is what can publish: with the holder of this machine."""
+        """Reports ready if this machine's holder responds, because publishing needs it."""
         answer = csi.ProbeResponse()
         try:
             self.ask(link.PING)
@@ -88,7 +88,7 @@ class Node:
         )
         self.ask("publish", target=asked.target_path, use=use.to_json())
         if pod := request.pod_of(asked.volume_context):
-            with contextlib.suppress(Refusal):  # of an older holder: that pod only gets no Events
+            with contextlib.suppress(Refusal):  # an older holder refuses: the pod just gets no Events
                 self.ask("name", target=asked.target_path, pod=pod)
         return csi.NodePublishVolumeResponse()
 
@@ -111,7 +111,7 @@ class Node:
 
 
 def unsupported(asked: object) -> Any:
-    """What a driver without staging and growth answers."""
+    """Refuses staging and expansion calls, which this driver does not implement."""
     raise Refusal(Code.UNIMPLEMENTED, f"{type(asked).__name__}: not a capability of this driver")
 
 

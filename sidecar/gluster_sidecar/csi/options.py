@@ -45,16 +45,16 @@ FLAGS: Final = (
 """Options without a value."""
 
 IGNORED: Final = ("_netdev", "defaults", "rw", "nofail", "noauto", "x-systemd.automount")
-"""Of a meaning in fstab only."""
+"""Options that matter only in fstab."""
 
 READ_ONLY: Final = "ro"
 DEFAULTS: Final[Mapping[str, str]] = {"log-level": "WARNING"}
 
 
 def normal(flags: Iterable[str]) -> tuple[tuple[str, ...], bool]:
-    """The options in one order, without repetition, and whether `ro` is among them.
+    """Returns the options sorted and deduplicated, and whether `ro` is among them.
 
-    Two volumes with equal options share a FUSE process. Raises Refusal for one that is not known.
+    Mounts of one volume with equal options share a FUSE process. Raises Refusal for an unknown option.
 
     >>> normal(["acl,entry-timeout=5", "_netdev", "ro"])
     (('acl', 'entry-timeout=5'), True)
@@ -74,7 +74,7 @@ def normal(flags: Iterable[str]) -> tuple[tuple[str, ...], bool]:
 
 
 def arguments(options: Iterable[str]) -> list[str]:
-    """Of `glusterfs`, for options as `normal` gives them."""
+    """Converts the options from `normal` to arguments of `glusterfs`."""
     given = list(options)
     names = {option.partition("=")[0] for option in given}
     defaults = [f"{name}={value}" for name, value in DEFAULTS.items() if name not in names]

@@ -1,8 +1,7 @@
-"""How long calls may wait for volumes that may hang.
+"""Limits how long calls wait for volumes that may hang.
 
-The plugin answers the kubelet with a fixed number of workers. Each that waits for a volume that hangs is
-missed by all others, so a call waits long only while there are workers to spare, and for a volume that is
-known to hang it hardly waits at all.
+The plugin serves the kubelet with a fixed number of workers, and a call to a hung volume blocks one. So a
+call gets a long timeout only while there are spare workers, and never for a volume that is known to hang.
 """
 
 from __future__ import annotations
@@ -13,12 +12,12 @@ from contextlib import contextmanager
 from typing import Final
 
 WORKERS: Final = 16
-"""Of the plugin."""
+"""The number of the plugin's worker threads."""
 WAITERS: Final = 10
-"""Calls that may wait long at the same time."""
+"""The maximum number of concurrent calls with a long timeout."""
 SHORT_SECONDS: Final = 2.0
-"""All that a call waits for a volume that is known to hang, or while too many wait already. The kubelet asks
-again, at most two minutes later."""
+"""The timeout for a volume that is known to hang, or while too many calls are waiting. The kubelet retries
+within two minutes."""
 
 
 class Patience:

@@ -1,6 +1,6 @@
-"""`python3 -m gluster_sidecar.csi.plugin`: what the kubelet of this machine talks to.
+"""`python3 -m gluster_sidecar.csi.plugin`: the CSI endpoint for this machine's kubelet.
 
-Mounts nothing and holds nothing: it may end at any moment, and no pod's file notices.
+It makes and holds no mounts, so it can exit at any time without affecting any pod's I/O.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What is published on this machine, on the machine's disk: a new holder goes on from it."""
+"""Records the published targets on the machine's disk, so that a new holder can resume."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ T = TypeVar("T")
 
 
 class Record:
-    """Target paths and what each shows. Thread-safe; every change is on disk before it returns.
+    """Maps each target path to its `Use`. Thread-safe. Every change is on disk before the method returns.
 
-    An entry that does not parse is set aside: kept in the file as it is, until its target is published or
-    unpublished. The kubelet does both all the same: mounts are known by their floor, too.
+    An entry that does not parse stays in the file unchanged until its target is published or unpublished.
+    Both operations still work, because the floor (`mounts.FLOOR`) also identifies our mounts.
     """
 
     def __init__(self, file: Path) -> None:
@@ -53,7 +53,7 @@ class Record:
             return sorted(self._aside)
 
     def put(self, target: str, use: Use) -> None:
-        """Raises OSError; then nothing has changed."""
+        """Records a target. If it raises OSError, nothing has changed."""
         with self._lock:
             self._write({**self._uses, target: use}, _without(self._aside, target))
 
@@ -77,7 +77,7 @@ def _without(entries: dict[str, T], target: str) -> dict[str, T]:
 
 
 def _read(file: Path) -> dict[str, Any]:
-    """The entries, parsed or not. A file that is no JSON object is set aside under another name."""
+    """Returns the raw entries. Renames a file that is not a JSON object and treats it as empty."""
     try:
         found = json.loads(file.read_text())
         if isinstance(found, dict):

@@ -11,11 +11,11 @@ from . import options
 from .errors import Code, Refusal, invalid
 
 VOLUME: Final = "volume"
-"""Attribute of a PersistentVolume: the GlusterFS volume; that of the stack where it is absent."""
+"""The PersistentVolume attribute that names the GlusterFS volume. The default is the stack's volume."""
 DIRECTORY: Final = "directory"
-"""Attribute: the folder of the volume to show; the whole volume where it is absent."""
+"""The attribute that names the folder to mount. The default is the whole volume."""
 MAKE_DIRECTORY: Final = "makeDirectory"
-"""Attribute: `true` makes that folder (owner root, mode 0755) where it is not there yet."""
+"""If this attribute is `true`, the driver creates a missing folder (owner root, mode 0755)."""
 ATTRIBUTES: Final = (VOLUME, DIRECTORY, MAKE_DIRECTORY)
 
 _VOLUME: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
@@ -33,12 +33,12 @@ _TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     "group": (int, type(None)),
     "pod": (str,),
 }
-"""Of the members of a Use in JSON."""
+"""The JSON types of the fields of a Use."""
 
 
 @dataclass(frozen=True, slots=True)
 class Use:
-    """What one target path shows."""
+    """Describes what is mounted at one target path."""
 
     volume_id: str
     volume: str
@@ -50,24 +50,24 @@ class Use:
     group: int | None = None
     """The pod's fsGroup."""
     pod: str = field(default="", compare=False)
-    """`NAMESPACE/NAME/UID` of who sees it; empty if not known. The plugin tells it by a call of its own:
-    a holder that is older than the plugin refuses a Use with a field that it does not know."""
+    """The pod as `NAMESPACE/NAME/UID`; empty if not known. The plugin sends it in a separate call, because an
+    older holder refuses a Use with an unknown field."""
 
     def words(self) -> str:
-        """For a person."""
+        """Returns a description for logs and error messages."""
         where = f"{self.volume}/{self.directory}".rstrip("/")
         more = ["read-only"] if self.read_only else [] if self.group is None else [f"fsGroup {self.group}"]
         how = ", ".join([self.volume_id, *more, *self.options])
         return f"{where} ({how})"
 
     def to_json(self) -> dict[str, Any]:
-        """Without what nobody asked for: a holder is often older than the plugin, and knows less."""
+        """Omits default values, because the holder is often older than the plugin and knows fewer fields."""
         usual = {field.name: field.default for field in fields(self)}
         return {name: value for name, value in asdict(self).items() if value != usual[name]}
 
     @classmethod
     def from_json(cls, found: Mapping[str, Any]) -> Use:
-        """Raises TypeError for what `to_json` did not write, Refusal for what only a newer one writes."""
+        """Reverses `to_json`. Raises TypeError for malformed input, Refusal for a newer version's fields."""
         if unknown := sorted(found.keys() - {field.name for field in fields(cls)}):
             raise Refusal(
                 Code.FAILED_PRECONDITION,
@@ -78,8 +78,8 @@ class Use:
 
     @classmethod
     def recorded(cls, found: object) -> tuple[Use, list[str]]:
-        """What a holder of any version wrote down, and the fields that this one does not know. Raises
-        Refusal for what none can have written."""
+        """Parses a record entry from any holder version. Returns the Use and the names of unknown fields.
+        Raises Refusal for a malformed entry."""
         if not isinstance(found, dict):
             raise invalid(f"not an object: {found!r}")
         known = {field.name for field in fields(cls)}
@@ -101,7 +101,7 @@ class Use:
 
 
 def pod_of(attributes: Mapping[str, str]) -> str:
-    """As `Use.pod`, from what Kubernetes adds to the attributes; empty if it does not.
+    """Returns `Use.pod` from the attributes that Kubernetes adds; empty if they are missing.
 
     >>> pod_of({f"csi.storage.k8s.io/pod.{key}": key for key in ("namespace", "name", "uid")})
     'namespace/name/uid'
@@ -119,8 +119,8 @@ def read(
     default_volume: str,
     group: str = "",
 ) -> Use:
-    """Raises Refusal with the attribute, its value and what would do."""
-    own = {key: value for key, value in attributes.items() if "/" not in key}  # Kubernetes adds some with
+    """Validates a request. Raises Refusal that names the attribute, its value and what is allowed."""
+    own = {key: value for key, value in attributes.items() if "/" not in key}  # Kubernetes' keys have a /
     for key in sorted(own.keys() - set(ATTRIBUTES)):
         raise invalid(f"volumeAttributes: {key} is not known; known are {', '.join(ATTRIBUTES)}")
     volume = own.get(VOLUME) or default_volume

@@ -23,7 +23,7 @@ NODE: Final = "csi.v1.Node"
 REGISTRATION: Final = "pluginregistration.Registration"
 
 Method = tuple[Any, Callable[[Any], Any]]
-"""The request's class and who answers it."""
+"""The request's class and its handler."""
 
 
 def csi_services(identity: Identity, node: Node) -> dict[str, dict[str, Method]]:
@@ -49,7 +49,8 @@ def csi_services(identity: Identity, node: Node) -> dict[str, dict[str, Method]]
 def registration_services(
     name: str, endpoint: str, heard: Callable[[bool, str], None]
 ) -> dict[str, dict[str, Method]]:
-    """What the kubelet asks of a socket in its registry: who are you, and where; then, how it went."""
+    """Returns the service through which the kubelet reads the driver's name and endpoint, and then reports
+    the result of the registration."""
     info = registration.PluginInfo(
         type="CSIPlugin", name=name, endpoint=endpoint, supported_versions=["1.0.0"]
     )
@@ -67,7 +68,7 @@ def registration_services(
 
 
 def server(path: Path, services: Mapping[str, Mapping[str, Method]]) -> grpc.Server:
-    """Serves at `path` until `stop`. Raises OSError or RuntimeError if that cannot be."""
+    """Starts a server at `path`, which runs until `stop`. Raises OSError or RuntimeError on failure."""
     path.parent.mkdir(parents=True, exist_ok=True)
     path.unlink(missing_ok=True)  # left by a predecessor; the kubelet takes note of the new one
     made = grpc.server(ThreadPoolExecutor(max_workers=WORKERS, thread_name_prefix=path.name))

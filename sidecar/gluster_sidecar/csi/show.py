@@ -1,8 +1,8 @@
-"""`python3 -m gluster_sidecar.csi.show`: shows folders of a client's mount at targets.
+"""`python3 -m gluster_sidecar.csi.show`: bind-mounts folders of a client's mount at targets.
 
-A process of its own, for all that looks into a mount may hang, and a thread that hangs there keeps its locks
-and is never lost again. This one is killed when its time is over; from then on it does nothing more, even if
-the volume answers later.
+It is a separate process because any access to a mount may hang, and a hung thread keeps its locks and cannot
+be killed. This process is killed at its timeout. After that it does nothing, even if the volume responds
+later.
 """
 
 from __future__ import annotations
@@ -23,22 +23,22 @@ from .errors import Code, Refusal
 from .request import Use
 
 AT_ONCE: Final = 100
-"""Targets that one process is told, for what can be said to a program is limited."""
+"""The maximum number of targets per process, because the length of a command line is limited."""
 
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """What came of one target."""
+    """The result for one target."""
 
     refusal: Refusal | None = None
     note: str = ""
-    """What a person should know although it is mounted."""
+    """A warning for the operator about a mount that succeeded."""
 
 
 def ask(
     place: Path, uses: Mapping[str, Use], without_floor: Sequence[str], seconds: float, lock: Path
 ) -> dict[str, Shown]:
-    """Shows `uses` of the client that is mounted at `place`, by target. Raises filesystem.Silent."""
+    """Mounts `uses`, keyed by target, from the client's mount at `place`. Raises filesystem.Silent."""
     end = time.monotonic() + seconds
     shown: dict[str, Shown] = {}
     for first in range(0, len(uses), AT_ONCE):
@@ -111,7 +111,7 @@ def _open(place: Path, use: Use) -> int:
 
 
 def _give(folder: int, use: Use) -> str:
-    """Gives the folder to the pod's fsGroup, if it is nobody's yet. A note if it is somebody else's."""
+    """Assigns an unassigned folder to the pod's fsGroup. Returns a warning if another group owns it."""
     if use.group is None or use.read_only:
         return ""
     try:

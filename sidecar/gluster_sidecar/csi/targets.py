@@ -1,12 +1,12 @@
-"""The paths at which pods see volumes: what is recorded of each, and what is mounted there.
+"""Manages the target paths at which pods see volumes: their records and their mounts.
 
 Three laws:
-1. A pod never meets the bare folder beneath: every target first gets a floor, an empty file system that
-   nobody can write to, and the floor goes only when the target is unpublished.
-2. A mount that a running container hangs on is never taken away, dead as it may be, before its target is
-   unpublished. A new one is laid upon it: that is what reaches the container (with HostToContainer). Dead
-   ones that nobody hangs on go (`layers`).
-3. Unpublishing a target never looks at the file system and never deletes what is in a folder.
+1. A pod never sees the host folder beneath. Every target first gets a floor: an empty, read-only file system
+   that stays until the target is unpublished.
+2. A mount that a running container depends on stays until its target is unpublished, even if it is dead. A
+   new mount is stacked on it and so propagates to the container (with HostToContainer). `layers` removes
+   unused dead mounts.
+3. Unpublishing a target never accesses the volume and never deletes the contents of a folder.
 """
 
 from __future__ import annotations
@@ -32,12 +32,12 @@ from .request import Use
 log = logging.getLogger(__name__)
 
 PUBLISHED: Final = r"pods/[^/]+/volumes/kubernetes\.io~csi/[^/]+/[^/]+"
-"""Where the kubelet publishes CSI volumes, below its folder. Its keys and the pods' Secrets are there,
-too."""
+"""The paths at which the kubelet publishes CSI volumes, relative to its folder. That folder also holds its
+keys and the pods' Secrets."""
 
 
 class Targets:
-    """Thread-safe. `folder`: the kubelet's. `remounted`: called for each that is shown again."""
+    """Thread-safe. `folder` is the kubelet's folder. `remounted` is called for each remounted target."""
 
     def __init__(self, record: Record, folder: str, remounted: Callable[[Use], None]) -> None:
         self.record = record
@@ -48,7 +48,7 @@ class Targets:
 
     @contextmanager
     def alone(self, target: str, seconds: float = 0.0) -> Iterator[None]:
-        """One call at a time for one target, waited for so long. Raises Refusal."""
+        """Validates and locks a target, waiting up to `seconds` for the lock. Raises Refusal."""
         if not re.fullmatch(re.escape(self._folder) + PUBLISHED, target) or {".", ".."} & {
             *target.split("/")
         }:
@@ -66,13 +66,12 @@ class Targets:
                 self._freed.notify_all()
 
     def of(self, key: str) -> dict[str, Use]:
-        """Of the client with this key."""
+        """Returns the targets of the client with this key."""
         return {target: use for target, use in self.record.all().items() if client_key(use) == key}
 
     def show(self, client: Client, uses: Mapping[str, Use], seconds: float) -> dict[str, Refusal]:
-        """Lays the client's mount upon what is at the targets, unless it is there already; what is wrong
-        with those where it cannot be. The caller holds the client's lock. Raises Refusal for all of them.
-        """
+        """Stacks the client's mount on each target that lacks it, and returns the errors by target. The
+        caller holds the client's lock. Raises Refusal for a failure that affects all targets."""
         device = client.device()
         there = {target: mounts.at(target) for target in uses}
         wanted = {t: use for t, use in uses.items() if not there[t] or there[t][-1].device != device}
@@ -101,11 +100,11 @@ class Targets:
         return refused
 
     def show_again(self, client: Client, seconds: float) -> bool:
-        """Lays the client's mount upon all of its targets; whether that is done. Raises Refusal."""
+        """Remounts all of the client's targets, and returns whether that succeeded. Raises Refusal."""
         with contextlib.ExitStack() as held:
             uses = dict[str, Use]()
             for target in self.of(client.key):
-                # One that is being unpublished, or published: whoever does it sees to it.
+                # Skip a target that is being published or unpublished: that call handles it.
                 with contextlib.suppress(Refusal):
                     held.enter_context(self.alone(target))
                     use = self.record.get(target)
@@ -117,7 +116,7 @@ class Targets:
         return not refused
 
     def clear(self, target: str) -> None:
-        """Takes away all that is at the target. Raises OSError for what is in the folder."""
+        """Unmounts, removes and forgets the target. Raises OSError if its folder is not empty."""
         mounts.clear(target)
         with contextlib.suppress(FileNotFoundError):
             os.rmdir(target)
@@ -125,7 +124,7 @@ class Targets:
 
 
 def client_key(use: Use) -> str:
-    """Of the FUSE process that serves it: pods share one where volume and options are the same."""
+    """Returns the key of the FUSE process. Pods with the same volume and options share one."""
     return hashlib.sha256("\0".join([use.volume, *use.options]).encode()).hexdigest()[:12]
 
 

@@ -1,4 +1,4 @@
-"""What the pods of this machine are told of their volume, by Events."""
+"""Reports the state of the volume as Events on this machine's pods."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .record import Record
 from .request import Use
 
 FEW_PODS: Final = 10
-"""On a machine with more pods that use the volume, only their claims are told of its state."""
+"""If more pods than this use the volume on a machine, only their claims get Events about its state."""
 REMOUNTED: Final = (
     "the client of volume {} on this machine ended, and the volume is mounted again: files that were open"
     " stay broken, and a container whose mount has no `mountPropagation: HostToContainer` must be restarted"
@@ -22,7 +22,7 @@ REMOUNTED: Final = (
 
 
 class Told:
-    """`slices`: the clients' EndpointSlice, as last seen; raises ApiError while that is not known."""
+    """`slices` returns the clients' last seen EndpointSlice, or raises ApiError while it is not known."""
 
     def __init__(
         self, record: Record, outbox: Outbox, slices: Callable[[], Iterable[dict[str, Any]]]
@@ -34,8 +34,8 @@ class Told:
         self._put(use.pod, "StorageRemounted", REMOUNTED.format(use.volume), warning=True)
 
     def refresh(self) -> None:
-        """Tells what the leader says, if that has changed since the last call. The first only notes it: the
-        holder before this one has told it."""
+        """Emits Events if the state that the leader reports has changed. The first call only records the
+        state, because the previous holder has already reported it."""
         try:
             found = [item["metadata"].get("annotations") or {} for item in self._slices()]
         except ApiError:
@@ -52,6 +52,6 @@ class Told:
             self._put(pod, reason, message, warning=self._state != DataState.WELL)
 
     def _put(self, pod: str, reason: str, message: str, *, warning: bool) -> None:
-        if pod.count("/") == 2:  # known, and written by a version that has it so
+        if pod.count("/") == 2:  # the pod is known, and recorded in this format
             namespace, name, uid = pod.split("/")
             self._outbox.put(Event("Pod", namespace, name, uid, reason, message, warning=warning))

@@ -1,1 +1,1 @@
-"""Keeps glusterd on the disk of one node, and tells the sidecar what only its container can see."""
+"""Runs glusterd on a node's disk, and reports to the sidecar what only glusterd's container can see."""

@@ -1,11 +1,11 @@
 """`python3 -m gluster_sidecar.daemon`: starts glusterd on the node's disk and keeps it running.
 
-Runs under a reaping init (tini): glusterd does not reap, and a killed brick that stays a zombie
-looks alive to it (facts/gluster). glusterd's state and the brick are on the same disk. What it
-checks before glusterd may write anything:
-- the disk is a mount of its own (law 6: a missing mount is a stop, not an empty brick);
-- the disk is this node's and no other's, by a note left on it the first time.
-What it does when glusterd cannot start with what it left itself: `state`.
+Runs under a reaping init (tini): glusterd does not reap, and a killed brick that stays a zombie looks alive
+to it (facts/gluster). glusterd's state and the brick are on the same disk. Before glusterd may write
+anything, the daemon checks that:
+- the disk is a separate mount (law 6: a missing mount is a stop, not an empty brick);
+- the disk belongs to this node, according to a file written on first use.
+`glusterd_files` repairs state that keeps glusterd from starting.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ def main() -> int:
         durable, own_host = Durable(disk, life()), settings.host(identity.node)
         if unclean := durable.unclean():
             latest = remove_half_made(disk, unclean.since)
-            # An arbiter has no contents, so it is not right where the others can be.
+            # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
             unclean = replace(unclean, latest=latest if has_contents else 0)
     except SettingsError as error:
@@ -81,7 +81,7 @@ def main() -> int:
             print(f"gluster daemon: {problem}", file=sys.stderr)
         return 2
     except (SidecarError, OSError) as error:
-        # Kept until the next start of this container, so that the sidecar can say it too.
+        # Kept until this container restarts, so that the sidecar can report it too.
         note.parent.mkdir(exist_ok=True)
         note.write_text(str(error))
         print(f"gluster daemon: {error}", file=sys.stderr)
@@ -89,10 +89,10 @@ def main() -> int:
     note.unlink(missing_ok=True)
     CONFIGURATION.write_text(configuration())
     put(Path(UNCLEAN_FILE), json.dumps(encode(unclean)))
-    if unclean:  # the word that an earlier start was given, if the machine kept it
+    if unclean:  # discard the permission for an earlier start, if the file survived
         Path(START_FILE).unlink(missing_ok=True)
     marker = Marker(disk, settings.volume_name)
-    # Already now: copies that lost power together wait for each other.
+    # Start before glusterd, because copies that lost power together wait for each other's marks.
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     said = await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     if unclean and (right := str(said.get(RIGHT_BRICKS) or "").split()):
@@ -120,7 +120,7 @@ def main() -> int:
     teller = evidence.Teller(lambda: service.running_bricks(service.parts()))
     progress = healers.Progress(lambda: teller.oldest)
     watcher = service.Watcher(running.parts, probe, exposed=lambda: gate.wrong, stuck_healers=progress.see)
-    # Each beside glusterd: a disk that hangs must not keep it from being supervised.
+    # Each runs in its own thread, so that a hung disk does not block the supervision of glusterd.
     keep_on("what serves", watcher.run, stop, watcher.take_back)
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
     keep_on("what the bricks blame", teller.run, stop, lambda: teller.file.unlink(missing_ok=True))

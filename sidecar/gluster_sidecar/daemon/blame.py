@@ -1,13 +1,12 @@
-"""Tells GlusterFS that other copies lack what this one has: the marks of a write that never reached them.
+"""Makes this copy blame others, by setting the marks of a write that never reached them.
 
-GlusterFS heals what its own marks name, and a difference that came without a mark stays for ever. So
-`kubectl gluster scrub` runs this in the container `glusterd` of a node whose copy of an entry is right:
+GlusterFS heals only marked entries, so an unmarked difference stays forever. `kubectl gluster scrub`
+therefore runs this in the `glusterd` container of a node that has the good copy of an entry:
 
     python3 -m gluster_sidecar.daemon.blame VOLUME BRICK PATH OPERATION OTHER_BRICK...
 
-OPERATION is `contents`, `attributes` or `names`, which is about the names in a folder. It prints `Done` as
-JSON. The marks are those of `daemon.evidence`; GlusterFS's guide to resolve split-brains sets them by hand,
-too.
+OPERATION is `contents`, `attributes` or `names` (the names in a folder). It prints `Done` as JSON.
+`daemon.evidence` describes the marks; GlusterFS's guide to resolving split-brain also sets them by hand.
 """
 
 from __future__ import annotations
@@ -31,8 +30,8 @@ from .glusterd_files import clients
 from .own_disk import STATE
 
 COUNTERS: Final = struct.Struct(">3I")
-"""Operations that another copy lacks: of data, of metadata, of entries. On a folder the first says that all
-its names are to be compared, not only those that were noted (`afr_need_full_heal`)."""
+"""The numbers of data, metadata and entry operations that another copy lacks. On a folder, the first makes
+AFR compare all names, not only the recorded ones (`afr_need_full_heal`)."""
 Counters = tuple[int, int, int]
 LACKS: Final[dict[str, Counters]] = {"contents": (1, 1, 0), "attributes": (0, 1, 0), "names": (1, 0, 1)}
 
@@ -40,13 +39,13 @@ LACKS: Final[dict[str, Counters]] = {"contents": (1, 1, 0), "attributes": (0, 1,
 @dataclass(frozen=True, slots=True)
 class Done:
     error: str = ""
-    """Why it is not."""
+    """The reason for a failure; empty on success."""
 
 
 def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:
-    """Marks that the copies of these clients lack so many operations on an entry, and lists it to be healed.
+    """Marks that the copies with these client names lack operations on an entry, and indexes it for healing.
 
-    The marks come first: the heal daemon takes an entry without any off the list. Raises OSError.
+    Sets the marks first, because the heal daemon drops an unmarked entry from the index. Raises OSError.
     """
     for name in names:
         _mark(f"{brick}{path}", MARK + name, lacks)
@@ -54,8 +53,8 @@ def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:
 
 
 def make_dirty(brick: str, path: str, operations: Counters) -> None:
-    """Marks an entry as one with operations that may not have reached all copies. GlusterFS gives all copies
-    of such a folder the names of each, and all copies of such a file the newest contents.
+    """Marks an entry as dirty: some operations may not have reached all copies. GlusterFS then merges the
+    names in a folder, or gives all copies of a file the newest contents.
 
     Raises OSError.
     """
@@ -64,7 +63,7 @@ def make_dirty(brick: str, path: str, operations: Counters) -> None:
 
 
 def clear_dirty(brick: str, path: str) -> None:
-    """Only on a brick that does not run: a client counts on this mark. Raises OSError."""
+    """Clears the dirty mark. The brick must be stopped, because clients rely on the mark. Raises OSError."""
     if any(_counters(f"{brick}{path}", DIRTY)):
         os.setxattr(f"{brick}{path}", DIRTY, COUNTERS.pack(0, 0, 0), follow_symlinks=False)
 
@@ -84,7 +83,7 @@ def _list(brick: str, path: str, folder: str) -> None:
     index = Path(brick, folder)
     index.mkdir(parents=True, exist_ok=True)
     listed = index / str(uuid.UUID(bytes=os.getxattr(f"{brick}{path}", GFID, follow_symlinks=False)))
-    if not listed.exists():  # all are links of one file, as the brick itself makes them
+    if not listed.exists():  # index entries are hard links to one file, as the brick creates them
         base = min(index.glob(f"{index.name}-*"), default=index / f"{index.name}-{uuid.uuid4()}")
         base.touch()
         listed.hardlink_to(base)
@@ -98,7 +97,7 @@ def _counters(entry: str, mark: str) -> Counters:
 
 
 def names_of(volume: str, bricks: Sequence[str], state: Path = STATE) -> list[str]:
-    """Of the clients of these bricks, by which copies mark one another. Raises ActionError."""
+    """Returns the client names that identify these bricks in marks. Raises ActionError."""
     known = clients(state, volume)
     if unknown := [brick for brick in bricks if brick not in known]:
         raise ActionError(f"{', '.join(unknown)} is not in volume {volume}")

@@ -1,5 +1,5 @@
-"""Where a cluster refuses connections that are not encrypted, its nodes do so from their start on, also while
-the sidecar cannot reach Kubernetes, where the keys are."""
+"""If the cluster requires encryption, makes a node refuse unencrypted connections from startup, even while
+the sidecar cannot fetch the keys from Kubernetes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ LOOK_SECONDS: Final = 5.0
 
 
 class Closed:
-    """`disk`: the node's, where a file stands for it. No key is ever there."""
+    """Records in a marker file on the node's `disk` that encryption is required. Never stores a key there."""
 
     def __init__(self, disk: Path, folder: Path = Path(ENCRYPTION_FOLDER)) -> None:
         self._note, self._folder = disk / "gluster-encrypted", folder
@@ -26,7 +26,7 @@ class Closed:
             put_secret(self._folder / "stage", str(Stage.REQUIRED))
 
     def run(self, stop: threading.Event) -> None:
-        """Keeps the file as it should be."""
+        """Creates or removes the marker file to match the stage."""
         while not stop.wait(LOOK_SECONDS):
             required = stage_in(self._folder) is Stage.REQUIRED
             if required and not self._note.exists():

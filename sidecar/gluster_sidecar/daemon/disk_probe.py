@@ -1,4 +1,4 @@
-"""Whether a disk takes writes: it is tried. A disk that hangs keeps whoever writes to it for that long."""
+"""Tests whether a disk accepts writes by writing to it. A hung disk blocks the writer until it recovers."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from typing import Final
 DISK_SECONDS: Final = 30.0
 """How long the disk may take for one synced write."""
 WRITE_SECONDS: Final = 10.0
-"""Between two such writes."""
+"""The interval between test writes."""
 DISK_ERRORS: Final = (errno.EIO, errno.EUCLEAN, errno.EREMOTEIO, errno.ENODEV, errno.ENXIO, errno.ETIMEDOUT)
 
 
 @dataclass(slots=True)
 class DiskProbe:
-    """Writes and syncs a few bytes again and again, in a thread that may hang in it."""
+    """Repeatedly writes and syncs a few bytes, in a thread that may hang."""
 
     file: Path
     clock: Callable[[], float] = time.monotonic
     _since: float | None = None
     _last_error: str = ""
     _error: str = ""
-    """Of the last two writes; one alone may be an accident."""
+    """Set only if the last two writes failed, because a single failure may be transient."""
 
     def run(self, stop: threading.Event) -> None:
         while not stop.is_set():
@@ -36,14 +36,14 @@ class DiskProbe:
             try:
                 self.write()
             except OSError as error:
-                if error.errno in DISK_ERRORS:  # a full or read-only disk is seen and told elsewhere
+                if error.errno in DISK_ERRORS:  # a full or read-only disk is reported elsewhere
                     self._last_error = f"the disk refuses synced writes: {error.strerror}"
             self._error = self._last_error if before else ""
             self._since = None
             stop.wait(WRITE_SECONDS)
 
     def write(self) -> None:
-        """Over the same bytes, so that it takes no room and no journal."""
+        """Overwrites the same bytes, so that the write needs no space and no journal entry."""
         handle = os.open(self.file, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
         try:
             os.pwrite(handle, b"written to see whether this disk takes writes\n", 0)
@@ -52,7 +52,7 @@ class DiskProbe:
             os.close(handle)
 
     def wrong(self) -> str:
-        """Why it takes no writes; empty if it does, as far as is known."""
+        """Returns why the disk accepts no writes, or an empty string if no problem is known."""
         since = self._since
         if since is not None and self.clock() - since > DISK_SECONDS:
             return f"the disk has not taken a synced write for {DISK_SECONDS:.0f} s"

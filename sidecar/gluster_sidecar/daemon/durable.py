@@ -1,8 +1,9 @@
-"""What a power cut can no longer undo: noted on the disk all the time, so that the next start knows (law 12).
+"""Records on the disk up to when its data is safe from a power cut, for the next start to read (law 12).
 
-A copy that loses power lacks what was acknowledged and not yet on its disk, and no mark of GlusterFS tells of
-it. So the daemon syncs the disk every `EVERY_SECONDS` and notes when. A start that finds no word of a clean
-stop tells the sidecar since when changes may be missing, and waits until other copies have marked them.
+A copy that loses power lacks the changes that were acknowledged but not yet on disk, and GlusterFS has no
+mark for them. So the daemon syncs the disk every `EVERY_SECONDS` and records the time. If it starts and finds
+no record of a clean stop, it reports to the sidecar since when changes may be missing, and waits until other
+copies have marked them.
 """
 
 from __future__ import annotations
@@ -27,11 +28,12 @@ log = logging.getLogger(__name__)
 
 EVERY_SECONDS: Final = 30.0
 NOTE: Final = "gluster-durable.json"
-"""At the root of the disk."""
+"""A file at the root of the disk."""
 
 
 def life(file: Path = Path(LIFE_FILE)) -> str:
-    """Another word after each power cut: it is kept in memory, which the containers of a pod share."""
+    """Returns a token that changes with each power cut: it lives in memory that the pod's containers
+    share."""
     if not file.exists():
         put(file, secrets.token_hex(4))
     return file.read_text()
@@ -44,7 +46,7 @@ class Durable:
     _syncs: bool = field(default=False, init=False)
 
     def unclean(self) -> Unclean | None:
-        """Since when changes may be missing on this disk; None if it was left in order, or is new."""
+        """Returns since when changes may be missing on this disk; None after a clean stop or if it is new."""
         try:
             said = json.loads((self.disk / NOTE).read_text())
             if said["clean"] or said["life"] == self.life:
@@ -57,7 +59,7 @@ class Durable:
             return Unclean(self.life, 0)
 
     def run(self, stop: threading.Event) -> None:
-        """From the start of glusterd on: until then the note of before must stand."""
+        """Syncs periodically. Start it with glusterd: until then the previous record must stay."""
         self._syncs = True
         while not stop.is_set():
             try:
@@ -67,21 +69,21 @@ class Durable:
             stop.wait(EVERY_SECONDS)
 
     def note(self, *, clean: bool = False) -> None:
-        """Syncs the disk, and notes when. `clean`: nothing writes to it any more. Raises SidecarError or
-        OSError."""
+        """Syncs the disk and records the time. `clean` means that all writers have stopped. Raises
+        SidecarError or OSError."""
         until = time.time()  # noqa: TID251
         sync(self.disk)
         draft = (self.disk / NOTE).with_suffix(".new")
         with draft.open("w") as file:
             json.dump({"life": self.life, "until": until, "clean": clean}, file)
             file.flush()
-            os.fsync(file.fileno())  # else the cut may leave an empty file under the name of the last one
+            os.fsync(file.fileno())  # or a power cut may replace the last record with an empty file
         draft.rename(self.disk / NOTE)
         if clean:
             sync(self.disk)
 
     def end(self) -> None:
-        """After the bricks have ended."""
+        """Records a clean stop. Call it after the bricks have exited."""
         if self._syncs:
             try:
                 self.note(clean=True)

@@ -1,10 +1,10 @@
-"""Which bricks a brick blames: the evidence of law 3, read where it is written.
+"""Reads from a brick's disk which other bricks it blames: the evidence of law 3.
 
-AFR marks on each copy of an entry which other copies lack something (`trusted.afr.<client>`: three counters
-of 32 bits, of data, metadata and entry operations), and keeps the entry in the brick's own index until all is
-healed (doc/developer-guide/afr-self-heal-daemon.md of GlusterFS). To read that costs nobody else anything,
-and it survives the restart of whatever reads it. Only the container of glusterd may read the attributes; so
-its daemon reads them into a file for the sidecar, which knows which brick a client's name stands for.
+AFR marks on each copy of an entry which other copies lack something (`trusted.afr.<client>`: three 32-bit
+counters, for data, metadata and entry operations), and keeps the entry in the brick's index until it is
+healed (doc/developer-guide/afr-self-heal-daemon.md of GlusterFS). Reading the marks puts no load on other
+nodes, and they survive a restart of the reader. Only glusterd's container may read the attributes. So the
+daemon writes the result to a file for the sidecar, which maps client names to bricks.
 """
 
 from __future__ import annotations
@@ -30,24 +30,24 @@ from gluster_sidecar.world.run_files import BLAMES_FILE, put
 log = logging.getLogger(__name__)
 
 DIRTY: Final = "trusted.afr.dirty"
-"""Of an operation that is under way, or was when power went: it blames nobody."""
+"""Marks an operation that is in flight, or was at a power cut. It blames no copy."""
 INDEX: Final = ".glusterfs/indices/xattrop"
 DIRTY_INDEX: Final = ".glusterfs/indices/dirty"
 REST: Final = 20
-"""A scan is followed by a rest so many times as long, so that it takes at most 5 % of a core."""
+"""The pause after a scan is this many times its CPU time, so that scans use at most 5 % of a core."""
 LEAST_REST: Final = 1.0
 MOST_REST: Final = 60.0
 """Seconds. A brick that was restarted waits for the next scan."""
 ABANDONED_SECONDS: Final = 15.0
-"""An operation marks its entry as dirty first, and takes that back within a second or two of its end. One
-that nobody has touched for so long was left by a client that died, and nobody knows which copies have it."""
+"""An operation marks its entry dirty first, and clears the mark within a second or two of finishing. A dirty
+entry untouched for this long was left by a dead client, and it is unknown which copies have the change."""
 ANYBODY: Final = "*"
-"""Blamed by entries that were left dirty."""
+"""The placeholder client name that abandoned dirty entries blame."""
 
 MOST_ENTRIES: Final = 10_000
 NAMED: Final = 3
 LASTING_SECONDS: Final = 120.0
-"""Entries that blame others for so long are named; most are healed within seconds."""
+"""Entries that blame others for this long are reported by path. Most are healed within seconds."""
 
 GetAttributes = Callable[[str], Mapping[str, bytes]]
 Volfile = Callable[[str], str]
@@ -55,10 +55,10 @@ Volfile = Callable[[str], str]
 
 
 def attributes(path: str) -> dict[str, bytes]:
-    """AFR's marks on the entry with that handle. Raises OSError.
+    """Returns AFR's marks on the entry with that handle. Raises OSError.
 
-    The handle of a directory is a link that leads to it. That of a symbolic link is the link itself, which
-    leads to wherever its owner likes.
+    The handle of a directory is a symbolic link to it. The handle of a symbolic link is the link itself,
+    which may point anywhere.
     """
     names = os.listxattr(path, follow_symlinks=False)
     if follow := GFID not in names:
@@ -69,22 +69,22 @@ def attributes(path: str) -> dict[str, bytes]:
 
 @dataclass(frozen=True, slots=True)
 class Scan:
-    """What the marks on the entries in a brick's index say."""
+    """A summary of the marks on the entries in a brick's index."""
 
     blamed: frozenset[str] = frozenset()
     """Names of the clients (`data-client-1`) that they blame."""
     entries: frozenset[str] = frozenset()
-    """Handles of entries that blame anybody."""
+    """GFIDs of the entries that blame any copy."""
 
 
 def scan(brick: str, read: GetAttributes = attributes, most: int = MOST_ENTRIES) -> Scan | None:
-    """None if the index cannot be read to its end. `most`: of `Scan.entries`."""
+    """Scans the brick's index; None if it cannot be read completely. `most` limits `Scan.entries`."""
     blamed, blaming = set[str](), set[str]()
     try:
         with os.scandir(f"{brick}/{INDEX}") as entries:
             for entry in entries:
                 gfid = entry.name
-                if gfid.startswith("xattrop-"):  # the file that all entries are links of
+                if gfid.startswith("xattrop-"):  # the base file that all entries link to
                     continue
                 try:
                     found = read(handle_of(brick, gfid))
@@ -106,7 +106,7 @@ def scan(brick: str, read: GetAttributes = attributes, most: int = MOST_ENTRIES)
 
 
 def _left_dirty(brick: str) -> bool:
-    """An entry is marked as dirty, and nobody is at work on it: each operation changes its inode."""
+    """Whether a dirty entry is abandoned, judging by its ctime, which every operation updates."""
     try:
         names = os.listdir(f"{brick}/{DIRTY_INDEX}")
     except OSError:
@@ -127,14 +127,14 @@ def _left_dirty(brick: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """What the daemon told last."""
+    """The daemon's latest report."""
 
     scanned: float
     """When the scan began, in seconds of `now`."""
     blamed: Mapping[str, tuple[str, frozenset[str]]]
     """By the path of a brick that runs and could be scanned: its process, and the clients it blames."""
     unhealed: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    """By the same: a few entries by path that have blamed others for `LASTING_SECONDS`."""
+    """By brick path: the paths of a few entries that have blamed others for `LASTING_SECONDS`."""
     oldest: float | None = None
     """Seconds that the oldest entry on any brick has blamed others; None: there is none."""
 
@@ -144,7 +144,7 @@ class Teller:
     """The daemon's half: scans the bricks that run, and writes what it found."""
 
     bricks: Callable[[], Iterable[str]]
-    """`PROCESS PATH` of each that runs."""
+    """Returns `PROCESS PATH` for each running brick."""
     file: Path = Path(BLAMES_FILE)
     clock: Callable[[], float] = now
     oldest: float | None = None
@@ -162,7 +162,7 @@ class Teller:
             stop.wait(min(max(LEAST_REST, REST * (time.thread_time() - began)), MOST_REST))
 
     def tell(self) -> None:
-        """Writes what `Told` holds, of each brick that could be scanned."""
+        """Writes the fields of `Told` for each brick that could be scanned."""
         began, found = self.clock(), dict[str, tuple[str, list[str]]]()
         unhealed = dict[str, list[str]]()
         for line in self.bricks():
@@ -183,7 +183,7 @@ class Teller:
 
 
 def parse_told(text: str) -> Told | None:
-    """None if the daemon has not told yet."""
+    """Returns None if the daemon has not reported yet."""
     if not text:
         return None
     told = json.loads(text)
@@ -196,7 +196,7 @@ def parse_told(text: str) -> Told | None:
 
 
 def clients(volfile: str) -> dict[str, str]:
-    """Bricks (`host:path`) by the names that clients have for them, of a client's volume file."""
+    """Parses a client volume file into bricks (`host:path`) by client name."""
     found, name, options = dict[str, str](), "", dict[str, str]()
     for line in volfile.splitlines():
         match line.split():
@@ -211,13 +211,13 @@ def clients(volfile: str) -> dict[str, str]:
 
 @dataclass(slots=True)
 class Names:
-    """The names of clients in the volume as it is; asked again when its bricks are others."""
+    """Caches the volume's client names, and fetches them again when its bricks change."""
 
     _of: list[str] = field(default_factory=list)
     _known: Mapping[str, str] = field(default_factory=dict)
 
     def of(self, volume: Volume, volfile: Volfile) -> Mapping[str, str]:
-        """Bricks by client; empty while glusterd does not say."""
+        """Returns bricks by client name; empty while glusterd does not report them."""
         bricks = [brick.id for brick in volume.bricks]
         if bricks != self._of:
             try:
@@ -226,25 +226,25 @@ class Names:
                 log.info("the clients' names are not known yet: %s", error)
                 return {}
             if set(known.values()) != set(bricks):
-                return {}  # changed between the two questions
+                return {}  # the volume changed between the two queries
             self._of, self._known = bricks, known
         return self._known
 
 
 @dataclass(slots=True)
 class Blames:
-    """The sidecar's half: what this node's brick says of the others of its set."""
+    """The sidecar's half: determines which other bricks of its set this node's brick blames."""
 
     _names: Names = field(default_factory=Names)
     _met: dict[str, tuple[str, float]] = field(default_factory=dict)
-    """Of the other bricks: their process, and when this sidecar first knew of it (`now`)."""
+    """By brick of the set: its process, and when this sidecar first saw that process (`now`)."""
 
     def of(self, cluster: Cluster, told: Told | None, volfile: Volfile) -> dict[str, Blame] | None:
-        """By other brick; none for one of which it is not known, and None while the brick does not run: what
-        it said last stands.
+        """Returns the blame for each other brick, omitting unknown ones. Returns None while this brick is
+        down: its last report then stands.
 
-        Clear is said only of a scan that began when the other's process was known to run: one that has just
-        come back is judged by what is on the disk now, not by what was there when it went.
+        Only a scan that began after the other brick's process was known to run can clear that brick. So a
+        brick that has just returned is judged by the current marks, not by those from when it went down.
         """
         volume = cluster.pool.volume if cluster.pool else None
         mine = volume.bricks_of(cluster.host(cluster.me)) if volume and not cluster.outcast else ()
@@ -266,7 +266,7 @@ class Blames:
             if other == mine[0] or other.id not in clients:
                 continue
             cleared = before.get(other.id) == Blame(its, blamed=False)
-            # What a dead client left dirty has reached all that were up; who was started since may lack it.
+            # A dead client's dirty write reached all bricks that were up; one started since may lack it.
             if clients[other.id] in blamed or (ANYBODY in blamed and not cleared):
                 found[other.id] = Blame(its, blamed=True)
             elif told.scanned > since:

@@ -1,4 +1,4 @@
-"""Starts glusterd, and starts it again when it ends."""
+"""Starts glusterd, and restarts it when it exits."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ log = logging.getLogger(__name__)
 GLUSTERD_SOCKET: Final = "/run/glusterd.socket"
 RESTART_SECONDS: Final = 3
 END_SECONDS: Final = 20
-"""How long glusterd may take to end when it is asked to."""
+"""How long glusterd may take to exit after SIGTERM."""
 BRICK_SECONDS: Final = 5
-"""The same of all bricks together."""
+"""How long all bricks together may take to exit after SIGTERM."""
 IN_VAIN_SECONDS: Final = 10
-"""A glusterd that ends within this time has not started: it refuses its disk or its configuration."""
+"""A glusterd that exits within this time has failed to start: it rejects its disk or its configuration."""
 IN_VAIN_STARTS: Final = 3
-"""So many in a row are no accident."""
+"""This many failed starts in a row are reported as a problem."""
 
 
 def configuration() -> str:
@@ -43,8 +43,8 @@ def configuration() -> str:
         "    option transport-type socket\n"
         "    option transport.socket.keepalive-time 10\n"
         "    option transport.socket.keepalive-interval 2\n"
-        # A command that is on its way to a machine whose power is cut holds the volume's lock until the
-        # connection is given up: without this for up to 15 minutes, as TCP tries to send again. Seconds.
+        # A command sent to a machine that lost power holds the volume's lock until the connection times out.
+        # Without this option (in seconds), TCP retransmits for up to 15 minutes.
         "    option transport.tcp-user-timeout 10\n"
         "    option transport.socket.read-fail-log off\n"
         "    option ping-timeout 0\n"
@@ -56,22 +56,22 @@ def configuration() -> str:
 
 
 def note_ended(file: Path) -> None:
-    """Answers the sidecar's request for a start of glusterd, if there is one: what ran before has ended.
+    """Acknowledges the sidecar's restart request, if there is one.
 
-    Not sooner: until then the sidecar must take no answer for one of the glusterd that is started.
+    Call it only after the old glusterd has exited, or the sidecar would take its answers for the new one's.
     """
     with contextlib.suppress(FileNotFoundError):
-        file.replace(file.with_suffix(".done"))  # keeps the time at which it was asked
+        file.replace(file.with_suffix(".done"))  # keeps the time of the request
 
 
 @dataclass(slots=True)
 class Running:
-    """The glusterd that runs now, for those who ask whether it serves."""
+    """The current glusterd process, shared with the health checks."""
 
     child: subprocess.Popen[bytes] | None = None
 
     def parts(self) -> list[service.Part]:
-        """It and what it has started."""
+        """Returns glusterd and the processes that it started."""
         found, child = service.parts(), self.child
         if child is not None and child.poll() is None:
             with contextlib.suppress(OSError):
@@ -82,7 +82,7 @@ class Running:
 
 
 def end(child: subprocess.Popen[bytes]) -> None:
-    """One that hangs does not end when it is asked to."""
+    """Terminates glusterd, and kills it if it hangs."""
     child.terminate()
     try:
         child.wait(END_SECONDS)
@@ -93,7 +93,7 @@ def end(child: subprocess.Popen[bytes]) -> None:
 
 
 def end_bricks(parts: Iterable[service.Part]) -> bool:
-    """Asks all bricks to end, after their glusterd; whether all have."""
+    """Sends SIGTERM to all bricks, after glusterd has exited. Returns whether all exited in time."""
     handles = []
     for part in parts:
         if part.kind is service.Kind.BRICK:
@@ -117,12 +117,11 @@ def supervise(
     watch: Callable[[], None],
     stuck: Callable[[], Iterable[int]] = tuple,
 ) -> None:
-    """Runs glusterd until `stop`; starts it again when it ends by itself, or when the sidecar asks.
+    """Runs glusterd until `stop`. Restarts it when it exits or when the sidecar asks.
 
-    Bricks are processes of their own and go on meanwhile; glusterd starts those that do not run. One that
-    ends each time as soon as it is started is tried again all the same, and said in `note`. `mend` is called
-    before each start, with whether the last was in vain, and `watch` all the time. Heal daemons that are
-    `stuck` end before it, too.
+    Bricks are separate processes and keep running; glusterd starts those that are down. If glusterd keeps
+    exiting at startup, this reports it in `note` and keeps retrying. Before each start it calls `mend` with
+    whether the last start failed, and kills `stuck` heal daemons. It calls `watch` while glusterd runs.
     """
     in_vain = 0
     while not stop.is_set():

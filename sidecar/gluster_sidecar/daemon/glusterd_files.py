@@ -1,10 +1,9 @@
-"""glusterd's own files on a node's disk: what it cannot start with is set aside, for the pool tells it again.
+"""Reads and repairs glusterd's store. Files that block its start are set aside, and the peers resend them.
 
-glusterd starts only if it can read all of them and knows a peer for each brick. A power cut leaves files half
-written, or empty; a glusterd that ends in the moment in which it is let in again can know the volume and not
-yet all peers (seen on 11.1). No start after that mends it. People do it by hand, by removing everything but
-glusterd.info (gluster's guide, "Resolving Peer Rejected"); here nothing is removed, and only what is in the
-way is moved.
+glusterd starts only if it can read all these files and knows a peer for each brick. A power cut leaves files
+half written or empty, and a glusterd that exits while it rejoins the pool may know the volume but not all
+peers (seen on 11.1). A restart does not repair that. The manual fix removes everything but glusterd.info
+(gluster's guide, "Resolving Peer Rejected"). This module removes nothing, and moves only the offending files.
 """
 
 from __future__ import annotations
@@ -17,40 +16,40 @@ from typing import Final
 log = logging.getLogger(__name__)
 
 ASIDE: Final = "set-aside"
-"""Beside the files that glusterd reads; holds the last of each name."""
+"""A folder in glusterd's store. It holds the latest version of each file that was set aside."""
 WRITTEN_FOR: Final = "glusterd.upgrade"
-"""In it glusterd notes the version for which it wrote its volume files. A start that does not find this file
-writes them again (glusterd.c, `init`)."""
+"""The file in which glusterd records the version for which it wrote its volume files. If it is missing at
+startup, glusterd regenerates them (glusterd.c, `init`)."""
 BOTH_ASKED: Final = "state=5"
 IN_CLUSTER: Final = "state=3"
 """Lines of a peer's file (`GD_FRIEND_STATE_REQ_SENT_RCVD` and `..._BEFRIENDED`, glusterd-sm.h)."""
 
 
 def renew_volume_files(state: Path) -> None:
-    """The next start of glusterd writes the volume files again, from its store. Raises OSError.
+    """Makes glusterd regenerate the volume files from its store at its next start. Raises OSError.
 
-    It syncs its store, but not these. On xfs they are empty after a power cut within half a minute of a
-    change of the volume, on all nodes at once, and then no brick starts (seen on 11.1).
+    glusterd syncs its store, but not these files. On xfs, a power cut within half a minute of a volume change
+    leaves them empty on all nodes at once, and then no brick starts (seen on 11.1).
     """
     (state / WRITTEN_FOR).unlink(missing_ok=True)
 
 
 def clients(state: Path, volume: str) -> dict[str, str]:
-    """By brick of a volume, `host:path`, the name that its clients have for it, which marks on copies bear.
+    """Returns the client name of each brick (`host:path`) of a volume, as used in AFR's marks.
 
-    From glusterd's store, for it is asked before glusterd runs.
+    Reads glusterd's store, because the names are needed before glusterd runs.
     """
     told = [_read(file) for file in (state / "vols" / volume / "bricks").glob("*")]
     return {f"{one.get('hostname')}:{one.get('path')}": one["brick-id"] for one in told if "brick-id" in one}
 
 
 def client_name(state: Path, volume: str, host: str, path: str) -> str | None:
-    """One of `clients`; None for a brick that is not in the volume."""
+    """Returns the client name of one brick, or None if it is not in the volume."""
     return clients(state, volume).get(f"{host}:{path}")
 
 
 def is_arbiter(state: Path, volume: str, host: str) -> bool:
-    """The brick of that node has no contents of files: it is the last of its set."""
+    """Whether that node's brick is an arbiter: the last of its set, without file contents."""
     info = _read(state / "vols" / volume / "info")
     if info.get("arbiter_count", "0") == "0":
         return False
@@ -60,10 +59,10 @@ def is_arbiter(state: Path, volume: str, host: str) -> bool:
 
 
 def set_aside_unreadable(state: Path, own_host: str) -> list[str]:
-    """Moves what glusterd cannot start with out of its way; their names below `state`.
+    """Moves aside the files that keep glusterd from starting. Returns their paths relative to `state`.
 
-    Only while it can read of a peer who tells it again: what nobody else may know stays, for a person.
-    `own_host`: the node's name in the pool. Raises OSError.
+    Does nothing without a readable peer that can resend them: what may be the only copy stays for an
+    operator. `own_host` is the node's name in the pool. Raises OSError.
     """
     peers = {file: _peer_host(file) for file in sorted((state / "peers").glob("*"))}
     hosts = {host for host in peers.values() if host}
@@ -83,7 +82,7 @@ def _peer_host(file: Path) -> str:
 
 
 def _readable(volume: Path, hosts: set[str]) -> bool:
-    """As glusterd 11.1 needs it: seen by leaving out and emptying one file after the other."""
+    """Whether glusterd 11.1 can load the volume. Found by removing and emptying each file in turn."""
     info = _read(volume / "info")
     bricks = [value for key, value in info.items() if key.startswith("brick-")]
     whole = "volume-id" in info and info.get("count") == str(len(bricks))
@@ -91,7 +90,7 @@ def _readable(volume: Path, hosts: set[str]) -> bool:
 
 
 def _read(file: Path) -> dict[str, str]:
-    """Its `key=value` lines; none if it cannot be read."""
+    """Parses the file's `key=value` lines; empty if it cannot be read."""
     try:
         lines = file.read_text(errors="replace").splitlines()
     except OSError:
@@ -107,18 +106,18 @@ def _move(path: Path, place: Path) -> None:
 
 
 def _rewrite(state: Path, file: Path, text: str) -> None:
-    """Never half: by a draft that is in none of the folders of which glusterd reads every file."""
+    """Replaces the file atomically. The draft is outside the folders in which glusterd reads every file."""
     draft = state / "draft.new"
     draft.write_text(text)
     draft.rename(file)
 
 
 def settle_requests(state: Path) -> None:
-    """Two glusterd that asked each other at once to be let in take each other as peers. Raises OSError.
+    """Completes the handshake of two glusterd that probed each other at the same time. Raises OSError.
 
-    Else they stay at "Sent and Received peer request" for ever, also after starts of both, and who has lost
-    its disk never learns of the volume (seen on 11.1). Once each of them has been started with this, both are
-    in the pool, and compare what they know of it.
+    Otherwise they stay at "Sent and Received peer request" forever, even after both restart, and a node that
+    lost its disk never learns of the volume (seen on 11.1). Once both have restarted with this fix, they are
+    in the pool and compare their configurations.
     """
     for file in (state / "peers").glob("*"):
         text = file.read_text(errors="replace")
@@ -128,10 +127,10 @@ def settle_requests(state: Path) -> None:
 
 
 def yield_to_peers(state: Path, volume: str) -> None:
-    """Lets its next start take what any peer knows of the volume. Raises OSError.
+    """Makes glusterd adopt a peer's configuration of the volume at its next start. Raises OSError.
 
-    Of two configurations glusterd takes the one with the higher number, and rejects a peer that has another
-    with the same (`glusterd_compare_friend_volume`, glusterd-utils.c).
+    glusterd takes the configuration with the higher version, and rejects a peer that has a different
+    configuration with the same version (`glusterd_compare_friend_volume`, glusterd-utils.c).
     """
     file = state / "vols" / volume / "info"
     if (number := _read(file).get("version", "")).isdecimal():
@@ -141,8 +140,8 @@ def yield_to_peers(state: Path, volume: str) -> None:
 
 
 def mend_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "") -> None:
-    """Before each start of glusterd: what it would not get over by itself. `in_vain`: it did not start.
-    `yields`: the volume whose configuration is to give way, if any."""
+    """Repairs, before each start, what glusterd cannot recover from itself. `in_vain`: the last start failed.
+    `yields`: the volume, if any, for which glusterd is to adopt its peers' configuration."""
     try:
         settle_requests(state)
         if yields:

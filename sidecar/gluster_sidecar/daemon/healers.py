@@ -1,7 +1,7 @@
-"""Heal daemons that are ended before the next start of glusterd, which starts others in their place.
+"""Finds stuck or orphaned heal daemons, and kills them before glusterd next starts and replaces them.
 
-One that answers may still wait for something that never comes: seen on 11.1 after a client died while it
-wrote a file that was to be deleted. Nothing was healed any more, and a start of the heal daemon was enough.
+A heal daemon that answers may still be blocked forever. This was seen on 11.1 after a client died while
+writing a file that was to be deleted: all healing stopped until the heal daemon was restarted.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ log = logging.getLogger(__name__)
 
 WINDOW_SECONDS: Final = 60.0
 LEAST_SHARE: Final = 0.01
-"""Of a core, in a window. A heal takes many times as much, and one that has nothing to do a tenth of it."""
+"""The share of a core per window that counts as work. A heal uses many times that, an idle daemon a tenth."""
 STUCK_SECONDS: Final = 1800.0
 
 
@@ -36,10 +36,10 @@ class _Window:
 
 @dataclass(slots=True)
 class Progress:
-    """Whether heal daemons do anything while entries wait."""
+    """Tracks whether heal daemons do any work while heals are pending."""
 
     oldest: Callable[[], float | None]
-    """Since when the entry that came first has waited, in seconds of `clock.now`; None: none waits."""
+    """Returns since when the oldest entry has been pending, in seconds of `clock.now`; None if none is."""
     clock: Callable[[], float] = now
     spent: Callable[[int], float] = processor_seconds
     stuck: frozenset[int] = frozenset()
@@ -47,10 +47,10 @@ class Progress:
     """By process."""
 
     def see(self, parts: Iterable[Part]) -> frozenset[int]:
-        """Ids of those that were idle for `STUCK_SECONDS` in which an entry waited all the time.
+        """Returns the PIDs of heal daemons that were idle for `STUCK_SECONDS` while an entry was pending.
 
-        The entry must have come after the heal daemon: one that nobody can heal is no reason to end them one
-        after the other.
+        The entry must be newer than the heal daemon, so that an unhealable entry does not cause endless
+        restarts.
         """
         at, oldest, found = self.clock(), self.oldest(), dict[str, _Window]()
         stuck = set[int]()
@@ -73,11 +73,11 @@ class Progress:
 
 
 def unknown(proc: Path = Path("/proc")) -> list[int]:
-    """Ids of heal daemons that live and that glusterd has forgotten: the file that they note their id in has
-    another one, or is gone.
+    """Returns the PIDs of running heal daemons that glusterd has forgotten: their PID file is missing or
+    holds another PID.
 
-    Each later one finds the socket taken and ends at once, so none that glusterd knows of ever runs. Seen on
-    11.1 after a glusterd was away while a brick was replaced ("Failed to create volfile", "Address already in
+    Each later heal daemon finds the socket taken and exits, so none that glusterd knows ever runs. Seen on
+    11.1 after a glusterd was down while a brick was replaced ("Failed to create volfile", "Address already in
     use").
     """
     found = []
@@ -92,7 +92,7 @@ def unknown(proc: Path = Path("/proc")) -> list[int]:
 
 
 def end_useless(stuck: Iterable[int]) -> None:
-    """While no glusterd runs that could be starting one."""
+    """Kills forgotten and stuck heal daemons. glusterd must be stopped, or it could be starting one."""
     for pids, why in ((unknown(), "glusterd does not know it"), (stuck, "it heals nothing")):
         for pid in pids:
             log.error("heal daemon %d runs, and %s: it is killed", pid, why)

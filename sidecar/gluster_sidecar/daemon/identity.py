@@ -1,4 +1,4 @@
-"""Who glusterd is in the pool: what its disk says, or what the sidecar gives a blank one back."""
+"""glusterd's identity in the pool: read from its disk, or restored from the sidecar if the disk is blank."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from gluster_sidecar.contract import MemberKey
 log = logging.getLogger(__name__)
 
 NAMES_SECONDS: Final = 30
-"""How long a disk with state waits for the sidecar's names before it starts without: a cluster whose
-Kubernetes is away must still serve."""
+"""How long a node with state on its disk waits for the sidecar to write the host names. It then starts
+without them, because the cluster must serve even while Kubernetes is down."""
 MARKS_SECONDS: Final = 600
-"""The same after a power cut: other copies first mark what this one may lack."""
+"""The same limit after a power cut, when other copies must first mark what this one may lack."""
 
 
 def has_identity(state: Path) -> bool:
@@ -28,8 +28,8 @@ def has_identity(state: Path) -> bool:
 def await_start(
     state: Path, start_file: Path, stop: threading.Event, seconds: float = NAMES_SECONDS
 ) -> Mapping[str, Any]:
-    """Waits for the sidecar's word, and returns it; nothing if it does not come. A blank disk waits for ever:
-    whether it is a known node's, and so gets its old UUID back, only the sidecar can tell (law 2)."""
+    """Waits for the sidecar's start file and returns its contents; empty on timeout or stop. With a blank
+    disk there is no timeout: only the sidecar knows whether the node must get its old UUID back (law 2)."""
     waited = 0.0
     while not start_file.exists() and not stop.is_set():
         if has_identity(state) and waited >= seconds:

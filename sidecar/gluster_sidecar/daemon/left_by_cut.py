@@ -1,10 +1,10 @@
-"""What a power cut left on this node's disk, and GlusterFS would take for something else (law 5).
+"""Cleans up what a power cut left on this node's disk and GlusterFS would misread (law 5).
 
-- GlusterFS makes an entry, then gives it its GFID, and only then says that it is there. A cut between the two
-  leaves a name without a GFID. No client ever had it, and its folder could never be healed on this copy (seen
-  on 11.1: "Invalid argument").
-- It takes a mark back once another copy has been healed. A cut that undoes this leaves a copy that blames one
-  which lacks nothing, and files in split-brain (seen on xfs, which keeps changes back for half a minute).
+- GlusterFS creates an entry, sets its GFID, and only then acknowledges it. A power cut between the first two
+  steps leaves a name without a GFID. No client ever saw it, and its folder could never be healed on this copy
+  (seen on 11.1: "Invalid argument").
+- GlusterFS clears a mark once another copy is healed. If a power cut undoes that, this copy blames one that
+  is in sync, and files end up in split-brain (seen on xfs, which delays writes for half a minute).
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ log = logging.getLogger(__name__)
 
 
 def remove_half_made(disk: Path, since: float) -> int:
-    """Of all bricks on the disk: names without a GFID that are later than that moment (seconds of the epoch)
-    and that hold nothing. Returns when the latest change was, in milliseconds of the epoch."""
+    """Removes from all bricks on the disk the empty entries without a GFID that changed after `since`
+    (seconds since the epoch). Returns the time of the latest change, in milliseconds since the epoch."""
     latest = 0.0
     with _as_far_as_it_goes(disk):
         for brick in bricks_at(str(disk)):
@@ -42,7 +42,7 @@ def remove_half_made(disk: Path, since: float) -> int:
 
 @contextlib.contextmanager
 def _as_far_as_it_goes(disk: Path) -> Iterator[None]:
-    """One folder that cannot be read must not keep all others from their users."""
+    """Logs and suppresses OSError: one unreadable folder must not keep the brick from serving the rest."""
     try:
         yield
     except OSError as error:
@@ -50,7 +50,7 @@ def _as_far_as_it_goes(disk: Path) -> Iterator[None]:
 
 
 def _remove(place: str) -> bool:
-    """Whether it held nothing, and is gone."""
+    """Removes the entry if it holds no data. Returns whether it was removed."""
     seen = os.lstat(place)
     if stat.S_ISDIR(seen.st_mode):
         if os.listdir(place):
@@ -91,7 +91,7 @@ def _names(folder: str) -> list[str]:
 
 
 def _withdraw(place: str, spared: Collection[str]) -> bool:
-    """Whether it blamed anybody."""
+    """Removes the entry's marks, except those against `spared`. Returns whether it removed any."""
     marks = [name for name in os.listxattr(place, follow_symlinks=False) if name.startswith(MARK)]
     marks = [mark for mark in marks if mark.removeprefix(MARK) not in spared]
     blames = [mark for mark in marks if any(os.getxattr(place, mark, follow_symlinks=False))]

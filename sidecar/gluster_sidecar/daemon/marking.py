@@ -1,6 +1,6 @@
 """Marks a brick's recent changes after a power cut in its replica set (`planner.unclean`).
 
-GlusterFS heals what marks name, and a power cut leaves none: a copy would serve for ever what it had before.
+GlusterFS heals only marked entries, and a power cut leaves no marks: a copy would serve stale data forever.
 """
 
 from __future__ import annotations
@@ -29,19 +29,19 @@ from .own_disk import STATE, sync
 log = logging.getLogger(__name__)
 
 MARGIN_SECONDS: Final = 60
-"""By which the clocks of two machines may differ."""
+"""The clock skew allowed between two machines."""
 LOOK_SECONDS: Final = 0.5
 AGAIN_SECONDS: Final = 5.0
-"""After one that failed."""
+"""The pause after a failed attempt."""
 OWN: Final = "/.glusterfs"
 FOLDER: Final = (1, 1, 1)
 FILE: Final = LACKS["contents"]
 ATTRIBUTES: Final = LACKS["attributes"]
 NAMES: Final = LACKS["names"]
-"""All that a copy may lack, as `blame.COUNTERS`."""
+"""The operations that a copy may lack, as `blame.COUNTERS`."""
 DIRTY_FOLDER: Final = (0, 1, 1)
-"""The same of one where nobody is right. Its count of data GlusterFS would never take back: the copies would
-count as catching up for ever (seen on 11.1)."""
+"""The counters for a folder with no known good copy. The data counter is 0 because GlusterFS would never
+clear it, and the copies would never count as in sync (seen on 11.1)."""
 REPORTED: Final = {
     Standing.SURVIVOR: Marked.RIGHT,
     Standing.CHOSEN: Marked.RIGHT,
@@ -60,7 +60,7 @@ class Marker:
     _done: dict[str, Marked] = field(default_factory=dict)
 
     def run(self, stop: threading.Event) -> None:
-        with suppress(FileNotFoundError):  # of this container's last start: what was marked is history
+        with suppress(FileNotFoundError):  # do not repeat markings from before this container restarted
             self._done = parse_marked(self.marked_file.read_text())
         while not stop.wait(LOOK_SECONDS):
             for marking in self._asked():
@@ -79,7 +79,7 @@ class Marker:
 
     def _carry_out(self, marking: Marking) -> None:
         known = clients(self.state, self.volume)
-        # Nobody will serve a brick that was replaced.
+        # Skip replaced bricks, which will never serve again.
         if copies := [copy for copy in marking.copies if copy in known or not known]:
             count = self._mark_recent(marking, names_of(self.volume, copies, self.state))
             sync(self.disk)  # this machine may be the next to lose power
@@ -97,8 +97,8 @@ class Marker:
         arbiter = is_arbiter(self.state, self.volume, host)
         for path, operations in changed_since(brick, marking.unclean.since - MARGIN_SECONDS):
             if arbiter and operations == FILE:
-                operations = ATTRIBUTES  # if no copy with contents was right, nobody could read the file
-            with suppress(FileNotFoundError):  # deleted since, which its folder tells
+                operations = ATTRIBUTES  # blaming all copies with contents would make the file unreadable
+            with suppress(FileNotFoundError):  # deleted meanwhile; its folder records that
                 _mark_entry(marking.standing, brick, path, operations, own, others)
                 count += 1
         return count
@@ -127,8 +127,8 @@ def _mark_entry(
 
 
 def changed_since(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
-    """Paths in the volume of all entries that were changed, or gained or lost a name, after that moment
-    (seconds of the epoch); and the operations of which another copy may lack some. Raises OSError."""
+    """Yields the volume path of each entry that changed, or gained or lost a name, after `since` (seconds
+    since the epoch), with the kinds of operations that another copy may lack. Raises OSError."""
     if changed_at(os.stat(brick)) >= since:
         yield "", FOLDER
     folders = [""]
@@ -145,11 +145,11 @@ def changed_since(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
                         if changed_at(seen) >= since:
                             yield path, _operations(seen.st_mode)
         except FileNotFoundError:
-            continue  # deleted since, which the folder above tells
+            continue  # deleted meanwhile; its parent records that
 
 
 def changed_at(seen: os.stat_result) -> float:
-    """Seconds of the epoch. Nobody can set this time."""
+    """Returns the ctime, which users cannot set, in seconds since the epoch."""
     return seen.st_ctime
 
 

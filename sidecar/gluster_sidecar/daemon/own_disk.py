@@ -13,15 +13,15 @@ from gluster_sidecar.world import programs
 from gluster_sidecar.world.disk import mount_type, writable
 
 STATE: Final = Path("/var/lib/glusterd")
-"""Where glusterd and its helpers look for their state; some of them cannot be told another place."""
+"""Where glusterd and its helpers expect their state. Some of them have this path hard-coded."""
 PACKAGED_STATE: Final = Path("/usr/share/gluster-stack/glusterd.d")
 """Option groups and hook scripts of the package, copied to each new disk."""
 SYNC_SECONDS: Final = 60
-"""How long a new disk may take to keep the few files that are copied to it."""
+"""How long a sync may take, such as that of the few files copied to a new disk."""
 
 
 class DiskError(SidecarError):
-    """The disk is not what glusterd may start on."""
+    """glusterd must not start on this disk."""
 
 
 def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
@@ -36,7 +36,7 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
         if found != dict(owner):
             raise DiskError(f"{disk} is the disk of {found}, not of {dict(owner)}: nothing on it is touched")
         return
-    draft = note.with_suffix(".new")  # there if power went while it was written
+    draft = note.with_suffix(".new")  # left over if power failed while it was written
     strange = sorted({entry.name for entry in disk.iterdir()} - {"lost+found", draft.name})
     if strange:
         raise DiskError(
@@ -49,9 +49,9 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
 
 
 def sync(disk: Path) -> None:
-    """What was written there so far survives a power cut. Raises DiskError, NoAnswer.
+    """Makes all writes to the disk so far survive a power cut. Raises DiskError, NoAnswer.
 
-    Of all its files at once: an fsync of each costs a new disk seconds.
+    Syncs the whole file system, because an fsync of each file takes seconds on a new disk.
     """
     answer = programs.run(["sync", "--file-system", str(disk)], SYNC_SECONDS)
     if answer.status != 0:
@@ -59,7 +59,7 @@ def sync(disk: Path) -> None:
 
 
 def place_state(disk: Path) -> Path:
-    """Makes `STATE` lead to the disk, seeded from the package; returns the place on the disk."""
+    """Links `STATE` to a folder on the disk, seeded from the package. Returns that folder."""
     state = disk / "glusterd"
     if not state.exists():
         draft = disk / "glusterd.new"

@@ -1,10 +1,10 @@
-"""Whether what runs on this node serves: the daemon asks it. That a process exists is no evidence (law 11).
+"""Probes whether this node's GlusterFS processes serve. That a process exists is no evidence (law 11).
 
-glusterd, bricks and heal daemons each listen on a socket of their own for management, and answer there which
-programs they know, whoever asks (GF_DUMP in rpc/rpc-lib/src/rpcsvc.c of GlusterFS). The threads that answer
-are those that take the requests of clients. Not asked at a brick's port: with `server.ssl on` it answers
-nobody who has no certificate. Whether the disk takes writes is another question, for a brick on a disk that
-hangs answers all the same (seen on 11.1: for eleven minutes of `fsfreeze`, in which the whole volume hung).
+glusterd, bricks and heal daemons each have a management socket, where they list their RPC programs for any
+caller (GF_DUMP in rpc/rpc-lib/src/rpcsvc.c of GlusterFS). The threads that answer also take client requests.
+The probe avoids a brick's port, because with `server.ssl on` that requires a certificate. The disk is tested
+separately, because a brick on a hung disk still answers (seen on 11.1 during eleven minutes of `fsfreeze`, in
+which the whole volume hung).
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ TURN_SECONDS: Final = 0.5
 ASK_SECONDS: Final = 10.0
 """How long one answer may take. They take milliseconds."""
 AGAIN_SECONDS: Final = 5.0
-"""Between two questions to a process that answered."""
+"""The interval between probes of a process that answered."""
 STALE_SECONDS: Final = 60.0
-"""After so long without a turn, what was told last is not to be believed."""
+"""If the watcher completes no pass for this long, its last report is stale."""
 TELL_LAST: Final = 8
 
 _CALL: Final = struct.pack(
@@ -59,22 +59,22 @@ class Kind(StrEnum):
 
 
 HUNG_SECONDS: Final = {Kind.BRICK: 60.0, Kind.HEALER: 60.0, Kind.GLUSTERD: 120.0}
-"""A process that answers nothing for so long is ended. A glusterd may wait so long for its own commands, and
-one that is ended while it writes its store may not read it again."""
+"""A process that does not answer for this long is killed. glusterd may wait that long for its own commands,
+and killing it while it writes its store may leave the store unreadable."""
 WORKING_SECONDS: Final = 1200.0
-"""One that works meanwhile is busy and does not hang: sixty glusterd on two cores took minutes to create a
-volume, and killing them made it no faster. It may turn in circles all the same."""
+"""The limit for a silent process that uses CPU, and so is busy, not hung: sixty glusterd on two cores took
+minutes to create a volume, and killing them did not help. It could still be in an endless loop."""
 LEAST_WORK: Final = 0.001
-"""Share of a core. What hangs uses a third of it, for its timers."""
+"""The share of a core that counts as work. A hung process uses a third of this for its timers."""
 TICKS: Final = os.sysconf("SC_CLK_TCK")
 STARTING_SECONDS: Final = 900.0
-"""One that has not answered yet may look up names that nobody resolves, one after the other."""
+"""The limit for a process that has never answered. It may be looking up unresolvable names one by one."""
 TAKE_OUT_SECONDS: Final = 60.0
 TAKE_OUT_MOST_SECONDS: Final = 600.0
-"""The pause after a brick was ended for its disk: it doubles each time up to the second, for a disk that is
-slow under heals would have its brick ended again and again."""
+"""The first and longest pause after a brick was killed because of its disk. The pause doubles each time, or a
+disk that is slow during heals would get its brick killed repeatedly."""
 QUIET_SECONDS: Final = 3600.0
-"""After so long without such an end the pause is the first again."""
+"""The pause resets after this long without such a kill."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +82,10 @@ class Part:
     kind: Kind
     pid: int
     process: str
-    """Another for each start of it: its id, when it started in clock ticks since boot, and which boot."""
+    """Identifies one run of the process: its PID, its start in clock ticks since boot, and the boot id."""
     socket: str
     path: str = ""
-    """Of a brick."""
+    """The brick's path; empty for other kinds."""
 
     def __str__(self) -> str:
         return f"{self.kind} {self.path}".strip()
@@ -95,30 +95,30 @@ class Said(StrEnum):
     ANSWERS = "answers"
     SILENT = "silent"
     ABSENT = "absent"
-    """Nobody listens there: it has not got so far yet."""
+    """The process does not listen on its socket yet."""
 
 
 def ask(path: str, seconds: float = ASK_SECONDS) -> Said:
-    """What a process of GlusterFS says at its socket, within so many seconds."""
+    """Probes a GlusterFS process at its socket, with a timeout of `seconds`."""
     try:
         with socket.socket(socket.AF_UNIX) as caller:
             caller.settimeout(seconds)
             caller.connect(path)
             caller.sendall(struct.pack(">I", _LAST_FRAGMENT | len(_CALL)) + _CALL)
             return Said.ANSWERS if caller.recv(1) else Said.ABSENT
-    except (TimeoutError, BlockingIOError):  # or so many wait already that there is no room for one more
+    except (TimeoutError, BlockingIOError):  # the latter means that the listen backlog is full
         return Said.SILENT
     except OSError:
         return Said.ABSENT
 
 
 def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
-    """Of the processes that glusterd started, by the files in which it notes their ids: those that live."""
+    """Returns the running bricks and heal daemons, found through glusterd's PID files."""
     boot = (proc / "sys/kernel/random/boot_id").read_text()[:8]
     found = []
     for kind, pattern in ((Kind.BRICK, "gluster/vols/*/*.pid"), (Kind.HEALER, "gluster/shd/*/*.pid")):
         for file in sorted(run.glob(pattern)):
-            # Whatever ends meanwhile is none of them.
+            # Skip a process that exits meanwhile.
             with contextlib.suppress(OSError, ValueError, IndexError):
                 pid = int(file.read_text())
                 words = (proc / str(pid) / "cmdline").read_text().split("\0")
@@ -128,13 +128,13 @@ def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
 
 
 def process_of(pid: int, boot: str, proc: Path = Path("/proc")) -> str:
-    """As `Part.process`. Raises OSError if there is none."""
+    """Returns `Part.process` for a PID. Raises OSError if there is no such process."""
     started = (proc / str(pid) / "stat").read_text().rpartition(")")[2].split()[19]
     return f"{pid}.{started}.{boot}"
 
 
 def processor_seconds(pid: int) -> float:
-    """That a process has used; 0 if there is none."""
+    """Returns the CPU time that a process has used, or 0 if there is no such process."""
     try:
         words = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     except OSError:
@@ -143,13 +143,13 @@ def processor_seconds(pid: int) -> float:
 
 
 def running_bricks(found: Iterable[Part]) -> list[str]:
-    """`PROCESS PATH` of each brick among them."""
+    """Returns `PROCESS PATH` for each brick in `found`."""
     return sorted(f"{part.process} {part.path}" for part in found if part.kind is Kind.BRICK)
 
 
 @dataclass(slots=True)
 class Watcher:
-    """Asks each part, ends what hangs, and tells the sidecar."""
+    """Probes each process, kills hung ones, and reports to the sidecar."""
 
     parts: Callable[[], list[Part]]
     disk: DiskProbe
@@ -159,20 +159,20 @@ class Watcher:
     ask: Callable[[str], Said] = ask
     clock: Callable[[], float] = time.monotonic
     exposed: Callable[[], str] = lambda: ""
-    """As `Service.exposed`."""
+    """Returns `Service.exposed`."""
     stuck_healers: Callable[[Iterable[Part]], Collection[int]] = lambda _: ()
-    """Ids of those among the parts that heal nothing though entries wait."""
+    """Returns the PIDs of heal daemons that are idle although heals are pending."""
     spent: Callable[[int], float] = processor_seconds
     turned_at: float = float("-inf")
     _silent_since: dict[str, tuple[float, float]] = field(default_factory=dict)
-    """By process; with what it had `spent` by then."""
+    """By process: when it fell silent, and its CPU time then."""
     _answered_at: dict[str, float] = field(default_factory=dict)
-    """By process; none that did not answer when it was asked last."""
+    """By process: when it last answered. Omits processes that failed their last probe."""
     _started: set[str] = field(default_factory=set)
     """Processes that have answered once."""
     _taken_out_at: float = float("-inf")
     _pause: float = 0.0
-    """After that, before a brick may be ended for its disk again."""
+    """The time after `_taken_out_at` before a brick may be killed because of its disk again."""
     _ended: list[str] = field(default_factory=list)
     _told: tuple[str, str] = "", ""
     _stale: bool = False
@@ -196,12 +196,12 @@ class Watcher:
         self.turned_at = self.clock()
 
     def distrust_if_stale(self) -> None:
-        """What was told is taken back while the thread that tells it hangs."""
+        """Withdraws the report while the reporting thread hangs."""
         if self.clock() - self.turned_at > STALE_SECONDS:
             self.take_back()
 
     def take_back(self) -> None:
-        """Without it the sidecar knows of no brick that runs. All of it is told again by the next turn."""
+        """Deletes the report, so that the sidecar sees no running brick. The next pass rewrites it."""
         self._stale = True
         self.bricks_file.unlink(missing_ok=True)
         self.service_file.unlink(missing_ok=True)
@@ -221,14 +221,15 @@ class Watcher:
         works = spent - before > LEAST_WORK * (self.clock() - since)
         most = HUNG_SECONDS[part.kind] if part.process in self._started else STARTING_SECONDS
         most = max(most, WORKING_SECONDS) if works else most
-        # Asked twice at least: a machine that stood still has asked for none of its time.
+        # Require two probes: a paused machine can use up the whole time limit during a single one.
         long = asked > since and self.clock() - since >= most
-        # On a disk that hangs it may not be to blame, and could not be started.
+        # On a hung disk the process may not be at fault, and could not be restarted.
         if long and not self.disk.wrong():
             self._end(part, f"did not answer for {most:.0f} s")
 
     def _end(self, part: Part, why: str) -> None:
-        """By SIGKILL, which also ends what was stopped; never another process with its number."""
+        """Sends SIGKILL, which also ends a stopped process. Never hits another process that reuses the
+        PID."""
         with contextlib.suppress(OSError):
             handle = os.pidfd_open(part.pid)
             try:
@@ -241,7 +242,7 @@ class Watcher:
                 os.close(handle)
         self._silent_since.pop(part.process, None)
         self._answered_at.pop(part.process, None)
-        self._started.discard(part.process)  # what is left of it, on a disk that hangs, serves nobody
+        self._started.discard(part.process)  # it may linger on a hung disk, but no longer serves
 
     def _end_as_asked(self, found: Iterable[Part]) -> None:
         try:
@@ -249,7 +250,7 @@ class Watcher:
         except FileNotFoundError:
             return
         for part in found:
-            # Unless the disk has come back meanwhile.
+            # Skip the kill if the disk has recovered meanwhile.
             if part.kind is Kind.BRICK and part.process == process and (wrong := self.disk.wrong()):
                 self._end(part, f"serves nobody, for {wrong}")
                 quiet = self.clock() - self._taken_out_at >= QUIET_SECONDS
@@ -272,7 +273,7 @@ class Watcher:
         )
         if self._stale:
             self._told, self._stale = ("", ""), False
-        # Who finds the bricks finds the rest as well.
+        # Write the bricks file last, so that a reader that finds it also finds the service file.
         told = format_service(service), "\n".join(started) + "\n"
         for file, text, before in zip((self.service_file, self.bricks_file), told, self._told, strict=True):
             if text != before:
@@ -285,7 +286,7 @@ def format_service(service: Service) -> str:
 
 
 def parse_service(text: str) -> Service:
-    """Nothing is known if the daemon has not told yet."""
+    """Returns an empty `Service` if the daemon has not reported yet."""
     if not text:
         return Service()
     told = json.loads(text)

@@ -1,7 +1,7 @@
-"""Entries that a brick which no longer runs has, and that it knows another copy to lack.
+"""Finds the entries on a stopped brick that blame another copy.
 
-With two copies, a node that is cut off goes on taking writes. If a spare takes its place meanwhile, nothing
-heals these. An operator lists all of them in the container `glusterd`:
+With two copies, a partitioned node keeps accepting writes. If a spare replaces it meanwhile, nothing heals
+those writes. An operator can list the entries in the `glusterd` container:
 
     python3 -m gluster_sidecar.daemon.stranded /data/brick
 """
@@ -27,20 +27,20 @@ log = logging.getLogger(__name__)
 
 LOOK_SECONDS: Final = 2.0
 OWN_NAME: Final = ".glusterfs/client-name"
-"""File in a brick: the name that marks have for it. glusterd forgets that name when the brick is replaced."""
+"""A file in a brick that holds its client name, which glusterd forgets when the brick is replaced."""
 
 
 @dataclass(slots=True)
 class Stranded:
     mount: str
-    """Of the disk."""
+    """The mount point of the disk."""
     running: Callable[[], Iterable[str]]
     """`PROCESS PATH` of each brick that runs."""
     client_name: Callable[[str], str | None]
-    """Of the brick with that path, while it is in the volume."""
+    """Returns the client name of the brick with that path, while it is in the volume."""
     file: Path = Path(STRANDED_FILE)
     _told: dict[str, disk.FileMark] | None = field(default=None, init=False)
-    """The indices that the file is about."""
+    """Fingerprints of the indices when the file was last written."""
 
     def run(self, stop: threading.Event) -> None:
         while not stop.wait(LOOK_SECONDS):
@@ -69,10 +69,10 @@ class Stranded:
 
 
 def blaming(brick: str, most: int = MOST_ENTRIES) -> frozenset[str]:
-    """GFIDs of its entries that blame another copy, at most so many. Raises OSError.
+    """Returns the GFIDs of up to `most` entries of the brick that blame another copy. Raises OSError.
 
-    A mark against itself does not count. `replace-brick` leaves one on an old brick that still runs, because
-    the new brick inherits its name.
+    A mark against the brick itself does not count. `replace-brick` leaves one on an old brick that still
+    runs, because the new brick inherits its name.
     """
     own = MARK + _own_name(brick)
     scanned = scan(brick, lambda entry: {k: v for k, v in attributes(entry).items() if k != own}, most)
@@ -89,7 +89,7 @@ def _own_name(brick: str) -> str:
 
 
 def main(words: list[str]) -> str | None:
-    """Prints their paths; returns what went wrong."""
+    """Prints the paths of the stranded entries. Returns an error message, or None."""
     if len(words) != 1:
         return "name one brick folder, such as /data/brick"
     try:

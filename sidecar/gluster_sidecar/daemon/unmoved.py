@@ -1,4 +1,5 @@
-"""Files that the last rebalance or removal of bricks left where they were: only its log tells which, and why.
+"""Finds the files that the last rebalance or brick removal did not move. Only its log names them and the
+cause.
 
 Each node moves the files of its own bricks, and writes that log (dht-rebalance.c of GlusterFS).
 """
@@ -17,23 +18,23 @@ from gluster_sidecar.world.run_files import UNMOVED_FILE, put
 
 EVERY_SECONDS: Final = 10.0
 MOST_BYTES: Final = 1 << 20
-"""Of the end of the log."""
+"""How much of the end of the log is read."""
 NAMED: Final = 4
 BEGAN: Final = "Started running "
-"""Each program of GlusterFS says so first."""
+"""Every GlusterFS program logs this first."""
 LEFT: Final = re.compile(r"File migration skipped for (/.*)\.|migrate-data failed for (/.*?)(?: \[(.+)\])?")
-"""What every file has that did not move; a reason only if it was an error."""
+"""Matches the line logged for every unmoved file. It includes a reason only for an error."""
 REASONS: Final = {
     "it is locked": re.compile(r"Migrate file failed: (/.*): File has locks\..*"),
     "it has several names": re.compile(r"Migration skipped for:(/.*): file has hardlinks"),
     "the other disks are fuller": re.compile(r".* name:\((/.*)\)\} would result in .*"),
 }
 HOLDER: Final = re.compile(r"(/.*) is locked by CTX_ID:.*-HOST:(\S+)-PC_NAME:\S+")
-"""By patches/dht-lock-holders.patch. A client has the host name of its machine."""
+"""Logged by patches/dht-lock-holders.patch. A client has the host name of its machine."""
 
 
 def unmoved(log: str) -> list[str]:
-    """The first few that it names since the last start, each with the reason if that is known.
+    """Returns the first few unmoved files of the last run in the log, each with the reason if known.
 
     >>> told = ("Started running x", "Migrate file failed: /a b: File has locks. Skipping file migration")
     >>> left = ("File migration skipped for /a b. ", "migrate-data failed for /c")
@@ -56,7 +57,7 @@ def unmoved(log: str) -> list[str]:
 
 @dataclass(slots=True)
 class Unmoved:
-    """Reads the log whenever it has grown, and tells the sidecar."""
+    """Reads the log whenever its size changes, and reports to the sidecar."""
 
     log: Path
     file: Path = Path(UNMOVED_FILE)
@@ -79,7 +80,7 @@ class Unmoved:
 
 
 def log_of(volume: str) -> Path:
-    """Where a rebalance and a removal of bricks write theirs."""
+    """Returns the log file of rebalances and brick removals."""
     return FOLDER / f"{volume}-rebalance.log"
 
 

@@ -1,7 +1,7 @@
-"""Kubernetes' objects as the nouns of `model`: the one place where what others may have written is read.
+"""Parses Kubernetes objects into `model` types. Only this package reads what others may have written.
 
-Anybody may change a ConfigMap. One that does not parse is set aside and named (`Cluster.unreadable`), and
-everything else goes on.
+Anybody can change a ConfigMap. One that does not parse is ignored and reported (`Cluster.unreadable`), and
+everything else continues.
 """
 
 from .nodes import bricks_guarded, guarded, pod

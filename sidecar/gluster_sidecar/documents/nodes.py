@@ -12,7 +12,7 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.model import Guarded, Pod
 
-if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
 
 
@@ -48,7 +48,7 @@ def guarded(item: Object) -> tuple[int, Guarded] | None:
         bricks=bricks_guarded(item),
         terminating="deletionTimestamp" in meta,
         template=marks.get(TEMPLATE_ANNOTATION, ""),
-        # Or so it may be: see `Observer._bound`. A claim that names no volume gets a new one.
+        # Provisional: see `Observer._bound`. A claim that names no volume gets a new one.
         released=status.get("phase") == "Pending" and "volumeName" in spec,
     )
 

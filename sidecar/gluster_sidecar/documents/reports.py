@@ -21,14 +21,14 @@ from gluster_sidecar.model import Blame, Member, Unclean
 
 from .values import Unreadable, count_of, stage_of
 
-if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
 
 
 def members(
     items: Iterable[Object], read: Callable[[Object], Member | None] | None = None
 ) -> tuple[dict[int, Member], list[str]]:
-    """By node; and what is wrong with those that are set aside. `read`: in the place of `member`."""
+    """Returns the members by node, and the errors of unreadable ones. `read` replaces `member` as parser."""
     found, wrong = dict[int, Member](), list[str]()
     for item in items:
         try:
@@ -97,7 +97,7 @@ def member(item: Object) -> Member | None:
 
 
 def format_blames(blames: Mapping[str, Blame]) -> str:
-    """As `MemberKey.BLAMES`.
+    """Formats the value of `MemberKey.BLAMES`.
 
     >>> format_blames({"b:/d": Blame("7.1", blamed=False), "a:/d": Blame("", blamed=True)})
     'a:/d - blamed\\nb:/d 7.1 clear'
@@ -107,7 +107,7 @@ def format_blames(blames: Mapping[str, Blame]) -> str:
 
 
 def _blames(text: str) -> dict[str, Blame]:
-    """Of a line that does not parse, nothing is known."""
+    """The reverse of `format_blames`. Skips lines that do not parse."""
     found = dict[str, Blame]()
     for line in text.splitlines():
         match line.split():
@@ -117,7 +117,7 @@ def _blames(text: str) -> dict[str, Blame]:
 
 
 def format_unclean(unclean: Unclean | None) -> str:
-    """As `MemberKey.UNCLEAN`.
+    """Formats the value of `MemberKey.UNCLEAN`.
 
     >>> format_unclean(Unclean("a1b2c3d4", 1800000000, 1800000009123))
     'a1b2c3d4 1800000000 1800000009123'

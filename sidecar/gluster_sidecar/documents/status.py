@@ -18,14 +18,14 @@ from gluster_sidecar.model import Notes
 
 from .values import Unreadable, stage_of
 
-if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
 
 T = TypeVar("T")
 
 
 def notes(item: Object | None) -> tuple[Notes, list[str]]:
-    """What the leaders noted; and what is wrong with it. Of what cannot be read, nothing is known."""
+    """Returns the leader's notes and their parse errors. An unreadable value counts as unknown."""
     data: dict[str, Any] = (item or {}).get("data") or {}
     marks = ((item or {}).get("metadata") or {}).get("annotations") or {}
     wrong = list[str]()

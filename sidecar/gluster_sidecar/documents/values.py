@@ -9,29 +9,29 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.errors import ObservationError
 
-if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
 
 SHOWN: Final = 40
-"""Characters of a value that a person is shown."""
+"""How many characters of a value an error message shows."""
 LONGEST_COUNT: Final = 19
-"""Digits of a number of bytes. Python raises ValueError for one of thousands."""
+"""The most digits in a byte count. Python raises ValueError for thousands of digits."""
 
 
 class Unreadable(ObservationError):
-    """An object of ours that does not parse; which, by which key and value, and what is wrong."""
+    """One of our objects does not parse. The message names the object, key, value and problem."""
 
     def __init__(self, name: str, key: str, value: object, wrong: str) -> None:
         super().__init__(f"ConfigMap {name}: {key} is {repr(value)[:SHOWN]}: {wrong}")
 
 
 def is_there(item: Object | None) -> bool:
-    """An object that is being deleted is gone, unless a finalizer of ours is on it."""
+    """Whether the object exists and is not being deleted."""
     return item is not None and "deletionTimestamp" not in item["metadata"]
 
 
 def count_of(text: str | None) -> int | None:
-    """None for anything but a number that is not negative."""
+    """Parses a non-negative integer; None for anything else."""
     return int(text) if text and text.isdecimal() and len(text) <= LONGEST_COUNT else None
 
 

@@ -17,15 +17,15 @@ from gluster_sidecar.model import Member, Plan
 
 from .values import Unreadable, count_of, is_there
 
-if TYPE_CHECKING:  # it brings urllib3 along, which `cli` does without
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
 
 LONGEST_GRACE: Final = 10**9
-"""Seconds. Python's time spans end at some 10**14."""
+"""In seconds. Python's timedelta overflows at about 10**14."""
 
 
 def plan(item: Object | None) -> Plan | None:
-    """The plan; one that is being deleted is gone (nothing holds it). Raises Unreadable."""
+    """Parses the plan; None if it is missing or being deleted (it has no finalizer). Raises Unreadable."""
     if item is None or not is_there(item):
         return None
     data = item.get("data") or {}
@@ -65,7 +65,7 @@ def _options(text: str) -> Mapping[str, str]:
 
 
 def as_it_is(known: Mapping[int, Member]) -> Plan:
-    """What stands for a plan that cannot be read: everybody stays, nobody comes, and nothing is settled. That
-    there is no plan would mean that the stack is being destroyed."""
+    """Returns a placeholder for an unreadable plan: all nodes stay, none is added, and nothing is settled.
+    Having no plan would mean that the stack is being destroyed."""
     spares = frozenset(node for node, one in known.items() if one.spare)
     return Plan(nodes=frozenset(known) - spares, spares=spares)

@@ -1,7 +1,7 @@
 """Does what the planner decided; decides nothing itself.
 
-The only conditions here are those that must be true at the very moment of the deed, and they come
-with the step as plain values (`LiftFinalizer.plan`).
+It checks only preconditions that must hold at the moment of execution. They come with the step as plain
+values (`LiftFinalizer.plan`).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Each kind of step, and what it is for glusterd, Kubernetes or the daemon."""
+"""Translates each kind of step into a request to glusterd, Kubernetes or the daemon."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ class Executor:
         return Members(self._present)
 
     def apply(self, action: Action) -> None:
-        """Raises ActionError or ApiError; what came of it shows in the next look."""
+        """Executes the action; the next observation shows the result. Raises ActionError or ApiError."""
         log.info("does %s", action)
         if isinstance(action, Note):
             self.notebook.write(self._present, action)
@@ -111,8 +111,8 @@ class Executor:
             case CommitRemoval(name, bricks, force):
                 change("volume", "remove-brick", name, *bricks, "force" if force else "commit")
             case ReplaceBrick(name, old, new):
-                # glusterd mounts the volume to mark what is to be filled. One that has learnt of the volume a
-                # moment ago has no volume file yet, and stops halfway: with a brick that no other node knows.
+                # glusterd mounts the volume to mark what must be healed. If it has only just learnt of the
+                # volume, it has no volume file and stops halfway, with a brick that no other node knows.
                 if "end-volume" not in self.gluster.volfile(name):
                     raise ActionError(f"glusterd does not give out the volume file of {name} yet")
                 change("volume", "replace-brick", name, old, new, "commit", "force")

@@ -17,11 +17,11 @@ class Guards:
     present: Present
 
     def hold(self, node: int, bricks: frozenset[str]) -> None:
-        """Both are written before either is complained of: one that goes must not leave the other open."""
+        """Guards both objects before raising, so that the deletion of one does not leave the other open."""
         going = []
         for path, found in self.present.guarded(node):
             answer = found and self._annotate(node, path, found, bricks_guarded(found) | bricks)
-            # Who deleted it before this write was not refused.
+            # The guard did not stop a deletion that came before this write.
             if answer is None or "deletionTimestamp" in answer["metadata"]:
                 going.append(path.split("/")[-2])
         if going:
@@ -39,13 +39,13 @@ class Guards:
             self._annotate(node, path, found, frozenset())
 
     def _living(self) -> list[int]:
-        """Nodes that are there to stay: a member without a controller and a claim is a leftover."""
+        """Returns the nodes of live members, except leftovers with neither controller nor claim."""
         living = [one.node for one in self.present.members() if not one.terminating]
         return [node for node in living if self.present.is_there(node)]
 
     def free(self, node: int) -> None:
-        """Only as it was seen: to take the identity of the claim that it has off a volume loses that claim
-        for good (seen on 1.34)."""
+        """Frees a Released PersistentVolume by compare-and-swap. Clearing the identity of a bound claim would
+        lose that claim permanently (seen on 1.34)."""
         path = f"/api/v1/persistentvolumes/{volume_name(node, self.present.settings.namespace)}"
         found = self.present.api.get(path)
         if found.get("status", {}).get("phase") == "Released":
@@ -54,7 +54,7 @@ class Guards:
             self.present.api.merge(path, {"metadata": seen, "spec": earlier})
 
     def _annotate(self, node: int, path: str, found: Object, bricks: frozenset[str]) -> Object | None:
-        """Only as it was found; None if it has gone."""
+        """Writes the guard by compare-and-swap. Returns None if the object is gone."""
         seen = {"resourceVersion": found["metadata"]["resourceVersion"]}
         notes = {BRICKS_ANNOTATION: " ".join(sorted(bricks)) or None}
         try:
@@ -63,6 +63,6 @@ class Guards:
             if error.status == 404:
                 return None
             if error.status == 403:
-                # Each node's Role is a resource of its own: one that the stack knows no more has none.
+                # Each node has its own Role. A node that the stack no longer knows has none.
                 raise ActionError(f"no right to write the guard of node {node}: {error}") from error
             raise

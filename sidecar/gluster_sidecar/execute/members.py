@@ -1,4 +1,4 @@
-"""What the leader changes of the membership objects."""
+"""The leader's changes to member objects."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ class Members:
         )
 
     def remake(self, node: int, leaves: bool) -> None:
-        # The stack's own labels and annotations are the same on every member but for the number,
-        # so a living sibling is the pattern: `pulumi up --refresh` then finds nothing to mend.
+        # The stack's labels and annotations differ between members only in the node number. Copy them from a
+        # live member, so that `pulumi up --refresh` finds no drift.
         living = [item["metadata"] for item in self.present.member_objects() if is_there(item)]
         labels = {KIND_LABEL: str(Kind.MEMBER), CLUSTER_LABEL: self.present.settings.cluster_name}
         pattern: Object = living[0] if living else {"labels": labels}

@@ -35,8 +35,8 @@ class Notebook:
 
     def write(self, present: Present, note: do.Note) -> None:
         """Raises Conflict if the notes have changed since they were observed, or ApiError."""
-        # Somebody may write another key between read and write. A replacement whose end is not noted for that
-        # would be made again.
+        # Another key may change between read and write. Without a retry, a finished replacement could go
+        # unrecorded and be repeated.
         for _ in range(RETRIES):
             with suppress(Conflict):
                 return self._swap(present, note)

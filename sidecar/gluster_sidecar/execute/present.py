@@ -1,4 +1,4 @@
-"""What must be true at the very moment of a step, read right before it."""
+"""Reads the preconditions of a step from the API right before the step runs."""
 
 from __future__ import annotations
 
@@ -29,9 +29,10 @@ class Present:
         return f"{self.namespace}/configmaps"
 
     def guarded(self, node: int) -> Iterator[tuple[str, Object | None]]:
-        """Path and content of the node's claim and controller; None for one that is not there.
+        """Yields the path and content of the node's claim and controller; the content is None if missing.
 
-        The claim first: it is the last before the disk. Listed, for which no right by name is needed.
+        The claim comes first, as the last object that protects the disk. Listing needs no per-name
+        permission.
         """
         name = controller_name(node)
         for kind in ("persistentvolumeclaims", "replicationcontrollers"):

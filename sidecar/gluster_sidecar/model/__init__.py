@@ -1,8 +1,8 @@
-"""The nouns: one frozen picture of the storage cluster, everything a rule may look at.
+"""The data model: an immutable snapshot of the storage cluster, with everything that a rule may read.
 
-No memory lives outside of it: what must survive a cycle is a field here, put there by `observe`
-from Kubernetes or glusterd. `None` for something that can be counted or read means "not known",
-which is never the same as zero, absent or healthy (law 4).
+Rules have no other memory. Whatever must survive a cycle is a field here, which `observe` fills from
+Kubernetes or glusterd. For a value that can be counted or read, `None` means "unknown". That is never the
+same as zero, absent or healthy (law 4).
 """
 
 from __future__ import annotations

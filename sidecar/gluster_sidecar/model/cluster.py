@@ -15,7 +15,7 @@ from .own import Own
 from .pool import Brick, Pool
 
 _KNOWS: Final = {MemberState.JOINED: 0, MemberState.DRAINING: 0, MemberState.PEER: 1}
-"""What a node knows, by what it last said: the volume, a pool, or (2) nothing."""
+"""What a node knows, according to its reported state: the volume (0), a pool (1) or nothing (2)."""
 
 
 NO_HEALER: Final = "no heal daemon"
@@ -24,8 +24,8 @@ STUCK_HEALER: Final = "a heal daemon that heals nothing"
 
 @dataclass(frozen=True)
 class Cluster:
-    """Everything seen in one observation. What goes through all nodes is computed once: rules ask for it for
-    each node."""
+    """Everything seen in one observation. Properties that iterate over all nodes are cached, because rules
+    read them once per node."""
 
     at: datetime
     """The only clock the planner sees."""
@@ -42,11 +42,11 @@ class Cluster:
     own: Own = field(default_factory=Own)
     controllers: Mapping[int, Guarded] | None = None
     claims: Mapping[int, Guarded] | None = None
-    """Of each node, for the leader only; None: not known."""
+    """Both by node number. Only the leader has them; None if unknown."""
     unreadable: tuple[str, ...] = ()
-    """What is wrong with objects of ours that were set aside."""
+    """The errors of our objects that were ignored because they do not parse."""
     domain: str = CLUSTER_DOMAIN
-    """Ending of the names of Services."""
+    """The DNS suffix of Services."""
 
     @cached_property
     def _speakers(self) -> Mapping[int, Pod]:
@@ -64,7 +64,7 @@ class Cluster:
         return self.members.get(brick.node or 0)
 
     def process_of(self, brick: Brick) -> str:
-        """Which start of it runs, as its node says; empty if none does, or on a disk that takes no writes."""
+        """Returns the brick's reported process; empty if none runs or its disk accepts no writes."""
         member = self.holder(brick)
         if member is None or member.brick != brick.id or member.disk:
             return ""
@@ -75,16 +75,18 @@ class Cluster:
 
     @property
     def outcast(self) -> bool:
-        """This node's glusterd takes itself for a member of a pool that no longer knows it: it was detached
-        by force while it was away. What it knows of the pool and the volume is of another time."""
+        """Whether this node's glusterd considers itself part of a pool that no longer knows it, after a
+        forced detach while it was away. Its view of the pool and the volume is stale."""
         peers = self.notes.peers
         return self.pool is not None and not self.pool.blank and bool(peers) and self.me not in peers
 
     @cached_property
     def unwell(self) -> str:
-        """What a start of this node's glusterd would help, if it stays so: its brick or its heal daemon does
-        not run, it is in a pool whose volume it does not know, or a peer stays halfway in it, is rejected or
-        forgotten. Empty if nothing."""
+        """The problem that a restart of this node's glusterd would fix if it persists; empty if none.
+
+        Its brick or heal daemon is down, it does not know its pool's volume, or a peer is half-joined,
+        rejected or forgotten.
+        """
         pool = self.pool
         if pool is None:
             return ""
@@ -95,7 +97,7 @@ class Cluster:
             return "no volume" if not pool.blank and self.me in self.notes.peers else ""
         if self.forgotten:
             return "forgotten"
-        # By name: a new brick in the place of one that was lost has not been down for as long as that one.
+        # Name the bricks, so that a replacement does not inherit the downtime of the lost brick.
         mine = sorted(brick.id for brick in pool.volume.bricks_of(self.host(self.me)))
         lost = "lost" if self.own.lost else "down"
         down = pool.volume.started and pool.brick_running is False
@@ -105,14 +107,14 @@ class Cluster:
             return NO_HEALER
         if mine and pool.volume.heals_itself and self.own.service.healer_stuck and (beside := self._beside):
             return f"{STUCK_HEALER} beside {beside}"
-        # Its own starts disconnect it every minute; that must not count as a new beginning each time.
+        # The peer's own restarts disconnect it every minute. That must not reset the timer.
         if any(peer.joins for peer in outside):
             return "halfway"
         return "rejected" if self.against else ""
 
     @property
     def _beside(self) -> str:
-        """Which start of their bricks the copies of this node's entries have, if all can be reached."""
+        """The processes of all bricks in this node's set; empty unless all are reachable."""
         pool = self.pool
         if pool is None or pool.volume is None:
             return ""
@@ -138,18 +140,20 @@ class Cluster:
         return frozenset(n for n in found if _KNOWS.get(self.members[n].state) == 0)
 
     def pod(self, node: int) -> Pod | None:
-        """The pod that speaks for the node: never a terminating one, the newest of several."""
+        """Returns the node's current pod: the newest one that is not terminating."""
         return self._speakers.get(node)
 
     @cached_property
     def seniority(self) -> tuple[int, ...]:
-        """Nodes that could act, the first to do so first: server1, server2, serverX...
+        """The nodes that could lead, in order of precedence: server1, server2, serverX...
 
-        Age is the pod's creation, then the node's number, as ReplicationControllers made at once
-        share a second. Before age: who is in a pool (law 2: a node without state does not lead those
-        who have it, or two pools are made that never become one; if all of those catch up, they are
-        not Ready and must act all the same), whose sidecar is Ready (a dead machine's pod stays
-        `Running`; mistake 7), who stays (no glusterd can detach itself), and who holds a brick.
+        The order prefers:
+        1. Nodes in a pool, even if they are healing and not Ready. Law 2: a node without state must not lead
+           nodes with state, or two pools form that never merge.
+        2. Nodes whose sidecar is Ready, because a dead machine's pod stays `Running` (mistake 7).
+        3. Nodes that stay, because glusterd cannot detach itself.
+        4. Nodes with a brick.
+        5. The oldest pod, then the lowest number, because pods created together share a timestamp.
         """
         candidates, leaving = [], self.leaving
         for node, pod in self._speakers.items():
@@ -157,12 +161,12 @@ class Cluster:
             if not pod.running:
                 continue
             if member is None and (self.plan is not None or self.members):
-                continue  # of a teardown whoever is left sees to the end
+                continue  # no member object is needed only at the end of a teardown
             knows = _KNOWS.get(member.state, 2) if member else 2
             if node == self.me and self.pool is not None:  # fresher than what it last reported
                 knows = 2 if self.outcast else 0 if self.pool.volume else 1 if self.pool.peers else 2
             blank = knows == 2
-            # A teardown needs no state, so whoever lives may carry it out.
+            # A teardown needs no state, so any live node may carry it out.
             fit = (blank and self.plan is not None, not pod.ready, blank, node in leaving)
             candidates.append((*fit, knows, pod.created, node))
         return tuple([candidate[-1] for candidate in sorted(candidates)])
@@ -173,20 +177,22 @@ class Cluster:
 
     @property
     def rank(self) -> int | None:
-        """This node's own place in the order of seniority, from 0; None if it could not act."""
+        """This node's index in `seniority`; None if it cannot lead."""
         seniority = self.seniority
         return seniority.index(self.me) if self.me in seniority else None
 
     @cached_property
     def spares(self) -> frozenset[int]:
-        """Nodes that hold no brick until one is needed; their own objects tell (`MemberKey.SPARE`)."""
+        """Nodes that hold no brick until one is needed, according to `MemberKey.SPARE`."""
         return frozenset(node for node, member in self.members.items() if member.spare)
 
     @property
     def torn_down(self) -> bool:
-        """The stack is being destroyed: there is no plan, and every member is being deleted. A plan that
-        is gone while a member lives is a destroy that has just begun, or a mistake of somebody's. A member
-        whose node has neither controller nor claim does not count: Pulumi was killed after it had made it."""
+        """Whether the stack is being destroyed: there is no plan, and every member is being deleted.
+
+        A missing plan with a live member means a mistake, or that a destroy has just begun. A member whose
+        node has neither controller nor claim does not count: Pulumi was killed after creating it.
+        """
         if self.plan is not None:
             return False
         known = self.controllers is not None and self.claims is not None
@@ -195,24 +201,23 @@ class Cluster:
 
     @cached_property
     def wanted(self) -> frozenset[int]:
-        """Nodes that shall hold a brick: those of the plan; all members before the first plan is written.
+        """Nodes that should hold a brick: those in the plan, or all members before the first plan exists.
 
-        Also one whose deletion is pending: the stack asked for it again after it had asked for the deletion,
-        or somebody deletes it who knows an older plan. Its object serves as before until the plan says
-        otherwise. To release it and create it again would tell whoever waits for its end that the node is
-        drained (data was lost so).
+        This includes a node whose deletion is pending: the stack wants it again, or somebody with an older
+        plan deleted it. Its member object stays in use until the plan drops the node. Releasing and
+        recreating the object would signal that the node is drained, which has caused data loss.
         """
         return (self.plan.nodes if self.plan else frozenset(self.members)) - self.spares
 
     def outdated(self, pod: Pod) -> bool:
-        """Its controller would make another today. False while the controller is not known."""
+        """Whether the pod's template differs from its controller's. False if the controller is unknown."""
         controller = (self.controllers or {}).get(pod.node)
         return controller is not None and bool(controller.template) and pod.template != controller.template
 
     @cached_property
     def unnamed(self) -> frozenset[int]:
-        """Nodes that the plan does not name and that have anything of the cluster's: a member, a brick of the
-        volume, or a disk that may hold data."""
+        """Nodes that are not in the plan but have a member object, a brick of the volume, or a disk that may
+        hold data."""
         if self.plan is None:
             return frozenset()
         volume = self.pool.volume if self.pool and not self.outcast else None
@@ -223,8 +228,8 @@ class Cluster:
 
     @cached_property
     def leaving(self) -> frozenset[int]:
-        """Nodes that the plan does not name: to be drained, or so new that the stack has yet to write its
-        plan."""
+        """Members that are not in the plan: either to be drained, or so new that the stack has not updated
+        the plan yet."""
         return frozenset(self.members) - self.plan.named if self.plan else frozenset()
 
     def guarded(self, node: int) -> tuple[Guarded, ...]:
@@ -233,5 +238,5 @@ class Cluster:
         return tuple(filter(None, both))
 
     def may_hold(self, node: int) -> frozenset[str]:
-        """Paths of bricks on the node's disk that may hold data, by its controller and its claim."""
+        """Returns the paths of the node's bricks that may hold data, from its controller and claim."""
         return frozenset[str]().union(*(found.bricks for found in self.guarded(node)))

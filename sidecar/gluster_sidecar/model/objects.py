@@ -1,4 +1,4 @@
-"""The nouns of Kubernetes: pods, membership objects, the plan, and what the leaders note."""
+"""The Kubernetes side of the model: pods, member objects, the plan and the leader's notes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Pod:
     name: str
     created: datetime
     address: str | None
-    """The address of its machine, for its pod is on the machine's network; None until it has one."""
+    """The machine's address, because the pod uses the host network; None until it has one."""
     running: bool
     ready: bool
     terminating: bool
@@ -29,29 +29,29 @@ class Pod:
 
 @dataclass(frozen=True, slots=True)
 class Blame:
-    """What a brick says of another of its set."""
+    """What a brick reports about another brick of its set."""
 
     process: str
-    """Of the other: which start of it; empty if none was known."""
+    """The other brick's process that the report refers to; empty if unknown."""
     blamed: bool
-    """It lacks something that this one has."""
+    """Whether the other brick lacks something that this one has."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unclean:
-    """A start of a machine that came after no clean stop: after a power cut."""
+    """A machine's start without a clean shutdown before it, that is, after a power cut."""
 
     life: str
-    """A word for that start."""
+    """Identifies this start."""
     since: int
-    """Its disk may lack changes that are later, in seconds of the epoch."""
+    """The disk may lack changes made after this time, in seconds since the epoch."""
     latest: int = 0
-    """When the latest change was that its brick has, in milliseconds of the epoch."""
+    """The time of the latest change on the brick, in milliseconds since the epoch."""
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """A membership object: what the stack asks of a node, and what the node's sidecar says of itself."""
+    """A member object: what the stack asks of a node, and the state that its sidecar reports."""
 
     node: int
     terminating: bool
@@ -65,9 +65,9 @@ class Member:
     brick: str = ""
     """Its brick in the volume, if any."""
     process: str = ""
-    """Of that brick, while it runs: another one for each start."""
+    """Identifies the running brick process. Changes with each start."""
     blames: Mapping[str, Blame] = field(default_factory=dict)
-    """By other brick of its set, what its own reported last; none of which it is not known."""
+    """Its brick's last report on each other brick of the set. Unknown ones are absent."""
     unhealed: tuple[str, ...] = ()
     """As `MemberKey.UNHEALED`."""
     unmoved: tuple[str, ...] = ()
@@ -82,22 +82,22 @@ class Member:
     place: str | None = None
     """Path for its next brick: one that never held a brick. None: its disk could not be read."""
     earlier: frozenset[str] | None = None
-    """As `MemberKey.EARLIER`; None if its sidecar, of an earlier release, does not say."""
+    """As `MemberKey.EARLIER`; None if the sidecar's release is too old to report it."""
     spare: bool = False
     disk: str = ""
-    """Why its disk takes no writes, as it said last; empty if it does."""
+    """Why its disk accepts no writes, as last reported; empty if it accepts them."""
     exposed: str = ""
-    """Why everybody may connect to its ports, though only machines shall; empty if it is not so."""
+    """Why its ports are open to everyone instead of only to machines; empty if they are not."""
     encryption: Stage | None = None
-    """By which its connections are made and accepted."""
+    """The stage in which it opens and accepts connections."""
     plain: frozenset[str] = frozenset()
     plain_before: frozenset[str] = frozenset()
     """As `MemberKey.PLAIN` and `PLAIN_BEFORE`."""
     lost: frozenset[str] = frozenset()
-    """Bricks of the volume on it that it last said are not on its disk. By name, for it may not have heard
-    yet that one has been replaced."""
+    """The bricks that it last reported as missing from its disk. They are named because the node may not know
+    yet that one was replaced."""
     heals: int | None = None
-    """Entries of which its brick said last that another brick of its set lacks them."""
+    """The last reported number of entries on its brick that another brick of the set lacks."""
     caught_up: str = ""
     """The `Notes.watch` in which it last reported its brick as in sync; empty if it has not."""
     start_asked: str = ""
@@ -109,31 +109,31 @@ class Member:
     inodes_used: int | None = None
     inodes_free: int | None = None
     waits: str = ""
-    """What it said last that it waits for, if it does not serve."""
+    """What it waits for while it does not serve, as last reported."""
     left: Mapping[str, tuple[int, tuple[str, ...]]] | None = None
-    """By brick folder on its disk: files that a walk found after the brick had left the volume, and the
-    names of the first few. None: not walked."""
+    """Per brick folder, the number of files found after the brick left the volume, and the first few names.
+    None if not scanned."""
     left_plan: str = ""
-    """`Plan.version` as it was known to who walked."""
+    """The `Plan.version` that the node knew during that scan."""
     search: str = ""
     """As `MemberKey.SEARCH`."""
     searched: str | None = None
-    """The same once it is done; None if its sidecar, of an earlier release, does not search."""
+    """The `search` that it has completed; None if the sidecar's release is too old to search."""
     found: tuple[str, ...] = ()
     """A few of the files that it found."""
     leaves: bool = False
-    """The sidecars made it, for a node that leaves."""
+    """Whether the sidecars created this object for a leaving node."""
     override: str = ""
     """As `contract.OVERRIDE_ANNOTATION`."""
 
     @property
     def copy(self) -> str:
-        """Its brick and which start of it; what an override must name. Empty while it does not run."""
+        """Its brick and process, which an override must name. Empty while the brick is down."""
         return f"{self.brick} {self.process}" if self.brick and self.process else ""
 
     @property
     def starts_anew(self) -> bool:
-        """It was given leave to start its glusterd anew, and has not said yet that it has."""
+        """Whether it has permission to restart glusterd and has not yet reported the restart."""
         return bool(self.start_asked) and self.start_asked == self.start_granted
 
 
@@ -145,9 +145,9 @@ class Guarded:
     """Paths of bricks on the disk that may hold data (`contract.BRICKS_ANNOTATION`)."""
     terminating: bool = False
     template: str = ""
-    """Of a controller: the mark in its template."""
+    """Controllers only: the mark in the pod template."""
     released: bool = False
-    """Of a claim: it waits for a volume that still names an earlier claim, which has gone."""
+    """Claims only: whether it waits for a PersistentVolume that still refers to a deleted claim."""
 
 
 @dataclass(frozen=True)
@@ -162,13 +162,13 @@ class Plan:
     options: Mapping[str, str] = field(default_factory=dict)
     """Volume options that win over our own."""
     encrypted: bool = False
-    """Connections between machines shall be."""
+    """Whether connections between machines must be encrypted."""
     grace_seconds: int | None = None
     """How long a node may stay away before a spare takes its place; None for ever."""
     mark: str = ""
-    """What `settled` shall say once all of this holds."""
+    """The value of `settled` once the cluster matches this plan."""
     version: str = ""
-    """Another one whenever the plan was written."""
+    """Changes whenever the plan is written."""
 
     @cached_property
     def named(self) -> frozenset[int]:
@@ -177,35 +177,35 @@ class Plan:
 
     @property
     def is_read(self) -> bool:
-        """False of what stands for a plan that cannot be read (`documents.as_it_is`)."""
+        """False for the placeholder of an unreadable plan (`documents.as_it_is`)."""
         return bool(self.mark)
 
 
 @dataclass(frozen=True, slots=True)
 class Notes:
-    """What the actors keep in the status object for those who act after them."""
+    """What the leader records in the status object for later leaders."""
 
     balanced: frozenset[str] = frozenset()
     """Bricks over which the data is known to be spread."""
     rebalance_bricks: frozenset[str] = frozenset()
     """Bricks for which a rebalance was asked for last."""
     rebalance_after: str = ""
-    """Id of the rebalance that had been seen before that one; tells an old result from a new one."""
+    """The id of the last rebalance before that request, to tell an old result from a new one."""
     whole: frozenset[str] = frozenset()
     """Bricks that are known to have every write."""
     encryption: Stage | None = None
-    """What all nodes and clients take next, or have; None: GlusterFS's options decide."""
+    """The stage that all nodes and clients must adopt; None if GlusterFS's options decide."""
     begins_encrypted: bool = False
-    """The stack says that connections shall be, before it has written its first plan."""
+    """Whether the stack asks for encryption ahead of its first plan."""
     watch: str = ""
-    """Name of the actor's unbroken run of looks, as it told the other nodes."""
+    """The published id of the leader's uninterrupted series of observations."""
     unproven: frozenset[str] = frozenset()
-    """Bricks that were to be put in the place of others, and nobody knows that it was done to its end."""
+    """Replacement bricks whose `replace-brick` command is not known to have finished."""
     replaced: frozenset[str] = frozenset()
-    """Bricks whose place in the volume another has taken."""
+    """Bricks that were replaced."""
     options: frozenset[str] = frozenset()
     """Keys of the volume options that were set for the stack."""
     away: Mapping[int, datetime] = field(default_factory=dict)
     """Nodes that stay away, and since when."""
     peers: frozenset[int] = frozenset()
-    """Nodes in the pool as the last actor knew it."""
+    """The nodes in the pool, according to the last leader."""

@@ -14,24 +14,24 @@ from .objects import Blame, Unclean
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """What the daemon knows of this node's parts by asking them, beside the bricks that serve."""
+    """The results of the daemon's health checks on this node, apart from which bricks serve."""
 
     silent: frozenset[str] = frozenset()
-    """Paths of bricks whose process lives and does not answer. The daemon ends those that stay so."""
+    """Paths of bricks whose process runs but does not answer. The daemon kills them if that lasts."""
     glusterd_silent: bool = False
-    """Its process lives and does not answer. The daemon ends it if it stays so."""
+    """Whether glusterd runs but does not answer. The daemon kills it if that lasts."""
     disk: str = ""
     """Why the disk takes no writes; empty if it does."""
     healer: bool | None = None
-    """The heal daemon's process lives; None: not known."""
+    """Whether the heal daemon runs; None if unknown."""
     healer_stuck: bool = False
-    """It has done nothing for half an hour in which an entry waited, be it for a copy that is away."""
+    """Whether the heal daemon was idle for half an hour while an entry waited, even for an absent copy."""
     may_end: bool = True
-    """It would end a brick on a disk that hangs; not again soon after it has."""
+    """Whether the daemon would kill a brick on a hung disk. False shortly after it has done so."""
     ended: tuple[str, ...] = ()
-    """What the daemon ended last because it did not serve: one sentence each, with the time."""
+    """The unresponsive processes that the daemon killed last: one sentence each, with the time."""
     exposed: str = ""
-    """Why everybody may connect to its ports, though only machines shall; empty if it is not so."""
+    """Why the ports are open to everyone instead of only to machines; empty if they are not."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,18 +39,18 @@ class Move:
     """The bytes of a running rebalance or removal. Each set counts once."""
 
     total: int
-    """The most that this leader has seen left."""
+    """The highest value of `left` that this leader has seen."""
     left: int
     an_hour: int
-    """0 if the rest does not shrink, or if that is not known."""
+    """Bytes moved per hour; 0 if `left` does not shrink or the rate is unknown."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """How fast things change, as the leader has seen it: rounded, and for people only."""
+    """Rates of change as the leader measured them: rounded, and for display only."""
 
     healed: Mapping[int, int] = field(default_factory=dict)
-    """By node: how many entries fewer its copy lacks after an hour. None of which they do not get fewer."""
+    """By how many entries per hour each node's heal backlog shrinks. Absent if it does not shrink."""
     filled: int = 0
     """Bytes that the volume fills in an hour; 0 if it does not, or that is not known."""
     hours: int = 0
@@ -76,46 +76,46 @@ class Marking:
     """An order to mark a brick's recent changes, so that GlusterFS compares them with other copies."""
 
     unclean: Unclean
-    """The power cut that is the reason."""
+    """The power cut that makes the marking necessary."""
     brick: str
-    """Whose entries are marked: this node's, as `host:path`."""
+    """This node's brick, whose entries are marked, as `host:path`."""
     copies: tuple[str, ...]
-    """The others, as `host:path`."""
+    """The bricks to compare it with, as `host:path`."""
     standing: Standing
-    """Of this node's."""
+    """How this node's copy compares with them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Own:
-    """What only this node can see of itself: its disk, and its daemon's words."""
+    """The state that only this node can see: its disk and its daemon's reports."""
 
     problem: str = ""
     """Why the daemon does not start glusterd; empty if it does."""
     lost: frozenset[str] = frozenset()
     """Bricks of the volume on this node whose folders are not on its disk."""
     processes: Mapping[str, str] = field(default_factory=dict)
-    """Of each brick that runs and has answered once, by its path: another one for each start."""
+    """By path, the process of each running brick that has answered once. Changes with each start."""
     service: Service = Service()
     end_asked: str = ""
-    """The process of a brick that the daemon was asked to end and has not yet."""
+    """The brick process that the daemon was asked to kill and has not killed yet."""
     blames: Mapping[str, Blame] | None = None
     """As `Member.blames`, of this node's brick as it is now; None while it does not run."""
     asks_to_start: bool = False
-    """Its daemon waits for leave to start glusterd, and has said how the machine was stopped."""
+    """Whether the daemon has reported how the machine stopped and awaits permission to start glusterd."""
     unclean: Unclean | None = None
-    """How, if that was by a power cut; None once it has leave."""
+    """The power cut, if there was one; None once glusterd may start."""
     unclean_since: datetime | None = None
-    """Since when this sidecar has seen that."""
+    """When this sidecar first saw `unclean`."""
     encryption: Stage | None = None
     plain: frozenset[str] = frozenset()
     plain_before: frozenset[str] = frozenset()
-    """As those of `Member`, as they are now."""
+    """The current values of the `Member` fields with the same names."""
     certificate_ends: datetime | None = None
-    """Of this node's; None if it has none."""
+    """When this node's certificate expires; None if it has none."""
     was_cut: bool | None = False
-    """Its daemon last started after a power cut. None: the daemon has not said yet."""
+    """Whether the daemon's last start followed a power cut; None until the daemon reports."""
     marked: Mapping[str, Marked] = field(default_factory=dict)
-    """By `Unclean.life` of each other node how this one's brick has been marked for it."""
+    """How this node's brick was marked for each other node's power cut, by `Unclean.life`."""
     unhealed: tuple[str, ...] = ()
     """As `MemberKey.UNHEALED`, of this node's bricks."""
     unmoved: tuple[str, ...] = ()
@@ -126,18 +126,17 @@ class Own:
     restarted: datetime | None = None
     """When this sidecar last had glusterd restarted."""
     ending: bool = False
-    """It asked the daemon for that, and the glusterd of before had not ended when this look began."""
+    """Whether a restart was requested and the old glusterd still ran when this observation began."""
     unwell_since: datetime | None = None
-    """Since when every look of this sidecar has found its glusterd `unwell` in the same way; None if the last
-    found it well."""
+    """Since when every observation has had the same `Cluster.unwell`; None if the last had no problem."""
     watch: str = ""
-    """Name of the unbroken run of looks as the actor that this is one of; empty if it is none."""
+    """The id of this leader's current uninterrupted series of observations; empty outside of one."""
     resting: Mapping[str, datetime] = field(default_factory=dict)
-    """Steps (`tries.trial`) that were tried, and when they are to be tried again."""
+    """Steps (`tries.trial`) in backoff, and when to retry each."""
     clients_late_since: datetime | None = None
-    """Since when clients have not been seen to know of new bricks (`spread.late_clients`); None if all do."""
+    """Since when some clients may be unaware of new bricks (`spread.late_clients`); None if none are."""
     heals_wait_since: datetime | None = None
-    """Since when the entries that wait to be healed have not become fewer; None if none are known."""
+    """Since when the heal backlog has not shrunk; None if no backlog is known."""
     away_seen: Mapping[int, datetime] = field(default_factory=dict)
     """When this sidecar first saw each entry of `Notes.away`, by its own clock."""
     stranded: Mapping[str, tuple[int, tuple[str, ...]]] | None = None

@@ -1,4 +1,4 @@
-"""The nouns of GlusterFS, as a glusterd tells of them."""
+"""The GlusterFS side of the model, as glusterd reports it."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ class Task:
     id: str
     state: TaskState
     bricks: tuple[str, ...] = ()
-    """Of a removal: the bricks that are leaving."""
+    """Removals only: the bricks that are leaving."""
     failures: int | None = None
-    """Files that could not be moved; None while it runs, or if it was not asked."""
+    """The number of files that could not be moved; None while the task runs, or if not queried."""
     moved: int | None = None
-    """Files that were; None if it was not asked."""
+    """The number of files moved; None if not queried."""
     disputed: bool = False
-    """GlusterFS counts files that could not be moved off the bricks, and their nodes found none there."""
+    """Whether GlusterFS counts failed files although the nodes found none left on the bricks."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,16 +44,16 @@ class Peer:
     in_cluster: bool
     """glusterd's state is "Peer in Cluster"; anything else (rejected, half accepted) is not."""
     rejected: bool = False
-    """glusterd's state is "Peer Rejected": what the peer knows of the pool is another."""
+    """glusterd's state is "Peer Rejected": the peer's view of the pool differs."""
 
     @property
     def joins(self) -> bool:
-        """Neither in the cluster nor rejected: being let in, or stuck in that."""
+        """Whether the peer is neither in the cluster nor rejected: it is joining, or stuck doing so."""
         return not self.in_cluster and not self.rejected
 
     @property
     def halfway(self) -> bool:
-        """The same, while it is connected."""
+        """Whether the peer is connected and still joining."""
         return self.connected and self.joins
 
 
@@ -84,14 +84,14 @@ class Volume:
     rebalance: Task | None = None
     removal: Task | None = None
     detailed: bool = False
-    """Bricks' processes and tasks were asked for and answered."""
+    """Whether glusterd was queried for brick processes and tasks, and answered."""
     pending: Mapping[str, int | None] = field(default_factory=dict)
     """Entries that wait to be healed, by brick; a brick that did not answer, or was not asked, is not
     known."""
     split_brain: int | None = None
     """Entries of which no copy is known to be right."""
     clients: Mapping[str, Mapping[str, int]] | None = None
-    """By brick: from which machines how many clients are connected; None: not asked, or not answered."""
+    """Per brick, the number of clients from each machine; None if not queried or not answered."""
 
     @property
     def heals_itself(self) -> bool:
@@ -104,7 +104,7 @@ class Volume:
         return _sum(self.pending.get(brick.id) for brick in self.bricks)
 
     def heals_of(self, bricks: tuple[Brick, ...]) -> int | None:
-        """The same of one set."""
+        """Like `heals`, for one set."""
         return _sum(self.pending.get(brick.id) for brick in bricks)
 
     @cached_property
@@ -114,7 +114,7 @@ class Volume:
 
     @cached_property
     def contents(self) -> tuple[tuple[Brick, ...], ...]:
-        """Of each set the bricks that hold content: all but an arbiter."""
+        """The bricks of each set that hold file contents: all but an arbiter."""
         return tuple(one[:-1] if self.arbiter else one for one in self.sets)
 
     def set_of(self, brick: Brick) -> tuple[Brick, ...]:
@@ -140,7 +140,7 @@ def _sum(counts: Iterable[int | None]) -> int | None:
 
 @dataclass(frozen=True, slots=True)
 class Pool:
-    """What this node's glusterd says."""
+    """The state that this node's glusterd reports."""
 
     uuid: str
     peers: Mapping[str, Peer]

@@ -11,7 +11,7 @@ from gluster_sidecar.contract import PAGE_PORT
 from .serving import serve
 
 SETTLE_SECONDS = 10.0
-"""It runs whether or not somebody looks."""
+"""Longer than the CLI's delay, because the pod runs even when nobody views the page."""
 
 
 def main() -> None:

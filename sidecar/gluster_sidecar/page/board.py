@@ -1,4 +1,4 @@
-"""What is shown: written by the threads that read, read by those that answer."""
+"""The state of the page. The reader threads write it, and the server threads read it."""
 
 from __future__ import annotations
 
@@ -22,29 +22,30 @@ from .samples import Sample, kept, sample
 from .server import HEALTH, Answer
 
 DEAD_SECONDS: Final = 600
-"""Kubernetes is read again after half a minute at the latest, whether it answers or not."""
+"""The health check fails after this long without a read. Reads normally repeat every half minute, even if
+Kubernetes does not respond."""
 FILES: Final = {"page.css": "text/css", "page.js": "text/javascript", "icon.svg": "image/svg+xml"}
 
 
 @dataclass(slots=True)
 class Board:
-    """Of one storage cluster, from its first view on."""
+    """The page state of one storage cluster, starting with its first view."""
 
     shown: Shown
     clock: Callable[[], float] = time.monotonic
     _sets: tuple[Set, ...] = ()
-    """As they were known last: while Kubernetes does not answer there are none."""
+    """The last known sets. A view has none while Kubernetes is unreachable."""
     _read_at: float = 0.0
     _changes: int = 0
     _name: str = field(default_factory=lambda: secrets.token_hex(4))
-    """Of this board, for another one counts its changes from 0, too."""
+    """Makes the ETag unique, because every board counts its changes from 0."""
     _page: tuple[int, bytes] = (-1, b"")
-    """As it was made last, after how many changes."""
+    """The cached page, with the change count at which it was rendered."""
     _clients: Clients | None = None
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def take(self, view: View, events: Iterable[Happened]) -> None:
-        """What was read now, with all Events that there are."""
+        """Records a new view and all current Events."""
         with self._lock:
             before, self._read_at = self.shown.view, self.clock()
             new = [*events, *changes(before, view), *changes_of_copies(view.at, self._sets, view.sets)]
@@ -56,7 +57,7 @@ class Board:
             )
 
     def recall(self, samples: Iterable[Sample], events: Iterable[Happened]) -> None:
-        """What was before."""
+        """Adds earlier samples and events to the history."""
         with self._lock:
             self._change(
                 samples=kept((*samples, *self.shown.samples)), journal=journal(self.shown.journal, events)
@@ -68,7 +69,7 @@ class Board:
             self._change(use=use)
 
     def answer(self, path: str) -> Answer | None:
-        """None: there is nothing of that name."""
+        """Returns the response for a path; None if it is not found."""
         if path in FILES:
             return Answer(FILES[path], Path(__file__).with_name(path).read_bytes())
         if path == HEALTH and self.clock() - self._read_at < DEAD_SECONDS:

@@ -1,5 +1,5 @@
-"""`kubectl gluster page`: opens the page that a pod serves, or serves it here, with what the operator may
-read."""
+"""`kubectl gluster page`: opens the page that a pod serves, or serves it locally with the operator's
+permissions."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from gluster_sidecar.contract import PAGE, PAGE_PORT
 from .serving import serve
 
 AGAIN_SECONDS: Final = 2.0
-"""Until the next try, once the pod has gone."""
+"""The delay before port forwarding is retried after the pod has gone."""
 
 
 def run(reader: Reader, port: int, *, browser: bool) -> None:
-    """Until Ctrl-C. Raises OSError if the port is taken, and Unavailable."""
+    """Runs until Ctrl-C. Raises OSError if the port is taken, and Unavailable."""
     key = secrets.token_urlsafe(16)
 
     def opened(port: int) -> None:
@@ -36,7 +36,7 @@ def run(reader: Reader, port: int, *, browser: bool) -> None:
 
 
 def _is_deployed(source: Source) -> bool:
-    """A pod of the cluster serves the page. Where that is not known, none does."""
+    """Whether a pod of the cluster serves the page. False if that cannot be read."""
     try:
         found = source.get(f"/apis/apps/v1/namespaces/{source.namespace}/deployments/{PAGE}", {})
     except Unavailable:
@@ -45,7 +45,7 @@ def _is_deployed(source: Source) -> bool:
 
 
 def _forward(source: Source, port: int, *, browser: bool) -> None:
-    """The address stays the same when the pod is replaced."""
+    """Forwards a local port to the page's pod. The address stays the same when the pod is replaced."""
     told = False
     while True:
         try:
@@ -62,7 +62,7 @@ def _forward(source: Source, port: int, *, browser: bool) -> None:
 
 def _tell(address: str, readers: str, *, browser: bool) -> None:
     print(f"The page is at {address}\n{readers} read it from this machine. Ctrl-C ends it.", flush=True)
-    # Without a screen Python would start a browser for the terminal, in this one.
+    # Without a display, Python would start a text browser in this terminal.
     has_screen = (
         sys.platform in ("darwin", "win32") or {"DISPLAY", "WAYLAND_DISPLAY", "BROWSER"} & os.environ.keys()
     )

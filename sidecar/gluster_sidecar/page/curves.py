@@ -1,6 +1,6 @@
-"""The last hours as curves. Pure.
+"""Draws charts of the last hours. Pure.
 
-Each is stretched to the width of the page, so its text stands beside it. What was not known is a gap.
+Each chart stretches to the width of the page, so its text stays outside the SVG. Unknown values are gaps.
 """
 
 from __future__ import annotations
@@ -49,21 +49,21 @@ def curves(samples: Sequence[Sample], now: datetime, zone: tzinfo | None) -> Ele
 def _counted(
     title: str, readings: Sequence[str], values: Sequence[int | None], times: Sequence[str]
 ) -> Element:
-    """With the largest value, which is the upper edge of the curve."""
+    """Draws a chart of counts and notes the peak, which is its upper edge."""
     most = max((value for value in values if value is not None), default=0)
     note = f"peak {most} at {times[values.index(most)]}" if most else ""
     return _figure(title, readings, _curve(values), note)
 
 
 def _figure(title: str, readings: Sequence[str], drawn: Element, note: str = "") -> Element:
-    """With its last reading in words; the script shows others."""
+    """Captions a chart with its last reading. The script shows earlier readings."""
     said = tag("strong", readings[-1], data_readings=json.dumps(readings))
     caption = tag("figcaption", f"{title} ", said, " ", tag("small", note) if note else None)
     return tag("figure", caption, drawn)
 
 
 def _curve(values: Values, top: float | None = None) -> Element:
-    """`top`: the value at the upper edge; without it the largest one."""
+    """Draws a step chart. `top` is the value at the upper edge, by default the largest value."""
     highest = max((value for value in values if value is not None), default=0)
     scale = (HEIGHT - 6) / (top or highest or 1)
     line, area = list[str](), list[str]()
@@ -82,7 +82,7 @@ def _curve(values: Values, top: float | None = None) -> Element:
 
 
 def _runs(values: Values) -> Iterator[tuple[int, list[float]]]:
-    """Stretches that are known, with where they begin."""
+    """Yields each run of known values with its start index."""
     for known, group in groupby(enumerate(values), key=lambda pair: pair[1] is not None):
         run = list(group)
         if known:
@@ -97,7 +97,7 @@ def _gaps(values: Values) -> Iterator[Element]:
 
 
 def _strip(leaders: Sequence[int | None]) -> Element:
-    """A bar for each time that one node led, of another shade than the one before."""
+    """Draws a bar for each leader's term, in alternating shades."""
     bars, last, shade = list[Element](), None, "odd"
     for leader, group in groupby(enumerate(leaders), key=lambda pair: pair[1]):
         places = [place for place, _ in group]

@@ -39,7 +39,7 @@ class Shown:
     journal: tuple[Happened, ...] = ()
     use: Use = field(default_factory=Use)
     zone: tzinfo | None = None
-    """Of all times; None: that of this machine."""
+    """The time zone for all displayed times; None for the local one."""
 
 
 def page(shown: Shown) -> str:
@@ -54,7 +54,7 @@ def page(shown: Shown) -> str:
         tag("link", rel="stylesheet", href="page.css"),
         tag("script", src="page.js", defer="defer"),
     )
-    old = tag("p", id="old", role="alert")  # the script says there that it cannot bring the page up to date
+    old = tag("p", id="old", role="alert")  # the script reports here when it cannot refresh the page
     body = tag("body", symbols(), old, tag("main", *_sections(shown)), _footer(shown))
     return "<!DOCTYPE html>\n" + html(tag("html", head, body, lang="en"))
 
@@ -98,7 +98,7 @@ def _verdict(shown: Shown) -> Element:
 
 
 def _facts(view: View) -> Iterator[Element]:
-    """As a list of descriptions: what, and how much."""
+    """Yields the key figures as the items of a description list."""
     if volume := view.volume:
         kind = "2 copies and an arbiter" if volume.arbiter else count(volume.replica, "copy", "copies")
         now = figures(view.at, view.sets, volume.room, None)
@@ -131,7 +131,7 @@ def _room(room: Room | None, said: str) -> Iterator[Child]:
 
 
 def _back() -> Element:
-    """For the script: readings of an earlier time."""
+    """Returns the slider with which the script shows earlier readings."""
     label = tag("label", "Look back ", tag("input", type="range", id="back", min=0, max=0, value=0))
     return tag("p", label, tag("span", "now", id="when"), class_="scripted")
 

@@ -1,6 +1,6 @@
-"""Replica sets and their copies as a drawing. Pure.
+"""Draws replica sets and their copies. Pure.
 
-Each state has a shape of its own beside its colour, and each drawing says the same in words.
+Each state has its own shape as well as a colour, and each drawing has a text equivalent.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from gluster_sidecar.world.disk import is_full
 from .markup import tag
 
 MOST_WHOLE: Final = 12
-"""Sets up to which each is drawn as a card; of more, only those that are not in sync."""
+"""Up to this many sets, each gets a card. Above it, only out-of-sync sets do."""
 MOST_CARDS: Final = 24
 
 _OUTLINES: Final = {
@@ -40,7 +40,7 @@ _SIGNS: Final = {
 
 
 def symbols() -> Element:
-    """What `mark` refers to; once in a page."""
+    """Defines the SVG symbols that `mark` refers to. A page needs them once."""
     found = [
         tag(
             "symbol",
@@ -55,7 +55,7 @@ def symbols() -> Element:
 
 
 def mark(state: CopyState, **where: int) -> Element:
-    """Decoration: the state stands beside it in words."""
+    """Returns the icon of a state. It is decorative, because the text beside it names the state."""
     used = tag("use", href=f"#mark-{state}")
     return tag("svg", used, class_=f"mark {state}", viewBox="0 0 16 16", aria_hidden="true", **where)
 
@@ -115,7 +115,7 @@ def _copy(copy: Copy, *, needed: bool) -> Element:
 
 
 def _disk(copy: Copy) -> Element:
-    """A cylinder, as full as the disk is, with the mark of its copy."""
+    """Draws a cylinder filled to the disk's usage, with the icon of the copy's state."""
     top = 46 - 0.36 * min(100, copy.room.percent if copy.room else 0)
     side = "A22 8 0 0 0 46 46"
     content = tag("path", d=f"M2 {top:.4g}V46{side}V{top:.4g}A22 8 0 0 1 2 {top:.4g}z", class_="content")
@@ -132,7 +132,7 @@ def _disk(copy: Copy) -> Element:
 
 
 def _mosaic(sets: Sequence[Set]) -> Element:
-    """All sets in a few lines: marks of one set stand together."""
+    """Draws all sets compactly, with one group of icons per set."""
     groups = []
     for one in sets:
         said = "; ".join(f"node {copy.node or copy.brick}: {copy_words(copy)}" for copy in one.copies)

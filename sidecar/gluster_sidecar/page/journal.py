@@ -11,15 +11,15 @@ from gluster_sidecar.cli.verdict import place
 from gluster_sidecar.cli.view import Copy, CopyState, Happened, Level, Set, View
 
 MOST: Final = 200
-"""How many are kept."""
+"""The maximum number of journal entries."""
 MOST_AT_ONCE: Final = 10
-"""Copies that are told one by one when they change together."""
+"""The maximum number of copies reported individually when they change together."""
 _BAD_LEVELS: Final = (Level.UNKNOWN, Level.OPERATOR, Level.OUTAGE)
 _BAD_STATES: Final = (CopyState.DOWN, CopyState.LOST)
 
 
 def journal(*groups: Iterable[Happened]) -> tuple[Happened, ...]:
-    """Each once, the newest last."""
+    """Merges events without duplicates, newest last."""
     found = {event for group in groups for event in group if event.at}
     return tuple(sorted(found, key=lambda event: (event.at, event.about, event.message))[-MOST:])
 
@@ -52,5 +52,5 @@ def changes_of_copies(at: datetime, before: Sequence[Set], now: Sequence[Set]) -
 
 
 def _without_numbers(copy: Copy) -> str:
-    """Of entries left: they change at once."""
+    """Describes a copy without the number of entries left, which is outdated at once."""
     return f"{state_words(copy.state)} ({copy.why})" if copy.why else copy_words(copy).split(",")[0]

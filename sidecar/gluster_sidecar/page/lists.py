@@ -1,4 +1,4 @@
-"""What the page tells line by line: all copies, nodes without a brick, the timeline, claims. Pure."""
+"""The lists on the page: all copies, nodes without a brick, the timeline, claims. Pure."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from .drawing import mark
 from .markup import moment, prose, tag
 
 MOST_RECENT: Final = 12
-"""Events that are shown at once; the others unfold."""
+"""The number of events shown initially. Older ones are collapsed."""
 MOST_IDLE: Final = 60
 MOST_CLAIMS: Final = 200
 MOST_PODS: Final = 20
-"""Of a claim, that are named."""
+"""The maximum number of pods listed per claim."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,9 +32,9 @@ class Use:
     claims: tuple[Claim, ...] = ()
     users: tuple[User, ...] = ()
     hidden: Mapping[str, str] = field(default_factory=dict)
-    """By namespace why its pods are not known."""
+    """Maps a namespace to the reason why its pods are not known."""
     unknown: str = ""
-    """Why nothing of this is known."""
+    """Why the claims could not be read."""
 
 
 def table(heads: Sequence[str], rows: Sequence[Element], **attributes: str) -> Element:
@@ -43,7 +43,7 @@ def table(heads: Sequence[str], rows: Sequence[Element], **attributes: str) -> E
 
 
 def copies(sets: Sequence[Set]) -> Element:
-    """For a cluster whose sets are not all drawn one by one."""
+    """Returns a table of all copies, for a cluster with too many sets to draw individually."""
     rows = []
     for one in sets:
         for copy in one.copies:
@@ -86,7 +86,7 @@ def idle(nodes: Sequence[Idle]) -> Iterator[Element]:
 
 
 def timeline(events: Sequence[Happened], now: datetime, zone: tzinfo | None) -> Iterator[Element]:
-    """The newest first."""
+    """Lists the events, newest first."""
     lines = [_event(event, now, zone) for event in reversed(events)]
     if not lines:
         yield tag("p", "No events are known.")

@@ -15,7 +15,7 @@ _LAST_COMMAND: Final = re.compile(r"(?<=: )(?:kubectl|crictl) (?:gluster|exec|lo
 
 
 def tag(name: str, /, *children: Child, **attributes: str | int | None) -> Element:
-    """Attributes are in Python's spelling: `class_`, `aria_label`. One that is None is left out.
+    """Builds an element. Attributes use Python spelling (`class_`, `aria_label`), and None omits one.
 
     >>> html(tag("p", "a <b> ", tag("b", "c"), " & d", class_="x"))
     '<p class="x">a &lt;b&gt; <b>c</b> &amp; d</p>'
@@ -37,13 +37,13 @@ def html(element: Element) -> str:
 
 
 def prose(text: str) -> list[Child]:
-    """Shows as code what is between backticks, and a command that ends the text after a colon.
+    """Formats as code any text between backticks, and a final command after a colon.
 
     >>> [part if isinstance(part, str) else part.tag for part in prose("see `pulumi up`.")]
     ['see ', 'code', '.']
     """
     parts = _LAST_COMMAND.sub(r"`\g<0>`", text).split("`")
-    if len(parts) % 2 == 0:  # one is without its partner
+    if len(parts) % 2 == 0:  # an unmatched backtick
         return [text]
     return [tag("code", part) if place % 2 else part for place, part in enumerate(parts)]
 
@@ -53,7 +53,7 @@ def items(texts: Iterable[str], **attributes: str) -> Element:
 
 
 def moment(at: datetime, now: datetime, zone: tzinfo | None, *, seconds: bool = True) -> Element:
-    """With the day, unless it is that of `now`."""
+    """Returns a `time` element. It shows the date only if that differs from the date of `now`."""
     return tag(
         "time", moment_words(at, now, zone, seconds=seconds), datetime=at.isoformat(timespec="seconds")
     )
@@ -62,7 +62,7 @@ def moment(at: datetime, now: datetime, zone: tzinfo | None, *, seconds: bool = 
 def moment_words(at: datetime, now: datetime, zone: tzinfo | None, *, seconds: bool = True) -> str:
     try:
         there = at.astimezone(zone)
-    except (OverflowError, ValueError, OSError):  # of the year 1, which an Event may have
+    except (OverflowError, ValueError, OSError):  # an Event may be dated in the year 1
         return "?"
     day = "" if there.date() == now.astimezone(zone).date() else f"{there:%d %b} "
     return day + format(there, "%H:%M:%S" if seconds else "%H:%M")

@@ -1,4 +1,4 @@
-"""The last hours as the leader remembers them: else the curves would begin when the page is opened. Pure."""
+"""Rebuilds history from the leader's observations, so that charts begin before the page was opened. Pure."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from .samples import MINUTE, MOST, Sample, figures
 
 
 def remembered(observations: Sequence[Observation], view: View) -> tuple[list[Sample], list[Happened]]:
-    """The leader keeps what is news, so each observation holds until the next one, and the last until now if
-    the same leader still leads."""
+    """Converts observations to samples and events. The leader stores only changes, so each observation is
+    valid until the next. The last is valid until now if the leader is still the same."""
     found, events = list[Sample](), list[Happened]()
     sets: tuple[Set, ...] = ()
     for place, one in enumerate(observations):
@@ -46,7 +46,7 @@ def _end(observations: Sequence[Observation], place: int, view: View) -> datetim
 
 
 def _minutes(start: datetime, end: datetime, now: datetime) -> Iterator[datetime]:
-    """At first, and each minute after it; of the last day only."""
+    """Yields `start` and each following minute before `end`, within the last day only."""
     at = max(start, now - MOST)
     if at == start <= now:
         yield at

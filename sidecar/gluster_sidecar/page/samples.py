@@ -12,12 +12,12 @@ from gluster_sidecar.cli.view import Room, Set, View
 
 MINUTE: Final = timedelta(minutes=1)
 MOST: Final = timedelta(days=1)
-"""How long they are kept."""
+"""How long samples are kept."""
 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """None: not known."""
+    """The figures at one point in time. None means unknown."""
 
     at: datetime
     pending: int | None = None
@@ -50,7 +50,7 @@ def figures(at: datetime, sets: Sequence[Set], room: Room | None, leader: int | 
 
 
 def worst(some: Sequence[Sample]) -> Sample:
-    """Of one stretch of time: what is short must be seen. Room and leader are the last that are known."""
+    """Merges samples by their maxima, so that brief spikes show. Room and leader are the last known."""
     return Sample(
         at=some[-1].at,
         pending=max((one.pending for one in some if one.pending is not None), default=None),
@@ -62,14 +62,14 @@ def worst(some: Sequence[Sample]) -> Sample:
 
 
 def kept(some: Iterable[Sample]) -> tuple[Sample, ...]:
-    """One a minute, in order, of the last day before the newest."""
+    """Returns one sample per minute, in order, for the day up to the newest sample."""
     ordered = sorted(some, key=lambda one: one.at)
     recent = [one for one in ordered if ordered[-1].at - one.at < MOST]
     return tuple(worst(list(group)) for _, group in groupby(recent, key=lambda one: _stretch(one, 1)))
 
 
 def columns(some: Sequence[Sample], most: int) -> list[tuple[datetime, Sample | None]]:
-    """At most `most` stretches of equal length, each with when it begins; None: nobody looked then."""
+    """Returns up to `most` equal intervals, each as its start time and its sample (None if it has none)."""
     if not some:
         return []
     minutes = 1

@@ -1,4 +1,4 @@
-"""Answers a browser, and can change nothing. It knows neither Kubernetes nor what is in the answers."""
+"""A read-only HTTP server. It knows neither Kubernetes nor the contents of its responses."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from gluster_sidecar.world.bounded_server import BoundedServer
 
 MOST_CALLERS: Final = 16
 HEALTH: Final = "healthz"
-"""All that is answered to another machine or pod."""
+"""The only path served to other machines or pods."""
 LOCAL: Final = ("127.0.0.1", "localhost", "[::1]")
 IDLE_SECONDS: Final = 5
-"""A caller that says nothing for so long is hung up on."""
+"""The server closes a connection that is idle for this long."""
 HEADERS: Final = {
-    # Nothing from elsewhere, nothing to elsewhere, no script or style in the document itself.
+    # Forbids requests to other origins, and inline scripts and styles.
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
     " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
     "Cross-Origin-Opener-Policy": "same-origin",
@@ -35,19 +35,19 @@ class Answer:
     kind: str
     body: bytes
     version: str = ""
-    """The same for the same content; empty for files."""
+    """The ETag; empty for static files."""
     age: int = 0
-    """Seconds since what it tells was read."""
+    """The number of seconds since the data was read."""
 
 
 def asked(path: str, key: str, host: str, client: str) -> str | None:
-    """What of the page a request is for; None: its caller may not know that there is one.
+    """Returns the requested path within the page; None if the caller must not learn that the page exists.
 
     >>> asked("/key/status.json", "key", "localhost:8080", "127.0.0.1")
     'status.json'
 
-    `host` is the request's header. Without a key it must be a name of this machine: a page of somebody else's
-    that the same browser has open may have its own name lead here (DNS rebinding).
+    `host` is the Host header. Without a key it must name this machine, because a foreign page in the same
+    browser could point its own name at this address (DNS rebinding).
     """
     if not ipaddress.ip_address(client).is_loopback:
         return HEALTH if path == f"/{HEALTH}" else None
@@ -58,10 +58,11 @@ def asked(path: str, key: str, host: str, client: str) -> str | None:
 
 
 def server(address: tuple[str, int], key: str, ask: Callable[[str], Answer | None]) -> BoundedServer:
-    """Listens, and answers from `serve_forever` on. Raises OSError if the port is taken.
+    """Returns a listening server, which responds once `serve_forever` runs. Raises OSError if the port is
+    taken.
 
-    `ask` gets what follows `/KEY/` in the address, or `/` if the key is empty. Who does not know the key
-    learns nothing.
+    `ask` gets the path after `/KEY/`, or after `/` if the key is empty. A caller without the key learns
+    nothing.
     """
 
     class Handler(BaseHTTPRequestHandler):
@@ -69,7 +70,7 @@ def server(address: tuple[str, int], key: str, ask: Callable[[str], Answer | Non
         server_version, sys_version = "gluster", ""
 
         def handle(self) -> None:
-            with contextlib.suppress(ConnectionError):  # a browser hangs up as it likes
+            with contextlib.suppress(ConnectionError):  # a browser may disconnect at any time
                 super().handle()
 
         def do_GET(self) -> None:
@@ -104,6 +105,6 @@ def server(address: tuple[str, int], key: str, ask: Callable[[str], Answer | Non
                 self.wfile.write(answer.body)
 
         def log_message(self, format: str, *args: object) -> None:
-            """The terminal is the operator's."""
+            """Logs nothing, to keep the operator's terminal clean."""
 
     return BoundedServer(address, Handler, MOST_CALLERS)

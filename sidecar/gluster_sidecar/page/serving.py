@@ -18,11 +18,11 @@ from .past import remembered
 from .server import server
 
 USE_SECONDS: Final = 60.0
-"""Claims and their pods are read so often: it costs a request for each namespace that has some."""
+"""The interval for reading claims and their pods. Each namespace with a claim costs a request."""
 
 
 def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[int], None]) -> None:
-    """For ever. `opened` gets the port as soon as there is something to see. `key`: as for `server`.
+    """Serves forever. Calls `opened` with the port once the page is ready. See `server` for `key`.
 
     Raises OSError if the port is taken, and Unavailable.
     """
@@ -50,7 +50,7 @@ def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[
 
 
 def _read_more(reader: Reader, board: Board, stop: threading.Event) -> None:
-    """What takes longer, or is needed once."""
+    """Reads the leader's history once, then the claims periodically."""
     with contextlib.suppress(SidecarError, *NONSENSE):  # the curves begin now instead
         observations, _ = reader.observed()
         board.recall(*remembered(observations, board.shown.view))

@@ -1,17 +1,18 @@
 """The one place that decides. Pure: a `Cluster` and `Settings` in, a `Decision` out.
 
-Two lists of rules. `OWN_RULES` are about this node alone and hold whoever acts. `RULES` are about the cluster
-and are asked in order; the first that has a step to take wins. A `Wait` silences every rule below it, so a
-rule may rely on all above it having had nothing to do, unless it concerns a part alone (`Wait.alone`): then
-the rules below go on, each by its own gates. So does a step that was refused and rests. A decision holds only
-steps that are safe on what was observed; whatever depends on their result waits for the next look.
+There are two lists of rules. `OWN_RULES` concern only this node and run on every node. `RULES` concern the
+cluster and run in order; the first with a step to take wins. A `Wait` blocks all later rules, so a rule may
+assume that earlier ones had nothing to do. The exceptions are a wait that affects only part of the cluster
+(`Wait.alone`) and a refused step in backoff: later rules then still run, with their own gates. A decision
+contains only steps that are safe given the observation. Whatever depends on their result waits for the next
+observation.
 
-The laws (design.md, section 5) are kept by order and by gates:
-1. `stand_by` is first: nobody but server1 with the Lease gets past it.
-2. `know_the_pool` stops a node whose glusterd is blank while others remember a volume; `create_volume`
-   takes no disk that has been a brick.
-3. `gates.why_unsafe` and `why_unsafe_to_replace` are asked before everything that could cost a copy.
-4. `None` never satisfies a gate, and a brick that is not noted as whole is not known to be.
+Rule order and gates enforce the laws (design.md, section 5):
+1. `stand_by` is first: only server1 with the Lease gets past it.
+2. `know_the_pool` stops a node whose glusterd is blank while others remember a volume; `create_volume` uses
+   no disk that has held a brick.
+3. `gates.why_unsafe` and `why_unsafe_to_replace` are checked before every step that could cost a copy.
+4. `None` never satisfies a gate, and a brick that is not in `Notes.whole` is not known to be in sync.
 """
 
 from __future__ import annotations
@@ -39,12 +40,12 @@ __all__ = ["OWN_RULES", "RULES", "Decision", "acts", "needs_heals", "plan", "pla
 
 
 def plan(cluster: Cluster, settings: Settings) -> Decision:
-    """What the actor shall do with the cluster; "steady" when there is nothing to do."""
+    """Decides what the leader does to the cluster; "steady" when there is nothing to do."""
     return first(RULES, cluster, settings)
 
 
 def plan_own(cluster: Cluster, settings: Settings) -> Decision:
-    """What this node shall do for itself, whoever acts."""
+    """Decides what this node does for itself, whether or not it leads."""
     return first(OWN_RULES, cluster, settings)
 
 

@@ -1,8 +1,8 @@
-"""Two configurations of the volume in one pool: which glusterd gives way.
+"""Decides which glusterd gives way when a pool has two configurations of the volume.
 
-glusterd numbers each change of the volume, and takes a higher number from its peers. One that ends in the
-middle of a command may have carried it out alone. If the others then make a change of their own, both have
-the same number and different contents, and reject each other for ever ("Peer Rejected", seen on 11.1).
+glusterd numbers each change of the volume and adopts a higher version from its peers. A glusterd that dies
+during a command may be the only one to have applied it. If the others then make another change, both sides
+have the same version with different contents, and reject each other forever ("Peer Rejected", seen on 11.1).
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from .look import holders_of_bricks, is_well, pool_of, the_nodes
 from .own import may_restart
 
 TIE_AFTER: Final = timedelta(minutes=3)
-"""How long as many nodes may be against as with this one before it gives way to the leader, for no other
-reason. A leader that `has_older` has given way by then."""
+"""How long a tie between two configurations lasts before this node gives way to the leader. A leader that
+`has_older` has given way by then."""
 
 
 def give_way(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Its glusterd lowers its number by one, and takes what its peers have at its next start.
+    """Restarts glusterd with its volume version lowered by one, so that it adopts its peers' configuration.
 
-    Nothing is lost by that: if all did it at once, all would still have what they had.
+    This loses nothing: if all nodes did it at once, each would keep its configuration.
     """
     since = cluster.own.unwell_since
     lasts = since is not None and cluster.at - since >= TIE_AFTER
@@ -40,8 +40,8 @@ def give_way(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def has_older(cluster: Cluster) -> bool:
-    """More nodes with bricks are against this one's configuration than with it; or as many, and a brick in it
-    was replaced since. Such a brick must not come back: nothing marks what it lacks."""
+    """Whether more nodes with bricks reject this node's configuration than share it. In a tie, whether it
+    contains a replaced brick. Such a brick must not return, because nothing marks what it lacks."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not cluster.against:
         return False
@@ -51,7 +51,7 @@ def has_older(cluster: Cluster) -> bool:
 
 
 def _balance(cluster: Cluster) -> int:
-    """How many more nodes with bricks are against this one's configuration than with it."""
+    """Returns how many more nodes with bricks reject this node's configuration than share it."""
     pool = pool_of(cluster)
     alike = [n for n in holders_of_bricks(cluster) if (p := pool.peers.get(cluster.host(n))) and is_well(p)]
     mine = pool.volume is not None and bool(pool.volume.bricks_of(cluster.host(cluster.me)))

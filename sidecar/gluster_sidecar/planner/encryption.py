@@ -1,4 +1,4 @@
-"""Connections between machines become encrypted, or cease to be, while the volume is in use."""
+"""Turns encryption between machines on or off while the volume is in use."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ _ORDER: Final = (None, *Stage)
 
 
 def encrypt(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """By one `Stage` after the other, each once all nodes have the one before: machines that are further
-    apart refuse each other. A cluster without a pool begins with the last: it never has plain ones."""
+    """Moves one `Stage` at a time, once all nodes have the current one: machines further apart refuse each
+    other. A cluster without a pool starts at the last stage and never has unencrypted connections."""
     plan, now = cluster.plan, cluster.notes.encryption
     begins = plan is None and pool_of(cluster).blank and cluster.notes.begins_encrypted
     if not begins and (plan is None or not plan.is_read):
@@ -36,7 +36,7 @@ def encrypt(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _lost_note(cluster: Cluster) -> Stage | None:
-    """What was noted before, if all nodes that are there still have a stage."""
+    """Recovers a lost stage note from the nodes that are present, if all of them still have a stage."""
     there = [m for n, m in cluster.members.items() if m.joined and not is_gone(cluster, n)]
     return min((member.encryption for member in there), key=_ORDER.index, default=None)
 
@@ -54,13 +54,13 @@ def _next(cluster: Cluster, now: Stage | None, toward: Stage | None) -> Step:
 
 
 def _late(cluster: Cluster) -> list[int]:
-    """Nodes that do not have the stage that all are told to take. One that stays away takes it when it comes
-    back, before its glusterd starts."""
+    """Returns the nodes that have not adopted the cluster's stage. An absent node does not count: it adopts
+    the stage on its return, before its glusterd starts."""
     return [n for n in sorted(cluster.members) if not (understands(cluster, n) or is_gone(cluster, n))]
 
 
 def understands(cluster: Cluster, node: int) -> bool:
-    """Whether the node makes and accepts connections as all are told to."""
+    """Whether the node has adopted the cluster's stage, if there is one."""
     wanted = cluster.notes.encryption
     return wanted is None or _stage_of(cluster, node) == wanted
 
@@ -70,7 +70,7 @@ def _stage_of(cluster: Cluster, node: int) -> Stage | None:
 
 
 def own_stage(cluster: Cluster) -> Stage | None:
-    """What this node's connections are to be: as all are told, and as they are while that is not known."""
+    """Returns this node's desired stage: the cluster's, or its current one while that is unknown."""
     ends = cluster.plan is not None and cluster.plan.is_read and not cluster.plan.encrypted
     return cluster.notes.encryption or (None if ends else cluster.own.encryption)
 
@@ -84,14 +84,14 @@ def renewing(cluster: Cluster) -> frozenset[int]:
 
 
 def still_plain(cluster: Cluster) -> list[str]:
-    """Addresses of machines that do not encrypt their connections, though all are told to."""
+    """Returns the addresses that still have unencrypted connections in stage `USED`."""
     if cluster.notes.encryption is not Stage.USED:
         return []
     return sorted(frozenset[str]().union(*(member.plain for member in cluster.members.values())))
 
 
 def is_changing(cluster: Cluster) -> bool:
-    """Whether a stage is still to come that waits for no operator."""
+    """Whether a stage change is pending that needs no operator."""
     target = Stage.REQUIRED if cluster.plan and cluster.plan.encrypted else None
     if cluster.notes.encryption == target:
         return False

@@ -1,4 +1,4 @@
-"""What a rule and a decision are, and how the first rule with something to say is found."""
+"""Defines rules and decisions, and finds the first rule with something to do."""
 
 from __future__ import annotations
 
@@ -30,10 +30,9 @@ Rule = Callable[[Cluster, Settings], Iterator[Step]]
 def heard(
     rules: tuple[Rule, ...], cluster: Cluster, settings: Settings
 ) -> Iterator[tuple[str, tuple[Step, ...]]]:
-    """What each rule says that has something to say, up to the one that has a step to take, or that waits for
-    something that concerns everything.
+    """Yields the name and steps of each rule that has any, up to the first action or cluster-wide wait.
 
-    A rule whose step was tried and failed rests until it is to be tried again, and those below go on.
+    A rule whose step failed backs off until the retry is due, and later rules still run.
     """
     for rule in rules:
         steps = tuple(rule(cluster, settings))
@@ -46,9 +45,9 @@ def heard(
 
 
 def first(rules: tuple[Rule, ...], cluster: Cluster, settings: Settings) -> Decision:
-    """By the last rule that is `heard`, if it has a step to take.
+    """Returns the decision, named after the last rule of `heard` if that rule has an action.
 
-    What others before it wait for is part of the decision.
+    The decision includes the waits of earlier rules.
     """
     found = Decision("steady")
     for rule, steps in heard(rules, cluster, settings):
@@ -63,10 +62,10 @@ def acts(cluster: Cluster) -> bool:
 
 
 def rests(cluster: Cluster, step: Step) -> bool:
-    """It was tried, and is not to be tried again yet. For rules whose steps do not depend on each other."""
+    """Whether the step is in backoff after an attempt. For rules whose steps are independent."""
     return trial(step) in cluster.own.resting
 
 
 def retry(cluster: Cluster, step: Step) -> str:
-    """When one that `rests` is tried again, for the end of a sentence."""
+    """Returns a clause that says when a step in backoff is retried."""
     return f"the leader retries at {cluster.own.resting[trial(step)]:%H:%M:%S} UTC"

@@ -14,18 +14,18 @@ QUORUM_TYPE: Final = "cluster.quorum-type"
 
 
 def in_sync(cluster: Cluster) -> bool:
-    """Every brick of the volume is up and nothing waits to be healed; also where there is no volume."""
+    """Whether all bricks are up and nothing waits to be healed. Also true if there is no volume."""
     volume = cluster.pool.volume if cluster.pool else None
     return cluster.pool is not None and (volume is None or not why_unsafe(cluster, volume))
 
 
 def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -> str:
-    """Law 3: why nothing that could cost a copy may be done now; empty when it may."""
+    """Law 3: returns why a step that could cost a copy is unsafe now; empty if it is safe."""
     if not volume.started:
         return "the volume is not started"
     members = {brick.host for brick in volume.bricks}
     peers = {h: p for h, p in pool_of(cluster).peers.items() if h in members and not is_well(p)}
-    # First what is the cause of the others: the bricks of such a peer are not seen up.
+    # Report the root cause first: the bricks of a rejected peer also appear to be down.
     if rejected := sorted(h for h, p in peers.items() if p.connected):
         return f"glusterd does not accept {the_nodes(rejected)} into the pool"
     if down := not_up(volume.bricks):
@@ -46,16 +46,16 @@ def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -
 
 
 def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ...], brick: Brick) -> str:
-    """Law 3 for one brick of a set: why the others may not be left alone with its data.
+    """Law 3 for one brick: returns why the rest of its set cannot yet be trusted with the data.
 
-    A brick that is gone cannot be asked what it had; so all others must be known to have every write: by what
-    the bricks say of each other (`_is_evident`), or by having been up ever since the set was last seen with
-    nothing to heal: at every look of those who acted, and by its own node's word in this very watch for the
-    time between them.
+    A missing brick cannot report what it had, so the others must be known to have every write. Either their
+    reports on each other prove that (`_is_evident`), or they have been up since the set last had nothing to
+    heal. The latter needs every leader's observations, and each node's confirmation in the current watch to
+    cover the gaps.
     """
     others = tuple(other for other in one if other != brick)
     if (last := copy_in_doubt(cluster, one, brick)) and is_taken_as_right(cluster, last):
-        # One that is only partly in the volume is replaced first: nobody blames it, so a heal would trust it.
+        # Replace a half-added brick first: no brick blames it, so a heal would trust it.
         others = tuple(other for other in others if other == last or other.id in cluster.notes.unproven)
     if down := not_up(others):
         return f"the other copies must run, and glusterd does not see {the_bricks(down)} running"
@@ -77,8 +77,8 @@ def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ..
 
 
 def unknown_to_memory(cluster: Cluster, others: tuple[Brick, ...]) -> str:
-    """Why the others of a set are not known by memory, or by the word of an operator, to have every write;
-    empty if they are."""
+    """Returns why neither the leader's notes nor an operator's override show that `others` have every write;
+    empty if they do."""
     others = tuple(other for other in others if not is_taken_as_right(cluster, other))
     if unknown := [other.id for other in others if other.id not in cluster.notes.whole]:
         return (
@@ -94,13 +94,13 @@ def unknown_to_memory(cluster: Cluster, others: tuple[Brick, ...]) -> str:
 
 
 def _is_evident(cluster: Cluster, volume: Volume, others: tuple[Brick, ...], gone: Brick) -> bool:
-    """The others of the set, which are up, have every acknowledged write by what the bricks themselves say.
+    """Whether the bricks' own reports prove that `others`, which are up, have every acknowledged write.
 
-    With quorum a write is acknowledged by a majority only, and whoever has it blames who lacks it: whom none
-    of a majority blames has it. It is enough that one with contents does: GlusterFS 11.1 heals nothing while
-    a brick of the set is down, so the rest wait for the new one. With two copies the one that is gone could
-    take writes alone, and its last report tells whether it did. Only of a disk that is lost: one that is away
-    may have taken writes after its last report, and could still bring them back.
+    With quorum, a write needs a majority, and the bricks that have it blame those that lack it. So a brick
+    that no member of a majority blames has it. One such brick with contents is enough: GlusterFS 11.1 heals
+    nothing while a brick of the set is down, so the rest wait for the new brick. With two copies, the missing
+    brick could accept writes alone, and its last report shows whether it did. That report counts only for a
+    lost disk: an absent node may have accepted writes since, and could still bring them back.
     """
     if cluster.notes.unproven & {brick.id for brick in others}:
         return False  # nobody knows what such a brick lacks, so nobody blames it
@@ -118,8 +118,7 @@ def _last_report_clears(cluster: Cluster, gone: Brick, others: tuple[Brick, ...]
 
 
 def blames(cluster: Cluster, one: Brick, other: Brick) -> bool | None:
-    """What `one` said of `other`, in the process that runs: that it lacks something that `one` has; None:
-    nothing."""
+    """Whether `one` reports that the running process of `other` lacks something; None without a report."""
     holder = cluster.holder(other)
     if holder is None or holder.brick != other.id or not holder.process:
         return None
@@ -137,11 +136,10 @@ def entries_missing(cluster: Cluster, brick: Brick) -> int | None:
 def entries_lacked(
     cluster: Cluster, volume: Volume, its_set: tuple[Brick, ...], brick: Brick, process: str
 ) -> int | None:
-    """How many entries `brick` lacks, by what the others of its set report of that start of it; None: not
-    known.
+    """Returns how many entries `brick` lacks, from the other bricks' reports on `process`; None if unknown.
 
-    With quorum a majority is enough: whatever was acknowledged without this brick is on a majority, and so on
-    one of them.
+    With quorum, a majority is enough: a write acknowledged without this brick is on a majority, and so on one
+    of the reporting bricks.
     """
     others = [other for other in its_set if other.id != brick.id]
     said = {other: _reported(cluster, other, brick, process) for other in others}
@@ -154,19 +152,19 @@ def entries_lacked(
 
 
 def needs_quorum(volume: Volume) -> bool:
-    """A write is acknowledged by a majority of its set only."""
+    """Whether a write needs a majority of its set."""
     return volume.replica > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"
 
 
 def _reported(cluster: Cluster, one: Brick, other: Brick, process: str) -> bool | None:
-    """Whether `one` blames `other`, of which that process runs; None: it has not reported on it."""
+    """Whether `one` blames that process of `other`; None if it has not reported on that process."""
     member = cluster.holder(one)
     blame = member.blames.get(other.id) if member is not None and member.brick == one.id else None
     return blame.blamed if blame is not None and blame.process == process else None
 
 
 def is_taken_as_right(cluster: Cluster, brick: Brick) -> bool:
-    """An operator said so, of the process that runs: one that was restarted since is another copy."""
+    """Whether an operator declared this copy right. A restart of the brick voids the override."""
     member = cluster.holder(brick)
     if member is None or member.brick != brick.id:
         return False
@@ -174,10 +172,10 @@ def is_taken_as_right(cluster: Cluster, brick: Brick) -> bool:
 
 
 def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
-    """Its disk is lost; or a replacement by it was left half done, and no wait would make a copy of it.
+    """Whether the brick's disk is lost, or it is a half-added replacement that will never become a copy.
 
-    No node starts such a brick again. Of two copies, one that still runs may yet hand over what it took
-    alone.
+    No node restarts such a brick. With two copies, one that still runs may yet hand over writes that only it
+    accepted.
     """
     if brick.id in cluster.notes.unproven:
         volume = volume_of(cluster)
@@ -187,10 +185,10 @@ def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
 
 
 def copy_in_doubt(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> Brick | None:
-    """The only copy that is left of a set in which `brick` gives nothing back, if neither evidence nor memory
-    says that it has every write: an operator must decide.
+    """Returns the last copy of a set in which `brick` `gives_nothing_back`, if neither reports nor notes show
+    that this copy has every write. An operator must then decide.
 
-    Of three copies that is never known: the two that are gone were a majority.
+    With three copies there is always doubt, because the two missing ones were a majority.
     """
     if not gives_nothing_back(cluster, brick):
         return None
@@ -211,10 +209,9 @@ def answered(cluster: Cluster, brick: Brick) -> bool:
 
 
 def _misses_changes(cluster: Cluster, brick: Brick) -> bool:
-    """Its glusterd would learn later of what is changed now, and start a brick anew that has something to
-    lose.
+    """Whether the brick's glusterd would learn of a change late, and then restart a brick that has data.
 
-    A peer that is rejected learns nothing before one of the two configurations gives way.
+    A rejected peer learns nothing until one of the two configurations gives way.
     """
     peer = pool_of(cluster).peers.get(brick.host)
     if brick.node is None or brick.node == cluster.me or said_lost(cluster, brick):

@@ -1,4 +1,4 @@
-"""The volume is created, gets its options, is started, and grows by whole replica sets."""
+"""Creates the volume, sets its options, starts it, and expands it by complete replica sets."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def create_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     elif bricks := bricks_on(cluster, sets_of(cluster, candidates, settings.replication)):
         yield from guard.hold(cluster, bricks)
         yield CreateVolume(settings.volume_name, settings.replication, bricks, settings.arbiter)
-        yield NoteBalanced(frozenset(bricks))  # nothing is in it that could be spread
+        yield NoteBalanced(frozenset(bricks))  # a new volume has no data to spread
 
 
 def _may_have_data(member: Member, settings: Settings) -> bool:
@@ -56,7 +56,7 @@ def _may_have_data(member: Member, settings: Settings) -> bool:
 
 
 def _coming(cluster: Cluster) -> list[int]:
-    """Who will be in the pool in a moment: what is made with them now need not be spread over them later."""
+    """Returns the nodes about to join the pool. Waiting for them saves a rebalance later."""
     return [
         node
         for node in sorted(cluster.wanted - {cluster.me})
@@ -68,21 +68,21 @@ def _coming(cluster: Cluster) -> list[int]:
 
 
 def set_options(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Before the start, so that no client ever runs with other values. What was set for the stack and is not
-    asked for any more gets its default again; what a person set by hand stays."""
+    """Sets options before the volume starts, so that no client runs with other values. Resets options that
+    the stack no longer asks for, and keeps those that an operator set by hand."""
     volume = volume_of(cluster)
     if volume is None or (volume.started and not volume.all_online):
         return
     plan, noted = cluster.plan, cluster.notes.options
     ours = profiles.common(volume.replica, arbiter=volume.arbiter)
     wanted = {**ours, **(plan.options if plan else {})}
-    if plan is None or not plan.is_read:  # what it asks for is not known: what was set for it stays
+    if plan is None or not plan.is_read:  # the desired options are unknown: keep those already set
         wanted = {key: value for key, value in wanted.items() if key not in noted}
     gone = taken_back(cluster, volume)
     missing = tuple((key, value) for key, value in sorted(wanted.items()) if volume.options.get(key) != value)
     together = SetOptions(volume.name, missing)
     steps: list[Step] = [together]
-    if len(missing) < 2 or rests(cluster, together):  # one that is refused is found by trying each
+    if len(missing) < 2 or rests(cluster, together):  # try each alone to find the refused option
         steps = [SetOption(volume.name, *option) for option in missing]
     steps += [ResetOption(volume.name, key) for key in gone]
     due = [step for step in steps if not rests(cluster, step)]
@@ -114,7 +114,7 @@ def expand(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         return
     if not why_unsafe(cluster, volume, heals_matter=False):
         bricks = bricks_on(cluster, joining)
-        if cluster.notes.unproven & set(bricks):  # of a replacement that was refused
+        if cluster.notes.unproven & set(bricks):  # left over from a refused replacement
             yield NoteUnproven(cluster.notes.unproven - set(bricks))
         yield from guard.hold(cluster, bricks)
         yield AddBricks(volume.name, bricks)

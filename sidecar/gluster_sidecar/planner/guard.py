@@ -1,10 +1,10 @@
-"""When a node's disk, claim and controller may go: only once the disk is proven to hold nothing that is
-needed, or when the whole cluster is torn down on purpose. Pure.
+"""Allows deleting a node's disk, claim and controller only once the disk is proven to hold no needed data, or
+when the cluster is torn down on purpose. Pure.
 
-Two lines of defence, and neither believes Pulumi. The finalizer on a membership object holds everything that
-Pulumi deletes after it. The annotation `BRICKS_ANNOTATION` on controller and claim makes the API server
-refuse their deletion, should somebody come to them by another way: by hand, by an old state, or with
-resources taken out of Pulumi's state. Both are lifted here and nowhere else.
+There are two lines of defence, and neither trusts Pulumi. The finalizer on a member object holds back
+everything that Pulumi deletes after it. `BRICKS_ANNOTATION` on controller and claim makes the API server
+refuse deletions that bypass the finalizer: by hand, from an old state, or after resources were removed from
+Pulumi's state. Only this module lifts either.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ from .look import is_ready
 
 
 def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Without a plan the stack is being destroyed, and a destroy is not a drain.
+    """Releases nodes without draining them when there is no plan, which means a destroy of the stack.
 
-    A member whose deletion is pending is released at once, for a destroy may delete one after the other. Its
-    controller and claim stay guarded until no member lives: Pulumi comes to them only then, and so does
-    nobody who deleted the plan by mistake, or with the resources of one node.
+    A member whose deletion is pending is released at once, because a destroy may delete members one by one.
+    Controllers and claims stay guarded until all members are being deleted. Pulumi reaches them only then,
+    and they stay safe if somebody deletes the plan by mistake or with one node's resources.
     """
     if cluster.plan is not None:
         return
@@ -33,29 +33,31 @@ def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         if cluster.controllers is None or cluster.claims is None:
             yield Wait("the stack is being destroyed: Kubernetes has yet to list controllers and claims")
             return
-        # Before any finalizer: whoever lifts those may be deleted at any moment after that.
+        # Guards first: once the finalizers are lifted, the leader may be deleted at any moment.
         for node in sorted(cluster.controllers.keys() | cluster.claims.keys()):
             if cluster.may_hold(node):
                 yield ReleaseData(node, None)
-    # Its own object last: without it this node could no longer act.
+    # Its own object last: without it this node could no longer lead.
     for node in sorted(cluster.members, key=lambda node: (node == cluster.me, node)):
         if cluster.members[node].terminating and cluster.members[node].held:
             yield LiftFinalizer(node, None, "the stack is being destroyed")
 
 
 def free_volumes(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """An interrupted shrink has taken a claim and not its volume, and was taken back: Kubernetes gives the
-    volume to nobody while it names the claim that has gone. It leads to the node's own disk and to nothing
-    else. Whether the plan names the node does not count: `up` waits for the claim before it writes the
-    plan."""
+    """Frees a PersistentVolume for the node's new claim after an interrupted shrink was reverted.
+
+    The shrink deleted the claim but not the volume, and Kubernetes does not bind a volume that still refers
+    to a deleted claim. The volume points only to the node's own disk. The node need not be in the plan,
+    because `up` waits for the claim before it writes the plan.
+    """
     for node, claim in sorted((cluster.claims or {}).items()):
         if claim.released and not claim.terminating:
             yield FreeVolume(node)
 
 
 def hold_data(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Guards the objects of every node that holds a brick, should a guard be missing: they were recreated,
-    or the cluster is older than the guard. What fails for one node keeps no other unguarded."""
+    """Adds missing guards for nodes with bricks: their objects were recreated, or the cluster predates the
+    guard. A failure for one node does not hold up the others."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume and not cluster.torn_down:
         unguarded = [
@@ -90,7 +92,7 @@ def hold(cluster: Cluster, bricks: Iterable[str]) -> Iterator[HoldData]:
 
 
 def can_hold(cluster: Cluster, node: int) -> bool:
-    """Whether a brick may be put on the node's disk: its controller and its claim are there to stay."""
+    """Whether the node may get a brick: its controller and claim exist and are not being deleted."""
     both = cluster.guarded(node)
     return len(both) == 2 and not any(found.terminating for found in both)
 
@@ -105,18 +107,18 @@ def let_go(cluster: Cluster, node: int, *, in_sync: bool) -> Iterator[Step]:
     member = cluster.members[node]
     if member.terminating and member.held:
         yield LiftFinalizer(node, named, "drained")
-        # Not before: it is what the files on the disk are excused by.
+        # Drop the note only now: it is why the files left on the disk do not block the release.
         mine = f"{cluster.host(node)}:"
         if forgotten := {brick for brick in cluster.notes.replaced if brick.startswith(mine)}:
             yield NoteReplaced(cluster.notes.replaced - forgotten)
 
 
 def why_kept(cluster: Cluster, node: int, *, in_sync: bool) -> str:
-    """Why the disk of such a node is not proven to hold nothing that is needed; empty if it is.
+    """Returns why a leaving node's disk may still hold needed data; empty if it is proven not to.
 
-    `in_sync`: every brick of the volume is up and nothing waits to be healed. Of a brick that another
-    replaced, the data is in the copies; of one that was removed, every file must have moved. A folder that no
-    guard names must be empty as well: a guard can be taken off by hand.
+    `in_sync` means that all bricks are up and nothing waits to be healed. A replaced brick's data is in the
+    other copies. A removed brick must have no files left. A folder that no guard names must be empty too,
+    because a guard can be removed by hand.
     """
     if cluster.controllers is None or cluster.claims is None:
         return "Kubernetes has yet to list its controller and claim"

@@ -1,4 +1,4 @@
-"""Heals are driven: entries that wait while every brick that has them and lacks them is up."""
+"""Launches heals for entries that stay pending although all bricks of their set are up."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from .gates import blames
 from .look import volume_of
 
 PATIENCE: Final = timedelta(seconds=10)
-"""How long entries may wait without getting fewer before a heal is launched: those of writes that are under
-way come and go."""
+"""How long the heal backlog may fail to shrink before a heal is launched. Entries of writes in progress come
+and go."""
 
 
 def entries_waiting(
     cluster: Cluster, volume: Volume
 ) -> tuple[dict[str, int | None], list[tuple[Brick, ...]]]:
-    """By brick, how many entries of it others of its set lack, as its own node reported it; None for a brick
-    of which that is not known. And the sets in which nothing waits by every report.
+    """Returns, per brick, the reported number of its entries that others in its set lack (None if unknown).
+    Also returns the sets for which all nodes report nothing pending.
 
-    Nothing is known of those until glusterd has confirmed it, for a report is seconds old, and a copy may
-    have been out of reach since.
+    Those sets count as unknown until glusterd confirms them: a report is seconds old, and a copy may have
+    been unreachable since.
     """
     found, clear = dict[str, int | None](), list[tuple[Brick, ...]]()
     for one in volume.sets:
@@ -45,13 +45,13 @@ def _reported(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> int | N
 
 
 def launch_heal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """The heal daemons see a brick come back, but not what clients met alone: a client that reached one brick
-    later than the other leaves entries that nobody heals for ten minutes (seen on 11.1: a file that was
-    written in the second in which a brick was started anew)."""
+    """Launches a heal when the backlog stalls. Heal daemons notice a returning brick, but not an outage that
+    only a client saw. A client that reaches one brick later than another leaves entries unhealed for ten
+    minutes (seen on 11.1 with a file written in the second in which a brick restarted)."""
     volume, since = volume_of(cluster), cluster.own.heals_wait_since
     if volume is None or since is None or cluster.at - since < PATIENCE:
         return
-    # Known only of sets of which every brick answers: one that is away is healed when it comes back.
+    # Count only sets whose bricks all answer. An absent brick is healed when it returns.
     if not (waiting := sum(volume.heals_of(one) or 0 for one in volume.sets)):
         return
     step = LaunchHeal(volume.name)

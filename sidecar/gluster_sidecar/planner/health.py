@@ -1,4 +1,4 @@
-"""Which bricks are known to have every write, and who stays away: written down before it is decided on."""
+"""Records which bricks are known to have every write and which nodes are away."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .look import is_ready, not_up, pool_of, said_lost, volume_of
 
 
 def needs_heals(cluster: Cluster) -> bool:
-    """Whether a rule would look at the pending heals, which are dear to ask for."""
+    """Whether a rule needs the pending heals, which are expensive to query."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not acts(cluster) or not volume.started:
         return False
@@ -28,7 +28,7 @@ def needs_heals(cluster: Cluster) -> bool:
 
 
 def note_health(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Written down before anything is decided on it, so that whoever acts next knows it too."""
+    """Records health before any decision relies on it, so that the next leader knows it too."""
     volume = volume_of(cluster)
     if volume and volume.started and volume.detailed:
         whole, away = _whole(cluster, volume), _away(cluster, volume)
@@ -43,21 +43,21 @@ def _whole(cluster: Cluster, volume: Volume) -> frozenset[str]:
     for one in volume.sets:
         unproven = cluster.notes.unproven & {brick.id for brick in one}
         if volume.heals_of(one) == 0 and not not_up(one):
-            # What an unproven brick lacks nobody knows; the others had everything when it was made.
+            # It is unknown what an unproven brick lacks. The others had everything when it was added.
             found |= {brick.id for brick in one} - unproven
         else:
-            # A brick that died and came back between two looks is told by its own node, which is not
-            # Ready before it has caught up.
+            # If a brick died and returned between two observations, its node reveals that: it is not Ready
+            # until the brick is in sync.
             stayed = [b for b in one if b.online is True and _has_caught_up(cluster, b)]
-            # One that was up, but where clients did not reach it, is told by those that have what it lacks.
-            # While a brick is away, it is that one which the others have entries for; what it had itself
-            # when it went, its node's last word says.
+            # If a brick was up but clients could not reach it, the others blame it. While a brick is away,
+            # their pending entries are for that brick, and its node's last report shows whether it blamed any
+            # of them.
             gone = [b for b in one if b.online is not True]
             accusers = {b.id for b in gone if _accuses(cluster, b)}
             accusers |= set() if gone else {b.id for b in one if volume.pending.get(b.id)}
             noted = [b.id for b in stayed if b.id in cluster.notes.whole and not accusers - {b.id}]
-            # While the glusterd of the last copy restarts nobody sees its brick, and nobody else could say
-            # again that it lacks nothing.
+            # Keep the last copy: its brick is invisible while its glusterd restarts, and no other brick could
+            # confirm again that it is in sync.
             noted += [b.id for b in one if b.id in cluster.notes.whole and _is_last(cluster, one, b)]
             found |= set(noted) - unproven
     return frozenset(found)
@@ -71,10 +71,10 @@ def _stays_in_sync(cluster: Cluster, volume: Volume, brick: Brick) -> bool:
 
 
 def _is_last(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> bool:
-    """No other brick of its set can take a write without it, or said last that it had one.
+    """Whether no other brick of the set can accept a write without this one, or last reported such a write.
 
-    If it was seen up again since, it must have caught up by its own report: an earlier start of it may have
-    missed what a lost disk had.
+    If the brick is up again, it must also report being in sync: before its restart it may have missed writes
+    that a lost disk had.
     """
     member = cluster.holder(brick)
     if said_lost(cluster, brick) or (brick.online is True and not (member and member.caught_up)):
@@ -83,8 +83,8 @@ def _is_last(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> bool:
 
 
 def _takes_no_write(cluster: Cluster, brick: Brick) -> bool:
-    """Its folder is not on its disk, and it blamed nobody; or it was not put into the volume to the end, does
-    not run, and has nothing that others lack."""
+    """Whether the brick is lost and blamed no other, or is half-added, stopped and has nothing that others
+    lack."""
     if said_lost(cluster, brick):
         return not _accuses(cluster, brick)
     member = cluster.holder(brick)
@@ -93,19 +93,19 @@ def _takes_no_write(cluster: Cluster, brick: Brick) -> bool:
 
 
 def _has_caught_up(cluster: Cluster, brick: Brick) -> bool:
-    """Its node said so, in whatever watch, and is Ready."""
+    """Whether the brick's node is Ready and has reported it as in sync, in any watch."""
     member = cluster.holder(brick)
     return member is not None and bool(member.caught_up) and is_ready(cluster.pod(brick.node or 0))
 
 
 def _accuses(cluster: Cluster, brick: Brick) -> bool:
-    """Its own node said last that another brick of its set lacks something, or could not tell (law 4)."""
+    """Whether the brick last blamed another of its set, or its node could not tell (law 4)."""
     member = cluster.holder(brick)
     return member is None or member.heals != 0
 
 
 def _away(cluster: Cluster, volume: Volume) -> Mapping[int, datetime]:
-    """Nodes with a brick whose machine does not answer in any way, since the first such look."""
+    """Returns the unreachable nodes with bricks, each with the time when that was first observed."""
     return {
         brick.node: cluster.notes.away.get(brick.node, cluster.at)
         for brick in volume.bricks

@@ -1,4 +1,4 @@
-"""What more than one rule asks of a look."""
+"""Queries on an observation that several rules share."""
 
 from __future__ import annotations
 
@@ -10,24 +10,24 @@ from gluster_sidecar.contract import MemberState, node_of_host
 from gluster_sidecar.model import Brick, Cluster, Peer, Pod, Pool, Volume
 
 GONE_AFTER: Final = timedelta(seconds=60)
-"""How long a node must have been away before what happens to it no longer matters to others."""
+"""How long a node must be away before other nodes stop waiting for it."""
 
 
 def nodes_starting(cluster: Cluster) -> list[int]:
-    """Nodes that have leave to start their glusterd anew and have not said yet that they have."""
+    """Returns the nodes that may restart glusterd and have not yet reported the restart."""
     return [n for n, m in sorted(cluster.members.items()) if m.starts_anew and not is_gone(cluster, n)]
 
 
 def away_since(cluster: Cluster, node: int) -> datetime | None:
-    """By this machine's clock; None if the node is not noted as away.
+    """Returns since when the node is away, by this machine's clock; None if it is not noted as away.
 
-    The note has the time of whoever led then, and two clocks may differ by more than the grace.
+    The note uses the clock of the leader that wrote it, and clocks may differ by more than the grace period.
     """
     return cluster.own.away_seen.get(node, cluster.notes.away.get(node))
 
 
 def is_gone(cluster: Cluster, node: int) -> bool:
-    """It stays away: for longer than a start of its glusterd takes."""
+    """Whether the node has been away for longer than a restart of glusterd takes."""
     since = away_since(cluster, node)
     return since is not None and cluster.at - since >= GONE_AFTER
 
@@ -42,7 +42,7 @@ def is_ready(pod: Pod | None) -> bool:
 
 
 def pool_of(cluster: Cluster) -> Pool:
-    """For rules below `know_the_pool`."""
+    """Returns the pool, for rules that run after `know_the_pool`."""
     if cluster.pool is None:
         raise ValueError("asked for the pool before it was known")
     return cluster.pool
@@ -59,12 +59,12 @@ def remember_a_volume(cluster: Cluster) -> frozenset[int]:
 
 
 def holders_of_bricks(cluster: Cluster) -> frozenset[int]:
-    """Other nodes that said that their glusterd has a brick of the volume."""
+    """Returns the other nodes that report holding a brick of the volume."""
     return _others(cluster, MemberState.JOINED, MemberState.DRAINING)
 
 
 def in_a_pool(cluster: Cluster) -> frozenset[int]:
-    """Other nodes that said that their glusterd has peers."""
+    """Returns the other nodes that report having peers."""
     return _others(cluster, MemberState.PEER, MemberState.JOINED, MemberState.DRAINING)
 
 
@@ -92,7 +92,7 @@ def names(nodes: Iterable[int]) -> str:
 
 
 def the_nodes(some: Iterable[int | str]) -> str:
-    """Nodes, by number or host name, as they stand in a sentence; of a host that is none of ours the name.
+    """Formats nodes, given by number or host name, for use in a sentence. A foreign host keeps its name.
 
     >>> the_nodes([3]), the_nodes(["gluster-4.default.svc.cluster.local", "gluster-3", "elsewhere"])
     ('node 3', 'nodes 3, 4, elsewhere')
@@ -104,7 +104,7 @@ def the_nodes(some: Iterable[int | str]) -> str:
 
 
 def the_bricks(bricks: Iterable[str], what: str = "brick") -> str:
-    """The same of bricks by `host:path`: a node has one in the volume.
+    """Like `the_nodes`, for bricks given as `host:path`. A node has one brick in the volume.
 
     >>> the_bricks(["gluster-3:/data/brick"]), the_bricks(["gluster-3:/data/brick", "gluster-4:/d"], "copy")
     ('the brick on node 3', 'the copies on nodes 3, 4')

@@ -12,7 +12,7 @@ NAMED: Final = 3
 
 
 def so_far(task: Task) -> str:
-    """How many files have moved, for the end of a sentence. Rounded, for each change of it is written down.
+    """Returns a clause with the number of files moved. It is rounded because each change causes a write.
 
     >>> from gluster_sidecar.model import TaskState
     >>> so_far(Task("1", TaskState.RUNNING, moved=1234)), so_far(Task("1", TaskState.RUNNING))

@@ -1,4 +1,4 @@
-"""What a node does for itself, whoever acts: its own glusterd and its place in the pool."""
+"""Rules that every node runs for itself, about its own glusterd and its membership in the pool."""
 
 from __future__ import annotations
 
@@ -23,26 +23,26 @@ from .look import (
 )
 
 RESTART_AFTER: Final = timedelta(seconds=60)
-"""Between two starts of glusterd for a brick that does not stay up: its log must have time to tell."""
+"""The minimum time between restarts of glusterd, so that a crashing brick has time to log why."""
 
 SETTLED_AFTER: Final = timedelta(seconds=20)
-"""How long a brick must not run, or a volume not be known, before it counts as more than the middle of a
-command: the pool's commands were seen to take up to 8 s on a busy machine."""
+"""How long a brick must be down, or the volume unknown, to rule out a command in progress. Pool commands were
+seen to take up to 8 s on a busy machine."""
 
 JOINED_AFTER: Final = timedelta(minutes=3)
-"""How long a node may take to be in the pool again by starts of its own, which are `RESTART_AFTER` apart."""
+"""How long a node may take to rejoin the pool through its own restarts, `RESTART_AFTER` apart."""
 
 
 def join_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A blank glusterd of a node that the pool knows: its disk was lost, and it has its UUID back.
+    """Rejoins the pool after this node lost its disk: its glusterd is blank but has its UUID back.
 
-    The others reject it until it asks to be let in itself; after that it learns the rest at a start
-    (seen on glusterd 10.3 and 11.1).
+    The peers reject it until it probes one of them. It then learns the rest at a restart (seen on glusterd
+    10.3 and 11.1).
     """
     pool = cluster.pool
     if pool is None or cluster.me not in cluster.notes.peers or pool.volume is not None:
         return
-    # Nobody else can let it in: one that lost its disk at the same time may still be said to be a peer.
+    # Only nodes with bricks can admit it: another node that lost its disk may still be listed as a peer.
     knowing = [n for n in cluster.seniority if n in cluster.notes.peers & holders_of_bricks(cluster)]
     strangers = [n for n in knowing if cluster.host(n) not in pool.peers]
     if pool.blank or 0 < len(strangers) == len(knowing):
@@ -50,7 +50,7 @@ def join_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         if there:
             yield ProbePeer(cluster.host(there[0]))
     elif remember_a_volume(cluster) and may_restart(cluster):
-        # A start was no help: it learns from the other only what that one knows itself.
+        # If a restart did not help, probe another node: a peer can pass on only what it knows.
         again = [ProbePeer(cluster.host(n)) for n in strangers if cluster.own.restarted]
         if again and not rests(cluster, again[0]):
             yield again[0]
@@ -59,9 +59,9 @@ def join_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def meet_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A glusterd that is told of a peer while its disk is full forgets it, and from then on refuses the locks
-    that this peer asks for: if that is the leader, no command of the pool succeeds (seen on 11.1). It learns
-    of the peer by a probe only, and then by a start (`restart_by_leave`)."""
+    """Probes forgotten peers. A glusterd that learns of a peer while its disk is full forgets the peer and
+    then refuses its locks. If the peer is the leader, every pool command fails (seen on 11.1). Only a probe
+    followed by a restart (`restart_by_leave`) fixes that."""
     since = cluster.own.unwell_since
     if since is None or cluster.at - since < SETTLED_AFTER or cluster.own.service.disk:
         return
@@ -71,11 +71,11 @@ def meet_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def take_out(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A brick whose disk takes no writes keeps its connections, and its clients wait for it for half an hour
-    (frame-timeout). Ended, it lets them go on with the other copies, if those are enough to write to.
+    """Kills a brick whose disk accepts no writes, if enough other copies serve to accept them. Otherwise the
+    brick keeps its connections, and clients wait for it for half an hour (frame-timeout).
 
-    Where disks of several nodes hang at once (a storage of theirs stalls), not all bricks may go: each node
-    says so first, and sees in the same objects who else has said so.
+    If several disks hang at once because their storage stalls, not all bricks may be killed. So each node
+    first reports its hung disk, and sees in the member objects which others have done so.
     """
     pool, own, me = cluster.pool, cluster.own, cluster.members.get(cluster.me)
     if pool is None or pool.volume is None or cluster.outcast:
@@ -91,12 +91,12 @@ def take_out(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _serves(cluster: Cluster, brick: Brick) -> bool:
-    """Its node says so."""
+    """Whether the brick's node is Ready and reports it as running."""
     return bool(cluster.process_of(brick)) and is_ready(cluster.pod(brick.node or 0))
 
 
 def revive_bricks(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """glusterd starts bricks that died when it starts: no command of the pool is needed, and no force."""
+    """Restarts glusterd, which then starts dead bricks. This needs no pool command and no force."""
     pool, own = cluster.pool, cluster.own
     if pool is None or pool.volume is None or not pool.volume.started:
         return
@@ -107,28 +107,29 @@ def revive_bricks(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def dissolve(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A pool without a volume, of which nobody is in the pool that is acted for: begun by an actor
-    that died before it could say so. glusterd lets nobody into a pool who is in another already."""
+    """Dissolves a stray pool that has no volume and shares no node with the leader's pool. An earlier leader
+    began it and died before recording it. glusterd admits no node that is already in another pool."""
     pool = cluster.pool
     if pool is None or not cluster.outcast or pool.volume is not None:
         return
     if not cluster.notes.peers & in_a_pool(cluster):
-        return  # nobody is left of that pool: this one is the only one, and its leader has yet to say so
+        return  # the recorded pool is gone: this is the only one, and its leader has yet to record it
     if not any(node_of_host(host) in cluster.notes.peers for host in pool.peers):
         for host, peer in sorted(pool.peers.items()):
             yield DetachPeer(host, force=not is_well(peer))
 
 
 def restart_by_leave(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A peer that stays halfway in the pool, as this node's glusterd has it, is taken in by a start. A heal
-    daemon that ended, or that heals nothing, is replaced by one, and by nothing else.
+    """Restarts glusterd to finish admitting a half-joined peer, or to replace a dead or stuck heal daemon.
+    Nothing else replaces the heal daemon.
 
-    A node with such a peer refuses every change that the peer's bricks are part of ("Accepted peer request"
-    for minutes, after two nodes had lost their disks at once, seen on 11.1; a start mended it at once).
+    A node with such a peer refuses every change that involves the peer's bricks. On 11.1 a peer stayed in
+    "Accepted peer request" for minutes after two nodes lost their disks at once, and a restart fixed it
+    immediately.
 
-    By leave of the actor only: it replaces a brick on the word of the others of its set, and if the glusterd
-    of the last good one is away in that moment, the new brick does not find it and takes itself for the good
-    one (the root folder was in split-brain then, seen on 11.1).
+    The restart needs the leader's permission, because the leader relies on the rest of a set when it replaces
+    a brick. If the last good copy's glusterd is down at that moment, the new brick does not find that copy
+    and considers itself the good one (on 11.1 this put the root folder in split-brain).
     """
     asked, member = start_asked(cluster), cluster.members.get(cluster.me)
     if asked and member and member.start_granted == asked:
@@ -139,9 +140,9 @@ def restart_by_leave(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def start_asked(cluster: Cluster) -> str:
-    """Since when this node would start its glusterd anew if the actor lets it; empty if it would not.
+    """Returns since when this node wants permission to restart glusterd; empty if it does not.
 
-    Never twice the same, so that leave is given for one start only.
+    Each request has a new value, so that a permission covers only one restart.
     """
     if not may_restart(cluster) or not (_stuck(cluster) or _needs_healer(cluster)):
         return ""
@@ -150,8 +151,8 @@ def start_asked(cluster: Cluster) -> str:
 
 
 def _needs_healer(cluster: Cluster) -> bool:
-    """One that heals nothing is ended before glusterd starts. One that has just begun to heal a copy that was
-    away is given time to show it."""
+    """Whether the heal daemon must be replaced. A stuck one is killed before glusterd starts. One that has
+    just begun to heal a returning copy gets time to show progress."""
     since = cluster.own.unwell_since
     stands_still = since is not None and cluster.at - since >= JOINED_AFTER
     stuck = cluster.unwell.startswith(STUCK_HEALER) and stands_still
@@ -159,8 +160,8 @@ def _needs_healer(cluster: Cluster) -> bool:
 
 
 def _stuck(cluster: Cluster) -> list[str]:
-    """Peers that are halfway in the pool. One that may not know the volume yet is given time: it still joins
-    by starts of its own, which those of others would only disturb."""
+    """Returns the half-joined peers. A peer that may not know the volume yet gets more time: it is still
+    joining through its own restarts, which restarts of other nodes would disturb."""
     peers, since = cluster.pool.peers.values() if cluster.pool else (), cluster.own.unwell_since
     patient = since is None or cluster.at - since < JOINED_AFTER
     meant = holders_of_bricks(cluster) if patient else cluster.members.keys()
@@ -169,10 +170,11 @@ def _stuck(cluster: Cluster) -> list[str]:
 
 
 def may_restart(cluster: Cluster) -> bool:
-    """Whether a start of its own glusterd would disturb nothing.
+    """Whether this node can restart its glusterd without interrupting a command.
 
-    Never in the middle of something: a glusterd that was ended while it put a new brick into its store could
-    not read the store any more (seen on 11.1)."""
+    A glusterd that was killed while adding a brick to its store could no longer read the store (seen on
+    11.1).
+    """
     own = cluster.own
     if own.ending or own.unwell_since is None or cluster.at - own.unwell_since < SETTLED_AFTER:
         return False

@@ -1,4 +1,4 @@
-"""Who acts, who is in the pool, and what must be known of both before anything else."""
+"""Rules about leadership and pool membership, and the preconditions for all later rules."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ def stand_by(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def grant_starts(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """One node after the other."""
+    """Permits restarts of glusterd, one node at a time."""
     asking = [node for node, m in sorted(cluster.members.items()) if m.start_asked and not m.starts_anew]
     if asking and not nodes_starting(cluster):
         yield GrantStart(asking[0], cluster.members[asking[0]].start_asked)
 
 
 def await_starts(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Of what changes in the volume while it is away a glusterd learns later, and then starts its brick anew,
-    be it the last good copy (seen on 11.1)."""
+    """Holds back volume changes while a glusterd restarts. It would learn of them late and then restart its
+    brick, even if that is the last good copy (seen on 11.1)."""
     volume = volume_of(cluster)
     if volume and volume.started and (starting := nodes_starting(cluster)):
         yield Wait(f"glusterd on node {starting[0]} is restarting: the volume is changed when it answers")
@@ -64,12 +64,12 @@ def know_the_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def keep_members(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Every node of the plan has a member object, and every living one a finalizer. One that is wanted
-    again while its deletion is pending stays as it is (`Cluster.wanted`)."""
+    """Ensures that every node in the plan has a member object, and every live member a finalizer. A member
+    that is wanted again while its deletion is pending stays as it is (`Cluster.wanted`)."""
     plan = cluster.plan
     for node in sorted(plan.named - cluster.members.keys() if plan else ()):
         yield RemakeMember(node)
-    # An interrupted destroy takes members, and not the data; who has none could not be drained after it.
+    # An interrupted destroy deletes members but not data, and a node without a member cannot be drained.
     for node in sorted(cluster.unnamed):
         member = cluster.members.get(node)
         if member is None or (member.leaves and not member.terminating):
@@ -82,14 +82,14 @@ def keep_members(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def see_the_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """All rules below may rely on what is known of bricks and tasks."""
+    """Waits until the state of bricks and tasks is known, so that later rules can rely on it."""
     volume = volume_of(cluster)
     if volume and volume.started and not volume.detailed:
         yield Wait(f"glusterd on node {cluster.me} does not tell which bricks run")
 
 
 def invite(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Probes each waiting member once it would know who calls, `MOST_PROBES` in one cycle."""
+    """Probes each waiting member once its hosts file has the leader, up to `MOST_PROBES` per cycle."""
     steps = list(_invitations(cluster))
     yield from (step for step in steps if isinstance(step, Wait))
     yield from [step for step in steps if not isinstance(step, Wait)][:MOST_PROBES]
@@ -102,12 +102,12 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
         if cluster.host(node) in pool.peers or node == cluster.me or node in cluster.leaving:
             continue
         pod = cluster.pod(node)
-        # A peer under another name, as a look-up of its address gave it, gets its own by a probe.
+        # A probe also corrects the name of a peer that was misnamed by a reverse lookup.
         misnamed = member.uuid is not None and member.uuid in known
         if pod is None or not (misnamed or (pod.ready and member.state is MemberState.WAITING)):
             continue
-        # Its glusterd names the caller by a reverse look-up of the address (hosts file first):
-        # probed too early, it would keep an address for a name.
+        # Its glusterd names the caller by a reverse lookup (hosts file first). If probed too early, it would
+        # store the address instead of the name.
         if cluster.me not in member.knows:
             continue
         if not understands(cluster, node):
@@ -122,6 +122,6 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
 
 
 def is_leftover(cluster: Cluster, node: int) -> bool:
-    """A living member whose node has neither a controller nor a claim, as far as that is known."""
+    """Whether the member is live although its node is known to have neither controller nor claim."""
     known = cluster.controllers is not None and cluster.claims is not None
     return known and not cluster.members[node].terminating and not cluster.guarded(node)

@@ -1,4 +1,4 @@
-"""Replica sets that leave: their data is moved off, their nodes go out of the pool and are let go."""
+"""Removes replica sets: moves their data off, detaches their nodes and releases them."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ from .sets import leaving_sets
 
 
 def watch_removal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Sees a removal to its end, or stops it: when it is no longer wanted, and when a lost brick can be
-    replaced, for that comes first."""
+    """Follows a removal to completion. Stops it if it is no longer wanted, or if a lost brick can be
+    replaced, which takes priority."""
     volume = volume_of(cluster)
     removal = volume.removal if volume else None
     if volume is None or removal is None:
@@ -52,7 +52,7 @@ def watch_removal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             f" volume, {the_bricks(not_up(volume.bricks))} must run"
         )
     else:
-        # What has been moved stays moved; what failed is tried anew, after a pause (`drain`).
+        # Moved files stay where they are. `drain` retries the rest after a pause.
         yield from _undo_removal(cluster, volume, removal)
 
 
@@ -60,18 +60,18 @@ def _commit(cluster: Cluster, volume: Volume, removal: Task) -> Iterator[Step]:
     if searching := _searching(cluster, volume, removal):
         yield Wait(f"GlusterFS has moved the data: {the_nodes(searching)} must see whether any is left")
         return
-    # What was moved off was not replaced, whoever noted it meanwhile: the bricks are walked.
+    # These bricks were drained, not replaced, whatever was noted meanwhile: they must be scanned.
     if cluster.notes.replaced & set(removal.bricks):
         yield NoteReplaced(cluster.notes.replaced - set(removal.bricks))
     yield CommitRemoval(volume.name, removal.bricks, removal.disputed)
 
 
 def to_search(cluster: Cluster, node: int) -> str:
-    """As `MemberKey.SEARCH` of that node.
+    """Returns the value of `MemberKey.SEARCH` for that node.
 
-    A client that learns late that bricks leave goes on making files there, also in folders that the removal
-    has been through. It was seen on a busy machine: GlusterFS said that all had moved, and two files were on
-    both copies. After the bricks have left the volume only a person could have brought them back.
+    A client that learns of a removal late keeps creating files on the leaving bricks, even in folders that
+    the removal has finished. On a busy machine GlusterFS reported that everything had moved while two files
+    remained on both copies. Once the bricks have left the volume, only an operator can recover such files.
     """
     volume = cluster.pool.volume if cluster.pool else None
     removal = volume.removal if volume else None
@@ -82,10 +82,10 @@ def to_search(cluster: Cluster, node: int) -> str:
 
 
 def with_found(cluster: Cluster, removal: Task) -> Task:
-    """The removal with what its nodes found on their bricks in the place of what GlusterFS counts as failed.
+    """Returns the removal with GlusterFS's failure count replaced by the files found on the bricks.
 
-    It counts files that were deleted or renamed under its hands, too: while applications do that all the
-    time, no removal would ever end well. Who has yet to search holds up the end of it (`_searching`).
+    GlusterFS also counts files that were deleted or renamed during the move, so with busy applications no
+    removal would ever succeed. A node that has not searched yet delays the commit (`_searching`).
     """
     hosts = {brick.partition(":")[0] for brick in removal.bricks}
     members = [member for node, member in cluster.members.items() if cluster.host(node) in hosts]
@@ -123,19 +123,19 @@ def drain(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             yield Wait(f"some files did not move off {nodes}{left}: {retry(cluster, step)}", alone=True)
             return
         if cluster.notes.replaced & set(bricks):
-            # A replacement that was refused: its data is in no other brick.
+            # The replacement was refused, so no other brick took over the data.
             yield NoteReplaced(cluster.notes.replaced - set(bricks))
         yield step
 
 
 def release(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Nodes that leave and hold no brick go out of the pool; their objects may go once their disks are
-    proven to hold nothing that is needed."""
+    """Detaches leaving nodes that hold no brick. Releases their objects once their disks are proven to hold
+    no needed data."""
     volume = volume_of(cluster)
     with_bricks = {brick.host for brick in volume.bricks} if volume else set()
     peers = pool_of(cluster).peers
     well = {node: (peer := peers.get(cluster.host(node))) and is_well(peer) for node in cluster.leaving}
-    # Those that are not well first: glusterd detaches nobody else without force while they are peers.
+    # Unhealthy peers first: while they are in the pool, glusterd detaches no other peer without force.
     for node in sorted(cluster.leaving, key=lambda node: (bool(well[node]), node)):
         host = cluster.host(node)
         if host in with_bricks:
@@ -151,7 +151,7 @@ def release(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _undo_removal(cluster: Cluster, volume: Volume, removal: Task) -> Iterator[Step]:
-    """What has already moved is spread again later, over all the bricks that stay."""
+    """Stops the removal. A later rebalance spreads the moved data over all remaining bricks."""
     if cluster.notes.balanced:
         yield NoteBalanced(frozenset())
     yield StopRemoval(volume.name, removal.bricks)

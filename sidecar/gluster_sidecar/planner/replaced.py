@@ -34,7 +34,7 @@ def fenced(cluster: Cluster) -> list[str]:
 
 
 def stranded(cluster: Cluster) -> dict[str, tuple[int, tuple[str, ...]]]:
-    """As `MemberKey.STRANDED`. While its daemon or its glusterd does not say, its last report stands."""
+    """Returns `MemberKey.STRANDED`. Keeps the last report while the daemon or glusterd gives no answer."""
     pool, me = cluster.pool, cluster.members.get(cluster.me)
     if pool is None or cluster.own.stranded is None:
         return dict(me.stranded) if me else {}

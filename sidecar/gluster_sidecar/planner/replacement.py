@@ -1,4 +1,4 @@
-"""One brick in the place of another: of a lost disk, of a node that stays away, of one that leaves alone."""
+"""Replaces a brick whose disk is lost, whose node stays away, or whose node leaves without its set."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from .room import why_no_room
 from .sets import bricks_on, leaving_sets, waiting_nodes
 
 MOST_REPLACED: Final = 20
-"""Bricks of one node in `Notes.replaced`. One that is forgotten must be empty before its disk may go."""
+"""The limit per node in `Notes.replaced`. A brick dropped from it must be empty before its disk may go."""
 
 
 def replace_lost(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A node that is here with a blank disk gets a new brick on it, in a new folder; and another one, if that
-    is not known to have been done to its end."""
+    """Gives a node with a blank disk a new brick in a new folder. Repeats that if the replacement is not
+    known to have finished."""
     volume = volume_of(cluster)
     for one, brick in each_brick(volume):
         if brick.online and brick.id not in cluster.notes.unproven:
@@ -49,10 +49,10 @@ def replace_lost(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def replace_away(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A node that stays away past its grace is replaced by the oldest node that waits.
+    """Replaces a node that is away beyond the grace period with the first of its `successors`.
 
-    Should it come back, glusterd tells it that its brick is no longer the volume's: it waits from then
-    on, and its old data stays where it is and is not served.
+    If the node returns, glusterd tells it that its brick has left the volume. It then waits for a new brick.
+    Its old data stays on the disk and is not served.
     """
     volume = volume_of(cluster)
     for one, brick in each_brick(volume):
@@ -81,7 +81,7 @@ def lacks_room(cluster: Cluster, volume: Volume, brick: Brick) -> str:
 
 
 def can_replace(cluster: Cluster, volume: Volume) -> bool:
-    """A brick that was lost, or whose node stays away, could be replaced if no data was being moved."""
+    """Whether a lost or overdue brick could be replaced if no data were being moved."""
     still = replace(volume, rebalance=None, removal=None)
     return any(
         brick.online is False
@@ -96,8 +96,8 @@ def can_replace(cluster: Cluster, volume: Volume) -> bool:
 def _why_not(
     cluster: Cluster, volume: Volume, one: tuple[Brick, ...], brick: Brick, onto: int | None = None
 ) -> str:
-    """Why the brick may not be replaced now. `onto`: the node of the new one, if it may be unfit for it;
-    those that wait for a brick are fit."""
+    """Returns why the brick may not be replaced now. `onto` is the new brick's node if that needs checking;
+    waiting nodes are already checked."""
     if onto is not None and not guard.can_hold(cluster, onto):
         return f"the controller or claim of node {onto} is missing or being deleted"
     if rests(cluster, step := ReplaceBrick(volume.name, brick.id, "")):
@@ -106,19 +106,19 @@ def _why_not(
 
 
 def is_lost(cluster: Cluster, brick: Brick) -> bool:
-    """Its node is here with a blank disk, or with an empty brick, and can take a new one."""
+    """Whether the brick's node is present with a blank disk or an empty brick, and can take a new one."""
     member, peer = cluster.holder(brick), pool_of(cluster).peers.get(brick.host)
     if member is None or member.place is None or brick.id == f"{brick.host}:{member.place}":
         return False
     if brick.id not in member.lost | cluster.notes.unproven:
         return False
-    # Its glusterd is told of the volume after it is let in: not before that.
+    # Its glusterd learns of the volume only after it has rejoined the pool.
     knows = member.state in (MemberState.JOINED, MemberState.DRAINING)
     return knows and (brick.node == cluster.me or (peer is not None and is_well(peer)))
 
 
 def is_overdue(cluster: Cluster, brick: Brick) -> bool:
-    """Its node stays away past its grace, and another waits that could take its place."""
+    """Whether the brick's node is away beyond the grace period and a waiting node could replace it."""
     since, plan = away_since(cluster, brick.node or 0), cluster.plan
     if since is None or plan is None or plan.grace_seconds is None:
         return False
@@ -127,7 +127,7 @@ def is_overdue(cluster: Cluster, brick: Brick) -> bool:
 
 
 def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """A node that leaves alone, for its set stays, hands its brick to a wanted node that waits."""
+    """Moves the brick of a leaving node whose set stays to a waiting node."""
     volume = volume_of(cluster)
     if volume is None or not (gone := cluster.leaving):
         return
@@ -147,7 +147,7 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
                 or _why_not(cluster, volume, one, brick)
                 or lacks_room(cluster, volume, brick)
             ):
-                # Not alone: the waiting nodes are for this brick, and not for growth.
+                # Block later rules: the waiting nodes are reserved for this brick, not for growth.
                 yield Wait(f"to move the brick of node {brick.node} to node {waiting[0]}: {unsafe}")
             else:
                 (new,) = bricks_on(cluster, waiting[:1])
@@ -156,10 +156,10 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _replace(cluster: Cluster, volume: Volume, brick: Brick, new: str) -> Iterator[Step]:
-    """The new brick is healed by its set, so the data is spread as it was: nothing is to be moved."""
+    """Yields the steps of a replacement. The set heals the new brick, so no rebalance is needed."""
     unproven = cluster.notes.unproven & {b.id for b in volume.bricks}
     yield from guard.hold(cluster, [new])
-    yield NoteUnproven(unproven | {new})  # and the old one: it may yet not be replaced
+    yield NoteUnproven(unproven | {new})  # keep the old brick listed: the replacement may fail
     yield NoteReplaced(_with_replaced(cluster, brick))
     yield ReplaceBrick(volume.name, brick.id, new)
     yield NoteUnproven(unproven - {brick.id})

@@ -15,7 +15,7 @@ from .look import is_ready
 
 
 def right_copies(cluster: Cluster, me: Member, others: list[Member]) -> list[Member]:
-    """None of them if that is not known."""
+    """Returns the copies that are right; empty if that is unknown."""
     # The choice stands, also when the chosen copy has started and the others still wait.
     if me.unclean and (told := [o for o in others if o.marked.get(me.unclean.life) is Marked.RIGHT]):
         return told
@@ -25,7 +25,7 @@ def right_copies(cluster: Cluster, me: Member, others: list[Member]) -> list[Mem
 
 
 def in_set(cluster: Cluster, copies: list[Member]) -> list[Member]:
-    """Without nodes that were replaced: their last report still names the set."""
+    """Filters out replaced nodes, whose last report still names the set."""
     return [
         copy
         for copy in copies
@@ -34,13 +34,13 @@ def in_set(cluster: Cluster, copies: list[Member]) -> list[Member]:
 
 
 def is_majority_cut(copies: list[Member]) -> bool:
-    """Most copies of the set wait after a power cut. So it takes no writes, and they have every synced
-    one."""
+    """Whether most copies of the set wait after a power cut. The set then accepts no writes, and those copies
+    have every synced write."""
     return 2 * sum(copy.unclean is not None for copy in copies) > len(copies)
 
 
 def accuses(one: Member, other: Member) -> bool:
-    """By its last report, which stands while its brick is down."""
+    """Whether `one` blames `other` in its last report, which stays valid while its brick is down."""
     return other.brick in one.blames and one.blames[other.brick].blamed
 
 
@@ -50,8 +50,8 @@ def latest(copy: Member) -> int:
 
 
 def _by_notes(cluster: Cluster, noted: list[Member], others: list[Member]) -> list[Member]:
-    # A copy that was behind is not asked, or nobody would be right while a disk is lost. But the notes may be
-    # old, and such a copy may have everything by now.
+    # Ignore a copy that was behind, or no copy would be right while a disk is lost. But the notes may be
+    # stale, and such a copy may be in sync by now.
     behind = [member for member in others if member not in noted and member.unclean is None]
     if any(is_ready(cluster.pod(member.node)) for member in behind) or not all(m.unclean for m in noted):
         return []
@@ -59,7 +59,7 @@ def _by_notes(cluster: Cluster, noted: list[Member], others: list[Member]) -> li
 
 
 def _by_reports(cluster: Cluster, copies: list[Member]) -> list[Member]:
-    """A leader that kept its power takes the copies off its notes when it sees their bricks down."""
+    """Chooses by the nodes' reports: a leader that kept its power drops down bricks from its notes."""
     if not is_majority_cut(copies):
         return []
     clear = [copy for copy in copies if _was_in_sync(cluster, copy, copies)]
@@ -74,7 +74,7 @@ def _by_reports(cluster: Cluster, copies: list[Member]) -> list[Member]:
 
 
 def _was_in_sync(cluster: Cluster, copy: Member, copies: list[Member]) -> bool:
-    """Nobody accuses it, and a majority has said so of its last process. A new, empty brick has no
+    """Whether no copy blames it and a majority has cleared its last process. A new, empty brick has no such
     majority."""
     if copy.lost or copy.brick in cluster.notes.unproven or any(accuses(other, copy) for other in copies):
         return False

@@ -16,24 +16,22 @@ from .gates import why_unsafe
 from .look import is_ready, said_lost, volume_of
 
 SUCCESSOR_AFTER: Final = timedelta(seconds=60)
-"""How long the roll waits for a new pod that replaces one which did not serve, before it replaces the
-next."""
+"""How long the roll waits for the successor of a pod that did not serve before replacing the next pod."""
 
 
 def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Replaces pods of which the controller would create another today, and those with connections that are
-    to be renewed, one at a time, the leader's own last.
+    """Replaces outdated pods and pods whose connections must be reopened, one at a time, the leader's last.
 
-    One that serves goes when every pod is ready and all copies are in sync, so a template that does not work
-    stops the roll after one pod. One that does not serve costs nothing and goes first, for a bad template may
-    be why; the next one after a pause, should the successor not become ready.
+    A serving pod is deleted only when every pod is ready and all copies are in sync, so a broken template
+    stops the roll after one pod. A pod that does not serve goes first: that costs nothing, and a bad template
+    may be the cause. If its successor does not become ready, the next such pod follows after a pause.
 
-    A set that has lost a disk holds up its own pods only. Any other pod that is not ready holds up all: the
-    template may be the reason.
+    A set that has lost a disk blocks only its own pods. Any other unready pod blocks all, because the
+    template may be the cause.
     """
     volume = volume_of(cluster)
     serving = {b.node for b in volume.bricks if b.online is not False} if volume else set()
-    # Also of a node whose member is yet to come: `up` creates it once the pod is ready.
+    # Include nodes without a member object: `up` creates it once the pod is ready.
     there = cluster.members.keys() | (cluster.controllers or {}).keys()
     stay = sorted(there - (cluster.leaving - serving))
     renewed = renewing(cluster)
@@ -62,14 +60,13 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _beside_a_lost_disk(cluster: Cluster, volume: Volume | None) -> set[int | None]:
-    """All nodes of the sets that have lost one."""
+    """Returns all nodes of the sets that have lost a disk."""
     sets = volume.sets if volume else ()
     return {brick.node for one in sets if any(said_lost(cluster, b) for b in one) for brick in one}
 
 
 def _successors(cluster: Cluster, among: list[int]) -> list[int]:
-    """Nodes whose pod is being replaced: there is none yet, or it is young, from its controller's template
-    of today, and not ready."""
+    """Returns the nodes whose pod is being replaced: it is missing, or is new, up to date and not ready."""
     found = []
     for node in among:
         pod = cluster.pod(node)

@@ -9,8 +9,8 @@ from gluster_sidecar.model import Brick, Cluster, Task, Volume
 def room_of(
     cluster: Cluster, volume: Volume, used: str = "used", free: str = "free"
 ) -> tuple[int, int] | None:
-    """Of all sets together, by those fields of `Member`; None if it is not known of every set. Copies hold
-    the same, so the fullest disk counts; an arbiter holds no content."""
+    """Sums the `Member` fields `used` and `free` over all sets; None if any set is unknown. Copies hold the
+    same data, so the fullest disk counts. An arbiter holds no content."""
     total = (0, 0)
     for one in volume.contents:
         holders = [cluster.holder(brick) for brick in one]
@@ -46,10 +46,10 @@ def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, .
 
 
 def why_no_room(cluster: Cluster, volume: Volume, brick: Brick, node: int) -> str:
-    """Why the disk of `node` cannot take the place of `brick`, with the way out; empty if it can.
+    """Returns why the disk of `node` has no room to replace `brick`, and the remedy; empty if it has.
 
-    All disks have one size, so only old bricks can be in the way. Other disks may have those too: the
-    emptiest complete copy tells how much the set holds.
+    All disks have the same size, so only old bricks can be in the way. Other disks may have old bricks too,
+    so the emptiest complete copy shows how much the set holds.
     """
     member = cluster.members[node]
     if not member.earlier:

@@ -13,7 +13,7 @@ from .look import is_well, pool_of
 
 
 def waiting_nodes(cluster: Cluster, volume: Volume | None) -> list[int]:
-    """Members of the pool without a brick that are well: nodes before spares, the lowest number first."""
+    """Returns the healthy pool members without a brick: spares last, otherwise by number."""
     with_bricks = {brick.host for brick in volume.bricks} if volume else set()
     found = []
     for node, member in cluster.members.items():
@@ -31,11 +31,10 @@ def waiting_nodes(cluster: Cluster, volume: Volume | None) -> list[int]:
 
 
 def nodes_joining(cluster: Cluster, volume: Volume, settings: Settings) -> list[int]:
-    """Nodes that get bricks now, in whole sets; none while the volume has as many as are wanted. Nodes
-    that leave do not count, whatever they still hold: a new plan comes after new nodes have joined, and
-    may name them again."""
+    """Returns the nodes that get bricks now, in complete sets; none if the volume has enough. Bricks of
+    leaving nodes do not count: a new plan is written after new nodes have joined, and may name them again."""
     if volume.replica != settings.replication:
-        return []  # the volume's own kind decides; the report says that the setting differs
+        return []  # the volume keeps its replica count; the status reports the mismatch
     missing = len(cluster.wanted) - sum(brick.node not in cluster.leaving for brick in volume.bricks)
     if missing <= 0:
         return []
@@ -43,11 +42,10 @@ def nodes_joining(cluster: Cluster, volume: Volume, settings: Settings) -> list[
 
 
 def sets_of(cluster: Cluster, candidates: list[int], replication: int, missing: int = 0) -> list[int]:
-    """Which candidates join now, in whole sets.
+    """Returns the candidates that join now, in complete sets.
 
-    Neighbours in number belong together, for the stack gives them disks in different zones: they wait for
-    each other. Only once as many have come as are missing do others fill the sets, such as a node that
-    was replaced once.
+    Nodes with consecutive numbers wait for each other, because the stack gives them disks in different zones.
+    Other nodes, such as a replaced one, fill the sets only once there are at least `missing` candidates.
     """
     planned = cluster.plan is not None and cluster.wanted <= cluster.plan.nodes
     if planned and 0 < missing <= len(candidates):

@@ -19,13 +19,13 @@ from .sets import leaving_sets
 
 LATE_CLIENTS: Final = timedelta(minutes=1)
 LATE_MACHINES: Final = timedelta(minutes=10)
-"""How long data is not moved for clients that may not know of the new bricks: where a part of those on a
-machine know them, and where none does."""
+"""How long a rebalance waits for clients that may not know the new bricks: `LATE_CLIENTS` if some clients on
+their machine know them, `LATE_MACHINES` if none does."""
 
 
 def watch_rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """It may take days, and glusterd replaces and removes no brick meanwhile: it is stopped for one that was
-    lost or leaves, and started again by `rebalance` after that."""
+    """Waits for a rebalance, or stops it for a lost or leaving brick. A rebalance can take days, and glusterd
+    replaces and removes no brick meanwhile. `rebalance` restarts it afterwards."""
     volume = volume_of(cluster)
     if volume and volume.rebalance and volume.rebalance.state is TaskState.RUNNING:
         if can_replace(cluster, volume) or leaving_sets(cluster, volume):
@@ -67,19 +67,19 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def awaits_spread(cluster: Cluster, volume: Volume) -> bool:
-    """Data is to be moved to bricks that are new, and nothing moves it now."""
+    """Whether data must move to new bricks and no task is moving it."""
     bricks, running = frozenset(b.id for b in volume.bricks), volume.rebalance or volume.removal
     moves = running is not None and running.state is TaskState.RUNNING
     return len(volume.sets) > 1 and not bricks <= cluster.notes.balanced and not moves
 
 
 def late_clients(cluster: Cluster, volume: Volume) -> str:
-    """Which clients may not know of the new bricks; empty if all do, or they were waited for long enough.
+    """Describes the clients that may not know the new bricks; empty if all do or the wait has timed out.
 
-    For a client that has not heard of a brick, a file that was moved there does not exist. It hears of it
-    from the glusterd that it asks, unless that has just gone with its pod (seen on the lab: 48 s, until the
-    next in its list answered). One that knows is connected to the new bricks. One that does nothing keeps its
-    old connections beside the new ones, and is not told from two of which one is late: those have less time.
+    A client cannot see a file that moved to a brick it does not know. It learns of new bricks from its
+    glusterd, which takes longer if that pod has just gone (48 s in the lab, until the next server in its list
+    answered). An informed client is connected to the new bricks. An idle one also keeps its old connections,
+    and so looks like two clients of which one is late. That case gets the shorter timeout.
     """
     waited = cluster.at - (cluster.own.clients_late_since or cluster.at)
     if waited >= LATE_MACHINES:
@@ -93,8 +93,8 @@ def late_clients(cluster: Cluster, volume: Volume) -> str:
 
 
 def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
-    """Addresses from which fewer clients are connected to some new brick than to some other, and how many to
-    the new one."""
+    """Returns the addresses with fewer connections to some new brick than to some old one, each with its
+    number of connections to the new brick."""
     clients = volume.clients or {}
     fresh = {b.id for b in volume.bricks} - cluster.notes.balanced
     counts = [(brick in fresh, seen) for brick, seen in clients.items()]
@@ -107,7 +107,7 @@ def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
 
 
 def judges_rebalance(cluster: Cluster, volume: Volume) -> bool:
-    """Whether the last rebalance is the one that was asked for, at its end, and not yet judged."""
+    """Whether the last rebalance is the requested one, has finished, and is not yet evaluated."""
     bricks, notes, last = frozenset(b.id for b in volume.bricks), cluster.notes, volume.rebalance
     return (
         last is not None

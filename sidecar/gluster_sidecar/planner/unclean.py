@@ -1,4 +1,4 @@
-"""After a power cut: who marks what, and who waits for whom (law 12). `right_copy` says who is right."""
+"""Decides which nodes mark and which wait after a power cut (law 12). `right_copy` picks the right copy."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ PATIENCE: Final = timedelta(minutes=3)
 """How long a glusterd waits for a copy whose node is not Ready: it may have lost power, too, or be gone for
 good. One whose node is Ready has work to do, and is waited for longer."""
 LONGEST: Final = timedelta(minutes=10)
-"""How long a glusterd waits for anybody: a release that does not know of this never answers."""
+"""The longest that glusterd waits for any node. A release without this protocol never answers."""
 
 
 def copies(cluster: Cluster) -> tuple[Member, list[Member]] | None:
-    """This node, and who holds the other bricks of its set: by what they said last of each other, for the
-    glusterd of all of them may be down. None if it has no brick."""
+    """Returns this node and the other members of its set; None if it has no brick. Uses their last reports on
+    each other, because glusterd may be down on all of them."""
     me = cluster.members.get(cluster.me)
     if me is None or not me.brick or cluster.own.lost:
         return None
-    # What it last said of itself may be of before the cut.
+    # This node's last report may predate the power cut.
     me = replace(me, unclean=cluster.own.unclean, caught_up="" if cluster.own.unclean else me.caught_up)
     others = [other for other in cluster.members.values() if other.brick and other.node != me.node]
     return me, [o for o in others if o.brick in me.blames or me.brick in o.blames]
@@ -51,25 +51,25 @@ def awaited(cluster: Cluster) -> list[int]:
     said = {other.marked.get(unclean.life) for other in others}
     was_chosen = Marked.RIGHT in cluster.own.marked.values() and not any(other.unclean for other in others)
     told = was_chosen or me in right_copies(cluster, me, others) or bool(said & {Marked.RIGHT, Marked.JOINED})
-    # Where each leaves it to another, one of them has not heard yet that the other lost its power.
+    # If each node leaves the marking to another, one does not know yet that the other lost power.
     return silent if silent or told or late else [other.node for other in living]
 
 
 def _went_earlier(cluster: Cluster, node: int) -> bool:
-    """By the leader's note, for this sidecar has only just started. All of this module needs clocks that
-    agree (`daemon.marking.MARGIN_SECONDS`)."""
+    """Whether the node has been away for `GONE_AFTER`. Uses the leader's note, because this sidecar has just
+    started. This entire module needs synchronized clocks (`daemon.marking.MARGIN_SECONDS`)."""
     return cluster.at - cluster.notes.away.get(node, cluster.at) >= GONE_AFTER
 
 
 def may_start(cluster: Cluster) -> bool:
-    """This node's glusterd waits for nobody, and has told others what they lack, which it cannot do later."""
+    """Whether this node waits for no other and has marked what others lack, which it cannot do later."""
     waited = cluster.at - (cluster.own.unclean_since or cluster.at)
     busy = cluster.own.unclean is not None and to_mark(cluster) and waited < LONGEST
     return not busy and not awaited(cluster)
 
 
 def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
-    """What this node's brick has yet to be marked with, after a power cut in its set."""
+    """Returns the markings that this node's brick still needs after a power cut in its set."""
     found = copies(cluster)
     if found is None or _is_booting(cluster) or not any(member.unclean for member in (found[0], *found[1])):
         return ()
@@ -77,7 +77,7 @@ def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
 
 
 def _is_booting(cluster: Cluster) -> bool:
-    """This node's daemon has yet to say whether it lost power too."""
+    """Whether this node's daemon has yet to report if it lost power too."""
     return cluster.own.was_cut is None and not cluster.own.problem
 
 
@@ -86,7 +86,7 @@ def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Ma
     for other in others:
         if other.unclean and (standing := _standing(cluster, me, other, right, its_set)):
             yield Marking(other.unclean, me.brick, (other.brick,), standing)
-    # The cut may have undone the marks against a copy that was behind, and that does not wait for new ones.
+    # The cut may have undone the marks against a copy that was behind. That copy waits for no new marks.
     rest = tuple(copy.brick for copy in its_set if copy.unclean is None)
     if me.unclean and latest(me) and me in right and rest and is_majority_cut(its_set):
         yield Marking(me.unclean, me.brick, rest, Standing.CHOSEN)
@@ -95,10 +95,10 @@ def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Ma
 def _standing(
     cluster: Cluster, me: Member, cut: Member, right: list[Member], its_set: list[Member]
 ) -> Standing | None:
-    """Of this node's copy beside one that lost power; None: it marks nothing."""
+    """Returns how this node's copy compares with `cut`, which lost power; None if it marks nothing."""
     if me in right:
         return Standing.CHOSEN if me.unclean else Standing.SURVIVOR
-    # Of two copies, one that runs may be taking writes alone.
+    # With two copies, the running one may be accepting writes alone.
     can_give_way = len(its_set) > 2 and me in its_set and latest(cut) > 0
     if cut.unclean and any(one.marked.get(cut.unclean.life) is Marked.RIGHT for one in its_set):
         return None  # another copy has overruled that one
@@ -107,14 +107,14 @@ def _standing(
         return Standing.BEHIND if can_give_way and cut in right and may_have_more else None
     if can_give_way and not (me.unclean or me.caught_up) and accuses(cut, me) and not accuses(me, cut):
         return Standing.BEHIND  # a merge would spoil the choice that follows when the next copy is back
-    # Once it has started after a cut of its own, what it has tells nothing until it is in sync.
+    # A copy that has restarted after its own power cut proves nothing until it is in sync.
     return None if cluster.own.was_cut and not (me.unclean or me.caught_up) else Standing.UNKNOWN
 
 
 def marked(cluster: Cluster) -> dict[str, Marked]:
-    """`Unclean.life` of each copy that needs no mark from this node any more, and why.
+    """Returns the `Unclean.life` of each copy that needs no further marks from this node, and why.
 
-    What was marked stands: the copies no longer are what they were.
+    A completed marking is final, because the copies have changed since.
     """
     _, others = copies(cluster) or (None, [])
     asked = {other.unclean.life for other in others if other.unclean}
@@ -127,12 +127,12 @@ def marked(cluster: Cluster) -> dict[str, Marked]:
 
 
 def right_bricks(cluster: Cluster) -> list[str]:
-    """Those that have marked what this node's copy lost. It withdraws its own marks against them."""
+    """Returns the bricks that marked what this copy lost. This node withdraws its marks against them."""
     found, unclean = copies(cluster), cluster.own.unclean
-    # The marks of a brick that was replaced are all that tells which writes only it has.
+    # A replaced brick's marks are the only record of the writes that no other copy has.
     if found is None or unclean is None or found[0] not in in_set(cluster, [found[0], *found[1]]):
         return []
-    # If each of two took itself for right and both withdrew their marks, they would differ unnoticed.
+    # If two copies each claimed to be right and both withdrew their marks, they would differ unnoticed.
     return [
         other.brick
         for other in found[1]

@@ -1,7 +1,7 @@
-"""What is said of an observation: the data of our documents, the clients' addresses, readiness.
+"""Reports on an observation: the data of our ConfigMaps, the addresses for clients, and readiness.
 
-All that is named here is pure. `writer`, `events` and `observed` write it into Kubernetes, and `announcer`
-tells what is new.
+Everything exported here is pure. `writer`, `events` and `observed` write to Kubernetes, and `announcer`
+announces changes.
 """
 
 from __future__ import annotations

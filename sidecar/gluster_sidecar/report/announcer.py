@@ -1,4 +1,4 @@
-"""Tells people what is new: a line in the log, and an Event where `kubectl describe` shows it (law 9)."""
+"""Announces changes with a log line and an Event that `kubectl describe` shows (law 9)."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ log = logging.getLogger(__name__)
 class Announcer:
     events: Events
     users: Users | None = None
-    """None: claims are not told."""
+    """None if claims get no Events."""
     _decision: str = ""
     """What was decided last."""
     _ended: tuple[str, ...] | None = None
-    """What the daemon had ended when this sidecar looked last; None before its first look."""
+    """`Service.ended` in the previous observation; None before the first."""
     _troubles: Lasting = field(default_factory=Lasting)
 
     @property
     def all_told(self) -> bool:
-        """Whether nothing is still to be told."""
+        """Whether no announcement is pending."""
         return self._troubles.all_told and (self.users is None or self.users.all_told)
 
     def tell_decision(self, seen: Seen, decision: planner.Decision) -> None:
@@ -44,7 +44,7 @@ class Announcer:
             self.announce(seen, None, decision.rule, decision.waits_for)
 
     def tell_ended(self, seen: Seen) -> None:
-        """What the daemon had to end."""
+        """Announces the processes that the daemon had to kill."""
         ended = seen.cluster.own.service.ended
         before = ended if self._ended is None else self._ended
         for line in ended:
@@ -58,16 +58,16 @@ class Announcer:
             self.announce(seen, None, "trouble", line, warning=True)
 
     def tell_users(self, seen: Seen, now: float) -> None:
-        """What the state of the data means for them."""
+        """Announces the state of the data to the volume's users."""
         if self.users is not None:
             self.users.tell(seen, now)
 
     def announce(
         self, seen: Seen, node: int | None, rule: str, message: str, *, warning: bool = False
     ) -> None:
-        """An event on a node's membership object, or on the plan: what people `describe` first.
+        """Posts an Event on a node's member object or on the plan, which people `describe` first.
 
-        The plan comes last in a first `up`: until then it is the status that has them.
+        A first `up` creates the plan last. Until then the status object gets its Events.
         """
         names = (PLAN_NAME, STATUS_NAME) if node is None else (member_name(node),)
         about = next((seen.documents[name] for name in names if name in seen.documents), None)

@@ -9,7 +9,7 @@ from gluster_sidecar.world.disk import is_full
 
 
 def data_state(cluster: Cluster) -> DataState | None:
-    """None: not known, or between two states, such as while a copy that is back catches up."""
+    """Returns the state; None if unknown or in transition, such as while a returning copy heals."""
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not volume.started or not volume.detailed:
         return None

@@ -10,20 +10,20 @@ from gluster_sidecar.world.outbox import Event, Outbox
 
 @dataclass(frozen=True, slots=True)
 class Events:
-    """On objects of one namespace."""
+    """Posts Events on the objects of one namespace."""
 
     outbox: Outbox
     namespace: str
 
     def post(self, about: Object, rule: str, message: str, *, warning: bool = False) -> None:
-        """An event on the object; never in the way of what it tells of."""
+        """Queues an Event on the object, without blocking the work that it reports."""
         meta, kind = about["metadata"], about.get("kind", "ConfigMap")
         told = (kind, self.namespace, meta["name"], meta.get("uid", ""), reason(rule), message)
         self.outbox.put(Event(*told, warning=warning))
 
 
 def reason(rule: str) -> str:
-    """A rule's name as Kubernetes writes reasons.
+    """Converts a rule's name to the CamelCase of Event reasons.
 
     >>> reason("replace_lost")
     'ReplaceLost'

@@ -1,4 +1,4 @@
-"""What a node says of itself, in its own membership object. Pure."""
+"""The state that a node reports in its own member object. Pure."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from .ready import Readiness, own_brick
 
 NO_WATCH = "before any watch"
 FEW: Final = 20
-"""Addresses that are named."""
+"""The maximum number of addresses listed."""
 
 
 def shown(name: str) -> str:
-    """A name as people see it, on one line: what cannot be printed is escaped."""
+    """Escapes unprintable characters, so that a name displays on one line."""
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in name)
 
 
@@ -40,10 +40,10 @@ def own_member(
     left: Mapping[str, tuple[int, Sequence[str]]] | None = None,
     searched: str = "",
 ) -> dict[str, str]:
-    """The data of its own membership object. `ran`: as `disk.ran`; `left`: as `Member.left`; `searched`: as
-    `MemberKey.SEARCHED`.
+    """Returns the data of this node's member object. For `ran`, `left` and `searched`, see `disk.ran`,
+    `Member.left` and `MemberKey.SEARCHED`.
 
-    While glusterd does not answer, what it last said stands: unknown is not "gone" (law 4).
+    While glusterd does not answer, its last reported values stay: unknown is not "gone" (law 4).
     """
     pool, brick = cluster.pool, own_brick(cluster)
     said = {
@@ -75,7 +75,7 @@ def own_member(
     if pending is not None:
         said[MemberKey.HEALS] = str(pending)
     elif brick is not None and not cluster.own.lost:
-        said[MemberKey.HEALS] = ""  # of a brick whose disk was lost, its last word stands
+        said[MemberKey.HEALS] = ""  # a lost brick keeps its last report instead
     if cluster.own.problem:
         said |= {MemberKey.STATE: MemberState.BLOCKED, MemberKey.JOINED: ready.why}
     if pool is None:

@@ -13,8 +13,8 @@ MOST_ENDPOINTS: Final = 100
 
 
 def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
-    """Where clients may fetch the volume file: members with a running brick only, whatever it lacks. The last
-    copy of two is not Ready after a restart, and it serves."""
+    """Returns where clients may fetch the volume file: members with a running brick, in sync or not. The last
+    of two copies serves after a restart although it is not Ready."""
     pool = cluster.pool
     there = (
         {cluster.host(cluster.me), *(host for host, p in pool.peers.items() if is_well(p))} if pool else ()

@@ -28,12 +28,12 @@ from gluster_sidecar.wording import words
 log = logging.getLogger(__name__)
 
 MOST_BYTES: Final = 64_000
-"""Of the object; 1,000 nodes are some 60 kB."""
+"""The size limit of the packed observations; 1,000 nodes take about 60 kB."""
 MOST_TEXT: Final = 1 << 20
-"""Bytes of observations that a leader remembers; the last one in any case."""
+"""How many bytes of observations the leader keeps. It always keeps the last observation."""
 PUBLISH_SECONDS: Final = 10.0
 NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
-"""That time has passed is no news."""
+"""Replaces the timestamp in comparisons, so that elapsed time alone is not a change."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +43,7 @@ class Observation:
     cluster: Cluster
     rule: str
     said: tuple[str, ...]
-    """As by `said`."""
+    """The result of `said` for the decision."""
 
 
 def said(decision: Decision) -> tuple[str, ...]:
@@ -52,7 +52,7 @@ def said(decision: Decision) -> tuple[str, ...]:
 
 
 def slim(cluster: Cluster) -> Cluster:
-    """Without what no decision depends on, and with the beginnings of names that are random."""
+    """Drops the fields that no decision depends on, and truncates random ids."""
     me, pool = frozenset({cluster.me}), cluster.pool
     # Inodes count only for the room beside an old brick.
     counted = any(member.earlier for member in cluster.members.values())
@@ -73,7 +73,7 @@ def pack(observations: Iterable[str]) -> bytes:
 
 
 def unpack(data: bytes) -> tuple[Observation, ...]:
-    """The oldest first. Raises ValueError for anything that `pack` cannot have made."""
+    """Returns the observations, oldest first. Raises ValueError for data that `pack` cannot have made."""
     try:
         found = json.loads(lzma.LZMADecompressor(memlimit=64 << 20).decompress(data, MOST_TEXT * 64))
     except (lzma.LZMAError, EOFError) as error:
@@ -89,7 +89,7 @@ class Merges(Protocol):
 
 @dataclass(slots=True)
 class Publisher:
-    """The leader's half."""
+    """Keeps the leader's recent observations and writes them to the observed object."""
 
     api: Merges
     settings: Settings
@@ -97,11 +97,12 @@ class Publisher:
     _kept: deque[str] = field(default_factory=deque)
     _last: tuple[Cluster, Decision] | None = None
     _is_news: bool = False
-    """Something was kept that is not published."""
+    """Whether an observation waits to be published."""
     _published: float = float("-inf")
 
     def take(self, cluster: Cluster, decision: Decision, last: bool) -> None:
-        """Once in `PUBLISH_SECONDS`, and if this is the `last` for a while. Steps are kept in any case."""
+        """Publishes every `PUBLISH_SECONDS`, or if this cycle is the `last` for a while. Always keeps a
+        decision that has actions."""
         due = last or self.clock() - self._published >= PUBLISH_SECONDS
         acts = any(not isinstance(step, Wait) for step in decision.steps)
         if not due and not acts:
@@ -134,5 +135,5 @@ class Publisher:
         try:
             self.api.merge(path, {"data": data, "binaryData": binary})
         except ApiError as error:
-            # 404: the stack that is up does not have it yet.
+            # 404: the deployed stack does not have the object yet.
             log.log(logging.DEBUG if error.status == 404 else logging.INFO, "not published: %s", error)

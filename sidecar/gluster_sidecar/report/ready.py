@@ -19,17 +19,17 @@ class Readiness:
 
 
 def own_brick(cluster: Cluster) -> Brick | None:
-    """None also for one in the volume as an outcast remembers it."""
+    """Returns this node's brick; None if it has none or its view is stale (`Cluster.outcast`)."""
     volume = cluster.pool.volume if cluster.pool and not cluster.outcast else None
     return next(iter(volume.bricks_of(cluster.host(cluster.me))), None) if volume else None
 
 
 def readiness(cluster: Cluster, behind: int | None) -> Readiness:
-    """Ready means: the machine may be taken away only if another copy is whole.
+    """Decides whether this node is Ready, so that a machine is taken away only if another copy is in sync.
 
-    `behind`: entries that its brick lacks; None: not known, which is not Ready either (law 4). Clients are
-    sent to it all the same (`endpoints`). Nothing here depends on nodes that have no brick yet, or a first
-    `pulumi up` would wait for itself.
+    `behind` is the number of entries that its brick lacks. None means unknown, which is not Ready either (law
+    4). Clients are still sent to the node (`endpoints`). Nothing here depends on nodes that have no brick
+    yet, or a first `pulumi up` would deadlock.
     """
     if cluster.own.problem:
         return Readiness(False, cluster.own.problem)

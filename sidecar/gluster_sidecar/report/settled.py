@@ -1,4 +1,4 @@
-"""Whether the plan holds, and what is missing: of the whole, and of each node. Pure."""
+"""Whether the cluster matches the plan, and what is missing overall and per node. Pure."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def settled_document(cluster: Cluster, decision: Decision, failed: str = "") -> 
 
 
 def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
-    """What the plan asks for and is not so yet, for a person."""
+    """Describes for the operator each part of the plan that is not yet fulfilled."""
     if not plan.is_read:
         yield next(iter(cluster.unreadable), "the plan cannot be read")
     held = {n for n, m in cluster.members.items() if m.held}
@@ -64,7 +64,7 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
         )
     if is_changing(cluster):
         yield "not all connections are encrypted yet" if plan.encrypted else "encryption is being ended"
-    # A machine that stays away holds no `up` once a spare has taken its place.
+    # An absent machine does not block `up` once a spare has replaced it.
     stood_in_for = plan.nodes - holders if len(serving) >= len(plan.nodes) else frozenset[int]()
     if volume and (kept := taken_back(cluster, volume)):
         yield f"options {', '.join(kept)} were taken back and are not reset yet"
@@ -102,7 +102,7 @@ def why_stays(cluster: Cluster, node: int) -> str:
     if cluster.host(node) in pool.peers:
         return f"node {node} is in the pool"
     kept = guard.why_kept(cluster, node, in_sync=in_sync(cluster))
-    # Who waits for the mark deletes next, and is refused what is still guarded.
+    # Pulumi deletes right after the mark appears, and would be refused a guarded object.
     return kept or ("its guard is about to be lifted" if cluster.may_hold(node) else "")
 
 

@@ -24,7 +24,7 @@ MOST_TROUBLE: Final = 12_000
 def status_document(
     cluster: Cluster, decision: Decision, settings: Settings, troubles: Iterable[Trouble]
 ) -> dict[str, str]:
-    """The whole cluster in one document, written by the actor."""
+    """Returns the data of the status object, which the leader writes."""
     volume = cluster.pool.volume if cluster.pool else None
     described = "none yet"
     if volume is not None:
@@ -74,12 +74,13 @@ def _split_brain(volume: Volume | None) -> str:
 
 
 def _peers(cluster: Cluster) -> dict[str, str]:
-    """Left as it was while this glusterd does not answer or knows nobody: unknown is not "gone".
+    """Returns the update of `StatusKey.PEERS`.
 
-    Nor by one that knows no volume while others held one: it may have lost its disk and met another such.
+    There is none while this glusterd does not answer or has no peers: unknown is not "gone". There is also
+    none if it knows no volume while others held one: it may have lost its disk and met another blank node.
 
-    Without those that are about to be detached: written before that is done, or they would take
-    themselves for nodes that lost their disks, and let each other into a pool of their own.
+    Leaving nodes are dropped before they are detached. Otherwise they would assume that they had lost their
+    disks, and form a pool of their own.
     """
     if cluster.pool is None or not cluster.pool.peers:
         return {}

@@ -1,4 +1,4 @@
-"""What no sidecar may mend by itself, each in one line with the way out (docs/failures.md). Pure."""
+"""Problems that need an operator, each in one line with its remedy (docs/failures.md). Pure."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from gluster_sidecar.world.disk import is_full
 from .member import shown
 
 UNMENDED: Final = timedelta(minutes=5)
-"""How long entries wait without getting fewer before they are told: heals are launched all that time."""
+"""How long the heal backlog may fail to shrink before it is reported. Heals are launched meanwhile."""
 NAMED: Final = 5
 NAMES_BYTES: Final = 500
-"""Of file names in one line. Users choose them, and long ones must not crowd out other lines."""
+"""The limit for file names in one line. Users choose them, and long ones must not crowd out other lines."""
 
 
 class Kind(StrEnum):
-    """Labels of a metric: alerts ask for them by name."""
+    """Label values of a metric. Alerts refer to them by name."""
 
     REJECTED_PEER = "rejected_peer"
     SPLIT_BRAIN = "split_brain"
@@ -51,7 +51,7 @@ class Trouble(NamedTuple):
 
 
 def troubles(cluster: Cluster) -> list[str]:
-    """What no sidecar may mend by itself, each with the way out (docs/failures.md)."""
+    """Returns the problems that need an operator, each with its remedy (docs/failures.md)."""
     return [trouble.words for trouble in by_kind(cluster)]
 
 
@@ -129,8 +129,8 @@ def _plain(cluster: Cluster) -> Iterator[str]:
 
 
 def unmended(cluster: Cluster, volume: Volume) -> list[tuple[Brick, ...]]:
-    """Sets whose bricks all run and whose entries have not become fewer for `UNMENDED`, though heals were
-    launched."""
+    """Returns the sets whose bricks all run but whose heal backlog has not shrunk for `UNMENDED`, although
+    heals were launched."""
     since = cluster.own.heals_wait_since
     if since is None or cluster.at - since < UNMENDED:
         return []

@@ -1,6 +1,6 @@
-"""Tells the users of the volume what its state means for them: an Event on each of their claims.
+"""Announces the volume's state to its users with an Event on each of their claims.
 
-The pods are told by the holders of their mounts, which know them (`csi.told`).
+Pods get their Events from the holders of their mounts, which know them (`csi.told`).
 """
 
 from __future__ import annotations
@@ -24,33 +24,33 @@ from .data import data_state
 log = logging.getLogger(__name__)
 
 LASTS_SECONDS: Final = 30.0
-"""How long a state must have lasted before it is told."""
+"""How long a state must last before it is announced."""
 FEW_MACHINES: Final = 50
-"""Pods are told only where no more machines than this may mount the volume."""
+"""Pods get Events only if at most this many machines can mount the volume."""
 
 
 @dataclass(slots=True)
 class Users:
-    """What was told last is noted in the status object, once the API has taken the Events: the next leader
-    neither repeats it nor leaves a claim out."""
+    """Announces a state, and records it in the status object once the API has accepted the Events. So the
+    next leader neither repeats it nor misses a claim."""
 
     api: Api
     settings: Settings
     outbox: Outbox
     all_told: bool = True
-    """Whether nothing is still to be told or noted."""
+    """Whether nothing remains to be announced or recorded."""
     _state: DataState | None = None
     _since: float = 0.0
     _told: DataState = DataState.WELL
     _noted: str | None = None
 
     def tell(self, seen: Seen, now: float) -> None:
-        """To be called by the leader for each observation. Never in the way of what it tells of."""
+        """The leader calls this for each observation. API errors are logged and do not stop the cycle."""
         status, state = seen.documents.get(STATUS_NAME), data_state(seen.cluster)
         if status is None:
             return
         noted = (status.get("data") or {}).get(StatusKey.TOLD, "")
-        if noted != self._noted:  # by this leader, or by one before it
+        if noted != self._noted:  # changed by this leader or an earlier one
             self._noted = noted
             self._told = DataState(noted) if noted in set(DataState) else DataState.WELL
         if state != self._state:
@@ -62,7 +62,7 @@ class Users:
                 self._note()
         except ApiError as error:
             if error.status == 403 and state is not None:
-                self._told = state  # a stack of before this release grants no such right: it stays so
+                self._told = state  # an older stack does not grant this permission: do not retry
             log.warning("the claims of the volume are not told that it is %s: %s", state, error)
         self.all_told = state in (None, self._told) and self._told == (noted or DataState.WELL)
 

@@ -1,4 +1,4 @@
-"""Writes what is said of an observation into the objects that the stack has declared for it."""
+"""Writes the reports on an observation into the objects that the stack has declared for them."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Writer:
         troubles: Collection[Trouble],
         failed: str,
     ) -> None:
-        """What the leader says. `documents`: our ConfigMaps as they were observed. `failed`: as of
+        """Writes the leader's reports. `documents` are our ConfigMaps as observed. For `failed`, see
         `settled_document`."""
         for name, data in (
             (SETTLED_NAME, settled_document(cluster, decision, failed)),
@@ -55,7 +55,7 @@ class Writer:
         self.write_endpoints(cluster)
 
     def write(self, document: Object, data: dict[str, str]) -> None:
-        """Merges what differs, as a compare-and-swap: never over what was not seen."""
+        """Merges the changed keys by compare-and-swap, so that it never overwrites an unseen change."""
         held = document.get("data") or {}
         changed = {key: value for key, value in data.items() if held.get(key) != value}
         if changed:
@@ -83,6 +83,6 @@ class Writer:
         stage = own_stage(cluster)
         marks = document["metadata"].get("annotations") or {}
         if now != wanted or marks.get(ENCRYPTION_ANNOTATION) != stage:
-            # Together: who finds a member knows how to connect to it.
+            # One write, so that a client that finds a member also knows how to connect to it.
             note = {"annotations": {ENCRYPTION_ANNOTATION: stage}}
             self.api.merge(path, {"metadata": note, "endpoints": wanted})

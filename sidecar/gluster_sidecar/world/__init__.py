@@ -1,1 +1,1 @@
-"""What touches the world: Kubernetes, glusterd, programs, disks and files. It decides nothing."""
+"""I/O with Kubernetes, glusterd, programs, disks and files. This package makes no decisions."""

@@ -10,18 +10,18 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Final
 
 FREED_SECONDS: Final = 1.0
-"""So long an answer that is broken off may take to end."""
+"""How long the handler of a dropped connection may take to finish."""
 MOST_CALLERS: Final = 32
-"""Of a health port. The kubelet sends one probe at a time; Prometheus and operators come beside it."""
+"""The limit for a health port. The kubelet sends one probe at a time; Prometheus and operators add more."""
 IDLE_SECONDS: Final = 5
-"""A health port hangs up on a caller that says nothing for so long."""
+"""A health port closes a connection that is idle for this long."""
 
 
 class BoundedServer(ThreadingHTTPServer):
-    """Hangs up on the one that has been there longest when somebody comes while `most` others are.
+    """Drops the oldest connection when a new one arrives while `most` are open.
 
-    An answer takes milliseconds. Whoever keeps connections open without asking would otherwise keep out the
-    kubelet's probes, and so have the container ended.
+    A response takes milliseconds. A caller that holds idle connections open would otherwise block the
+    kubelet's probes and get the container killed.
     """
 
     daemon_threads = True
@@ -35,7 +35,7 @@ class BoundedServer(ThreadingHTTPServer):
 
     def process_request(self, request: Any, client_address: Any) -> None:
         if not self._slots.acquire(blocking=False):
-            with contextlib.suppress(OSError, StopIteration, RuntimeError):  # it may end by itself just now
+            with contextlib.suppress(OSError, StopIteration, RuntimeError):  # it may be closing already
                 next(iter(self._open)).shutdown(socket.SHUT_RDWR)
             if not self._slots.acquire(timeout=FREED_SECONDS):
                 self.shutdown_request(request)

@@ -18,27 +18,27 @@ from .programs import NoAnswer, run
 AUTHORITY_DAYS: Final = 3650
 CERTIFICATE_DAYS: Final = 90
 RENEWED_DAYS: Final = 60
-"""A certificate that ends sooner is renewed: there is a month for what may be in the way."""
+"""A certificate that expires sooner than this is renewed, which leaves time to fix a failing renewal."""
 SECONDS: Final = 30.0
 _BLOCK: Final = re.compile("-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----")
 _CURVE: Final = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-noenc")
 
 
 class Pair(NamedTuple):
-    """As PEM."""
+    """A certificate and its key, as PEM."""
 
     certificate: str
     key: str
 
 
 def new_authority(name: str, folder: Path) -> Pair:
-    """Signed by itself. `folder`: in memory, for the time of the call. Raises ActionError."""
+    """Creates a self-signed authority. `folder` is in-memory scratch space. Raises ActionError."""
     usage = ("basicConstraints=critical,CA:TRUE,pathlen:0", "keyUsage=critical,keyCertSign,cRLSign")
     return _new(name, AUTHORITY_DAYS, usage, folder)
 
 
 def new_certificate(authority: Pair, name: str, folder: Path) -> Pair:
-    """Signed by the authority. Raises ActionError."""
+    """Creates a certificate signed by the authority. Raises ActionError."""
     usage = ("basicConstraints=critical,CA:FALSE", "keyUsage=critical,digitalSignature")
     return _new(name, CERTIFICATE_DAYS, usage, folder, authority)
 
@@ -51,7 +51,7 @@ def _new(name: str, days: int, usage: Sequence[str], folder: Path, authority: Pa
             signer.write_text("".join(authority))
         _openssl(
             *("req", "-x509", *_CURVE, *signed, "-subj", f"/O=gluster-stack/CN={name}"),
-            # Since yesterday: the clocks of the machines differ.
+            # Valid from yesterday, to allow for clock skew.
             *("-not_before", _day(-1), "-not_after", _day(days)),
             *(word for each in usage for word in ("-addext", each)),
             *("-keyout", f"{own}.key", "-out", str(own)),
@@ -64,7 +64,7 @@ def _day(distance: int) -> str:
 
 
 def lasts(certificate: Path, days: int = RENEWED_DAYS) -> bool:
-    """Whether it is there and valid for so long."""
+    """Whether the certificate exists and stays valid for `days`."""
     if not certificate.exists():
         return False
     try:
@@ -75,13 +75,13 @@ def lasts(certificate: Path, days: int = RENEWED_DAYS) -> bool:
 
 
 def ends(certificate: Path) -> datetime:
-    """Raises ActionError."""
+    """Returns when the certificate expires. Raises ActionError."""
     said = _openssl("x509", "-in", str(certificate), "-noout", "-enddate").strip()
     return datetime.fromtimestamp(ssl.cert_time_to_seconds(said.partition("=")[2]), UTC)
 
 
 def each(text: str) -> list[str]:
-    """The certificates in a text, without anything that is none."""
+    """Returns the well-formed certificates in a text, and ignores everything else."""
     found = []
     for one in _BLOCK.findall(text):
         with contextlib.suppress(ssl.SSLError):
@@ -100,7 +100,7 @@ def is_signed(certificate: Path, authority: Path) -> bool:
 
 
 def _openssl(*words: str) -> str:
-    """What it says."""
+    """Runs openssl and returns its output."""
     try:
         answer = run(["openssl", *words], SECONDS)
     except NoAnswer as error:

@@ -6,9 +6,9 @@ import time
 
 
 def now() -> float:
-    """Seconds of a clock that all containers of a machine share, and that nobody sets.
+    """Returns the seconds of a clock that all containers of a machine share and that cannot be set.
 
-    It goes on while the machine is suspended, and `time.monotonic` does not (clock_gettime(2)): a leader
-    would wake up and believe in a lease that ran out long ago.
+    Unlike `time.monotonic`, it runs while the machine is suspended (clock_gettime(2)). Otherwise a resumed
+    leader would rely on a lease that expired long ago.
     """
     return time.clock_gettime(time.CLOCK_BOOTTIME)

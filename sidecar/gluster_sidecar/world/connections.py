@@ -1,7 +1,7 @@
-"""Which connections to this node's GlusterFS are not encrypted.
+"""Finds the unencrypted connections to this node's GlusterFS.
 
-The transport leaves a file for each that it accepts (`patches/socket-encryption.patch`). Of those from before
-it did so, none is encrypted.
+The transport creates a marker file for each one that it accepts (`patches/socket-encryption.patch`).
+Connections from before it began to do so are all unencrypted.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ _LISTENING: Final = "0A"
 
 
 def note_all(folder: Path) -> None:
-    """Leaves those files for all that are there now."""
+    """Creates a marker file for every current connection."""
     folder.mkdir(parents=True, exist_ok=True)
     for name in _established(TABLES):
         (folder / name).touch()
 
 
 def plain(folder: Path) -> dict[str, float]:
-    """Addresses with connections that are not encrypted, and when the last of each was made. Forgets those
-    that have ended."""
+    """Returns the addresses with unencrypted connections, and when each last connected. Deletes the marker
+    files of closed connections."""
     try:
         noted = list(folder.iterdir())
     except FileNotFoundError:
@@ -44,8 +44,8 @@ def plain(folder: Path) -> dict[str, float]:
 
 
 def _established(tables: Iterable[Path]) -> Iterator[str]:
-    """`ADDRESS:PORT` of who is connected to glusterd or a brick here. The machine's own connections to others
-    may begin at a brick's port as well, where no brick listens."""
+    """Yields `ADDRESS:PORT` of each client of the local glusterd or bricks. Only listening ports count,
+    because an outgoing connection may use an unused brick port as its source."""
     lines = [line.split() for file in tables if file.exists() for line in file.read_text().splitlines()[1:]]
     listening = {_port(here) for _, here, _, state, *_ in lines if state == _LISTENING}
     ours = listening & {GLUSTERD_PORT, *range(BRICK_PORT_FIRST, BRICK_PORT_LAST + 1)}
@@ -59,7 +59,7 @@ def _port(text: str) -> int:
 
 
 def _address(text: str) -> str:
-    """As the kernel has it: words of four bytes, each in the machine's order.
+    """Decodes an address in the kernel's format: four-byte words, each in host byte order.
 
     >>> _address("0700000A"), _address("0000000000000000FFFF00000700000A")
     ('10.0.0.7', '10.0.0.7')

@@ -1,4 +1,4 @@
-"""What the sidecar reads of its node's disk. It reads only (law 5)."""
+"""The sidecar's read-only view of its node's disk (law 5)."""
 
 from __future__ import annotations
 
@@ -17,12 +17,11 @@ _BRICK: Final = re.compile(r"brick(?:-([0-9]+))?")
 
 
 def next_brick(mount: str, known: Collection[str] = ()) -> str | None:
-    """`brick`, or `brick-2`, `brick-3`...: the one after the last that is on the disk or `known`, which are
-    paths of the volume's bricks on this node; a blank disk does not have those any more.
+    """Returns the next brick folder (`brick`, `brick-2`, `brick-3`...) after those on the disk or in `known`.
+    `known` holds the paths of the volume's bricks on this node, which a blank disk no longer has.
 
-    A folder that once was a brick keeps its mark, and glusterd rightly refuses it for a brick of
-    another life; so a node that comes back after it was drained gets a new folder beside the old.
-    None if the disk cannot be read.
+    A former brick folder keeps its mark, and glusterd rightly refuses to reuse it. So a node that returns
+    after it was drained gets a new folder beside the old one. Returns None if the disk cannot be read.
     """
     try:
         names = {entry.name for entry in Path(mount).iterdir()} | {Path(path).name for path in known}
@@ -33,8 +32,8 @@ def next_brick(mount: str, known: Collection[str] = ()) -> str | None:
 
 
 def ran(mount: str) -> list[str]:
-    """Folders on the disk in which a brick once ran, so that files may be in them. One that glusterd made
-    for a volume that came to nothing is none of them. Empty if the disk cannot be read."""
+    """Returns the folders in which a brick once ran, and which may therefore hold files. Excludes those that
+    glusterd created for a volume that never ran. Empty if the disk cannot be read."""
     try:
         return [brick for brick in bricks_at(mount) if not never_ran(brick) and _has_entries(brick)]
     except OSError:
@@ -52,8 +51,8 @@ def bricks_at(mount: str) -> list[str]:
 
 
 def pending_heals(brick: str) -> int | None:
-    """Entries in the brick's own index of what other bricks have yet to heal; None if it cannot be
-    read. Writes under way stand in another index (seen on 11.1: none in 150 looks during a load)."""
+    """Counts the entries in the brick's index of pending heals; None if it cannot be read. Writes in flight
+    are in another index (seen on 11.1: none in 150 samples under load)."""
     if never_ran(brick):
         return 0
     try:
@@ -64,9 +63,10 @@ def pending_heals(brick: str) -> int | None:
 
 
 def never_ran(brick: str) -> bool:
-    """glusterd has made it, and it has not run yet: it has nothing that another could lack."""
+    """Whether glusterd created the brick but it has not run yet, so it has nothing that another could
+    lack."""
     try:
-        with os.scandir(brick) as entries:  # there may be many, and the second says enough
+        with os.scandir(brick) as entries:  # there may be many, and two are enough
             names = [entry.name for entry in islice(entries, 2)]
         return names == [".glusterfs"] and not os.listdir(f"{brick}/.glusterfs")
     except OSError:
@@ -75,7 +75,7 @@ def never_ran(brick: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """As `df` counts it."""
+    """Disk usage as `df` counts it."""
 
     used: int
     free: int
@@ -84,12 +84,12 @@ class Usage:
 
     @property
     def full(self) -> bool:
-        """Of bytes or of inodes."""
+        """Whether the disk is out of bytes or inodes."""
         return is_full(self.used, self.free) or is_full(self.inodes_used, self.inodes_free)
 
     @property
     def rounded(self) -> Usage:
-        """Bytes in steps of 64 MiB and inodes in steps of 256: else every file would be news for
+        """The usage in steps of 64 MiB and 256 inodes, so that not every file causes a write to
         Kubernetes."""
         return Usage(
             *(count >> 26 << 26 for count in (self.used, self.free)),
@@ -98,15 +98,16 @@ class Usage:
 
 
 def is_full(used: int | None, free: int | None) -> bool:
-    """Of bytes or inodes; False if it is not known.
+    """Whether at most about 1 % of the bytes or inodes is free; False if unknown.
 
-    The last hundredth is what glusterfs means to keep (storage.reserve). It was not seen to: on 11.1 a brick
-    takes writes until its file system refuses them, and its set goes on with the others."""
+    glusterfs is meant to reserve the last 1 % (storage.reserve), but was not seen to: on 11.1 a brick accepts
+    writes until its file system refuses them, and its set continues with the other bricks.
+    """
     return used is not None and free is not None and used + free > 0 and 100 * free <= used
 
 
 def usage(mount: str) -> Usage | None:
-    """Of the disk mounted there; None if it cannot be read."""
+    """Returns the usage of the disk at `mount`, or None if it cannot be read."""
     try:
         found = os.statvfs(mount)
     except OSError:
@@ -117,15 +118,15 @@ def usage(mount: str) -> Usage | None:
 
 
 def writable(mount: str, mountinfo: str) -> bool | None:
-    """Whether the file system there takes writes, by the text of /proc/self/mountinfo; None if nothing is
-    mounted there. This container's own mount is read-only in any case, so its options do not tell."""
+    """Whether the file system at `mount` is writable according to /proc/self/mountinfo; None if nothing is
+    mounted there. Reads the superblock's options, because this container's mount is always read-only."""
     found = file_system_at(mountinfo, mount)
     return "ro" not in found[2].split(",") if found else None
 
 
 def file_system_at(mountinfo: str, directory: str) -> list[str] | None:
-    """Kind, source and options of the file system mounted at exactly `directory`, the uppermost of several,
-    by the text of /proc/self/mountinfo; None if nothing is mounted there."""
+    """Returns the type, source and options of the topmost file system mounted at exactly `directory`, from
+    the text of /proc/self/mountinfo; None if nothing is mounted there."""
     found = None
     for line in mountinfo.splitlines():
         left, _, right = line.partition(" - ")
@@ -135,18 +136,18 @@ def file_system_at(mountinfo: str, directory: str) -> list[str] | None:
 
 
 def mount_type(mountinfo: str, directory: str) -> str | None:
-    """The file system mounted at exactly `directory`, by the text of /proc/self/mountinfo; None if
-    nothing is mounted there."""
+    """Returns the type of the file system mounted at exactly `directory`, from the text of
+    /proc/self/mountinfo; None if nothing is mounted there."""
     found = file_system_at(mountinfo, directory)
     return found[0] if found else None
 
 
 FileMark = tuple[str, int, int, int]
-"""Name, number, time and size of a file: another once the file is changed or made anew."""
+"""A file's fingerprint: name, inode, mtime and size. It changes when the file is modified or recreated."""
 
 
 def mark(file: str) -> FileMark | None:
-    """None if there is no such file, or it cannot be looked at."""
+    """Returns the file's fingerprint, or None if the file is missing or inaccessible."""
     try:
         seen = os.stat(file)
     except OSError:
@@ -155,9 +156,9 @@ def mark(file: str) -> FileMark | None:
 
 
 def marks(mount: str) -> tuple[object, ...] | None:
-    """Of whether the disk is full, of its folders with what their indices have pending, and of the files in
-    which glusterd keeps its peers and volumes, for they change with both; None if they cannot be listed.
-    glusterd's files are looked at, never into (law 8)."""
+    """Fingerprints the disk: whether it is full, its folders with their pending heals, and the files in which
+    glusterd stores its peers and volumes. Returns None if they cannot be listed. Reads only the metadata of
+    glusterd's files, never their contents (law 8)."""
     store = f"{mount}/glusterd"
     try:
         folders = sorted(os.listdir(mount))
@@ -175,7 +176,7 @@ def marks(mount: str) -> tuple[object, ...] | None:
 
 
 def is_there(brick: str) -> bool | None:
-    """Whether the brick's folder is on the disk; None if that cannot be told."""
+    """Whether the brick's folder is on the disk; None if that is unknown."""
     try:
         os.stat(brick)
     except FileNotFoundError:
@@ -186,12 +187,12 @@ def is_there(brick: str) -> bool | None:
 
 
 def walk(mount: str) -> dict[str, tuple[int, list[str]]] | None:
-    """By brick folder on the disk: how many files are left in it, and the first few by name. None if the disk
-    cannot be read to its end.
+    """Returns, for each brick folder on the disk, the number of files left and the first few names. Returns
+    None if the disk cannot be read completely.
 
-    Whatever is no folder counts, but for link files of distribution: they have no content and the mode 01000
-    alone (DHT_LINKFILE_MODE in xlators/cluster/dht/src/dht-common.h). Their mark is in an extended attribute
-    that this container may not read, so an empty file of exactly that mode is taken for one.
+    Everything counts except folders and DHT link files, which are empty and have exactly mode 01000
+    (DHT_LINKFILE_MODE in xlators/cluster/dht/src/dht-common.h). This container may not read the extended
+    attribute that marks them, so it takes any empty file with that mode for one.
     """
     found: dict[str, tuple[int, list[str]]] = {}
     try:
@@ -207,7 +208,7 @@ def walk(mount: str) -> dict[str, tuple[int, list[str]]] | None:
 
 
 def files_in(brick: str) -> list[str] | None:
-    """A few files in a brick, which clients may still use, counted as by `walk`; None: not readable."""
+    """Returns a few files, as `walk` counts them, of a brick that may be in use; None if it is unreadable."""
     try:
         return list(islice(_files(brick, ""), LEFT_NAMES))
     except OSError:
@@ -215,7 +216,7 @@ def files_in(brick: str) -> list[str] | None:
 
 
 def _files(brick: str, below: str) -> Iterator[str]:
-    """Paths relative to the brick. glusterd's own folder is none of its data."""
+    """Yields paths relative to the brick. Skips `.glusterfs`, which is not user data."""
     with os.scandir(f"{brick}/{below}") as entries:
         for entry in sorted(entries, key=lambda entry: entry.name):
             path = f"{below}/{entry.name}" if below else entry.name

@@ -1,4 +1,4 @@
-"""Entries of a brick by the handles that it keeps of them, one for each GFID."""
+"""Finds the entries of a brick through their GFID handles."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from typing import Final
 
 GFID: Final = "trusted.gfid"
 MARK: Final = "trusted.afr."
-"""Begins the names of the marks by which copies blame each other (`daemon.evidence`)."""
+"""The prefix of the marks with which copies blame each other (`daemon.evidence`)."""
 ELSEWHERE: Final = "trusted.glusterfs.dht.linkto"
-"""On a file without contents that stands for one of the same name in another set."""
+"""Marks a DHT link file: an empty file that points to the file of the same name in another set."""
 GFID_TO_PATH: Final = "trusted.gfid2path."
 _OF_A_DIRECTORY: Final = re.compile(r"\.\./\.\./(\.\.$|[0-9a-f]{2}/[0-9a-f]{2}/[^/]+/.)")
 
 
 def gfid_at(place: str) -> str:
-    """Of what is at a path of the disk; empty if it has none."""
+    """Returns the GFID of the entry at a path on the disk; empty if it has none."""
     try:
         return str(uuid.UUID(bytes=os.getxattr(place, GFID, follow_symlinks=False)))
     except (OSError, ValueError):
@@ -29,14 +29,14 @@ def handle_of(brick: str, gfid: str) -> str:
 
 
 def leads_to_a_directory(handle: str) -> bool:
-    """The handle of a directory is a link by way of its parent's; that of a symbolic link leads anywhere."""
+    """Whether the handle is a directory's: a link through its parent's handle, unlike a user's symlink."""
     return os.path.islink(handle) and _OF_A_DIRECTORY.match(os.readlink(handle)) is not None
 
 
 def path_of(brick: str, gfid: str) -> str:
-    """The path in the volume of the entry with that handle, or the handle where it cannot be told.
+    """Returns the volume path of the entry with that GFID, or `<gfid:...>` if it cannot be resolved.
 
-    The handle of a directory leads to it; a file keeps its parent's handle and its name in an attribute
+    A directory's handle links to it. A file stores its parent's GFID and its own name in an attribute
     (`storage.gfid2path`, on by default).
     """
     handle = handle_of(brick, gfid)

@@ -1,8 +1,8 @@
-"""Whether a file system answers, asked by a process that may be lost to it.
+"""Checks whether a file system responds, from a child process that may hang.
 
-A process whose request a FUSE server has taken does not die by SIGKILL before that server answers. So what
-may hang is done by a child, and a file system that hangs has one such child at most: whoever asks holds a
-lock, and the child holds it, too, until it is gone, whoever started it.
+Once a FUSE server has taken a process's request, even SIGKILL does not end the process until the server
+answers. So a child makes the call, and a hung file system has at most one such child: every caller takes a
+lock, and the child holds that lock until it exits.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from gluster_sidecar.errors import SidecarError
 from . import programs
 
 POLL_SECONDS: Final = 0.02
-"""Between two attempts at the lock."""
+"""The interval between attempts to take the lock."""
 _STAT: Final = ("stat", "-f", "-c", "%S %b %f %a %c %d")
 
 
@@ -31,12 +31,12 @@ class Unavailable(SidecarError):
 
 
 class Silent(Unavailable):
-    """It does not answer in time, or a request to it from before has had no answer yet."""
+    """The file system does not answer in time, or an earlier request to it still hangs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """What `df` tells; sizes in bytes."""
+    """Usage as `df` reports it; sizes in bytes."""
 
     total: int
     free: int
@@ -46,7 +46,7 @@ class Usage:
 
 
 def ask(path: str, seconds: float, lock: Path) -> Usage:
-    """What the file system at `path` says within `seconds`. Raises Unavailable."""
+    """Returns the usage of the file system at `path` within `seconds`. Raises Unavailable."""
     end = time.monotonic() + seconds
     with turn(lock, seconds) as held:
         try:
@@ -61,9 +61,8 @@ def ask(path: str, seconds: float, lock: Path) -> Usage:
 
 @contextmanager
 def turn(lock: Path, seconds: float) -> Iterator[int]:
-    """One process at a time, of all that use `lock` (a file, made if need be, or a folder). Yields the
-    descriptor that a child must hold to keep the others away for as long as it lives. Raises Silent.
-    """
+    """Takes an exclusive lock on `lock` (a folder, or a file that is created if missing). Yields the
+    descriptor that a child must inherit to hold the lock for as long as it lives. Raises Silent."""
     with contextlib.suppress(FileExistsError):
         os.close(os.open(lock, os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600))
     handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)

@@ -1,9 +1,8 @@
 """The only place that runs the gluster CLI (law 8).
 
-Through glusterd's socket in the shared /run, never by exec into a pod; always in script mode, for
-one-shot commands otherwise ask questions that nobody answers (facts/field 0.6); always with a
-time limit, for glusterd itself holds a caller for up to 120 s while it has not yet noticed that a
-peer is gone (facts/gluster).
+It uses glusterd's socket in the shared /run, never exec into a pod. It always uses script mode, because
+commands would otherwise prompt for input (facts/field 0.6). It always sets a timeout, because glusterd blocks
+a caller for up to 120 s until it notices that a peer is gone (facts/gluster).
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ CHANGE_SECONDS: Final = 120
 
 @lru_cache(maxsize=4)
 def _tree(answer: str) -> ET.Element:
-    """The same one for the same answer (`unchanged`), so nobody may change it."""
+    """Returns the same tree for the same answer (see `unchanged`), so callers must not modify it."""
     return ET.fromstring(answer)
 
 
@@ -34,7 +33,7 @@ class Gluster(Protocol):
     """What the sidecar asks of glusterd."""
 
     def ask(self, *words: str, seconds: int = READ_SECONDS) -> ET.Element:
-        """Runs a command that only reads; its XML answer. Raises ActionError."""
+        """Runs a read-only command and returns its XML answer. Raises ActionError."""
 
     def volfile(self, volume: str) -> str:
         """The volume file that glusterd gives to clients of `volume`. Raises ActionError."""
@@ -44,7 +43,7 @@ class Gluster(Protocol):
 
 
 class Cli:
-    """`Gluster` by the real CLI."""
+    """Implements `Gluster` with the real CLI."""
 
     def __init__(self, program: str = "gluster", tally: Tally | None = None) -> None:
         """`tally`: counts the commands (`metrics.METRICS`)."""
@@ -62,7 +61,7 @@ class Cli:
     def change(self, *words: str) -> None:
         log.info("gluster %s", " ".join(words))
         self._tally["gluster_sidecar_gluster_commands_total", "change"] += 1
-        if words[:2] == ("volume", "heal"):  # answers in words, also with --xml; its status tells
+        if words[:2] == ("volume", "heal"):  # prints plain text even with --xml; rely on its exit code
             self._plain(words, CHANGE_SECONDS)
         else:
             self._run(words, CHANGE_SECONDS)
@@ -85,7 +84,7 @@ class Cli:
             done = programs.run(command, seconds + 10)
         except programs.NoAnswer as error:
             raise ActionError(f"gluster {' '.join(words)}: {error}") from error
-        # With --xml a refusal is an answer too, and says more than the exit code.
+        # With --xml a refusal also comes as XML, with more detail than the exit code.
         if done.status != 0 and not done.output.lstrip().startswith("<?xml"):
             raise ActionError(f"gluster {' '.join(words)}: {(done.errors or done.output).strip()}")
         return done.output

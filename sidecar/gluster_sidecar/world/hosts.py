@@ -24,10 +24,10 @@ LEAST_WIDTH: Final = 128
 
 
 def merged(text: str, addresses: Mapping[str, str]) -> str:
-    """`text` with our block of addresses by name brought up to date, and first.
+    """Returns `text` with our block of addresses updated and placed first.
 
-    glusterd names a peer by the first name that a look-up of its address gives, and a pod on the
-    machine's network gets the machine's own hosts file, which may know that address by another name.
+    glusterd names a peer by the first name that a reverse lookup gives. A pod on the host network gets the
+    machine's hosts file, which may have another name for that address.
 
     The file is written in place while others read it. So each name keeps its line, no line crosses the end of
     a `PAGE`, and the block only grows, by whole pages: a reader finds each name with its old or new address.
@@ -60,7 +60,7 @@ def _split(text: str) -> tuple[list[str], list[str]]:
 
 
 def write(addresses: Mapping[str, str], file: Path = FILE) -> bool:
-    """Brings the file up to date; True if it was not. kubelet rewrites it when a container starts."""
+    """Updates the file and returns whether it changed. kubelet rewrites it when a container starts."""
     text = file.read_text()
     new = _merged_before(text, tuple(addresses.items()))
     if new != text:
@@ -74,7 +74,7 @@ def _merged_before(text: str, addresses: tuple[tuple[str, str], ...]) -> str:
 
 
 def overwrite(file: Path, text: str) -> None:
-    """In place, for it is a mount of its own and cannot be replaced by a rename. Raises OSError."""
+    """Writes in place, because the file is a mount point that a rename cannot replace. Raises OSError."""
     with file.open("r+b") as handle:
         handle.write(text.encode())
         handle.truncate()

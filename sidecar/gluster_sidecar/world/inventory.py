@@ -27,37 +27,36 @@ from gluster_sidecar.errors import SidecarError
 from .entries import ELSEWHERE, MARK, gfid_at
 
 PIECE: Final = 256 << 20
-"""Bytes. A larger file is compared in pieces, so that no question takes long."""
+"""Bytes. A larger file is compared in pieces, so that no request takes long."""
 LIST_SECONDS: Final = 15.0
 MOST_ENTRIES: Final = 20_000
-"""A part ends after either."""
+"""A `Part` ends when it reaches either limit."""
 OWN: Final = ".glusterfs"
-"""What GlusterFS keeps for itself at the root of a brick begins with this."""
+"""The prefix of GlusterFS's internal entries at the root of a brick."""
 UNREADABLE: Final = "cannot be read: "
-"""Contents that a disk does not give begin with this."""
+"""The prefix of `Held.contents` after a read error."""
 _OF_USERS: Final = ("user.", "system.posix_acl_", "security.capability")
-"""Other attributes differ between copies that are alike."""
+"""The extended attributes to compare. Others differ even between identical copies."""
 _READ: Final = 1 << 20
 
 Place = tuple[str, int]
-"""A path of the volume from its root on, and the number of a piece of that file."""
+"""An absolute path in the volume, and the number of a piece of that file."""
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """What a brick has at a place."""
+    """A brick's version of one `Place`."""
 
     path: str
     piece: int = 0
     entry: str = ""
     """Its kind and GFID; empty if the brick does not have it."""
     attributes: str = ""
-    """A digest of mode, owner, extended attributes, and where a link leads."""
+    """A digest of mode, owner, extended attributes and link target."""
     contents: str = ""
-    """Size and digest, or why they cannot be read. Empty for an arbiter, and for what has none."""
+    """Size and digest, or the read error. Empty on an arbiter and for entries without contents."""
     marked: bool = False
-    """GlusterFS knows that a copy may lack something of it, or of the folder that it is in. Told by a second
-    look only."""
+    """Whether the entry or its folder has an AFR mark. Set only in a recheck."""
 
     @property
     def place(self) -> Place:
@@ -68,30 +67,30 @@ class Held:
 class Question:
     path: str = "/"
     below: bool = True
-    """With all that is in it, if it is a folder."""
+    """Whether to recurse into a folder."""
     after: Place | None = None
-    """Goes on after this place."""
+    """The place after which to resume."""
     places: tuple[Place, ...] | None = None
-    """A second look: at these alone."""
+    """For a recheck: the only places to read."""
     contents: bool = True
-    """Whether files are read; else their size alone counts."""
+    """Whether to read files. If not, only their sizes are compared."""
     arbiter: bool = False
     rate: int = 50
-    """MB that are read in a second, at most."""
+    """The maximum read rate in MB per second."""
 
 
 @dataclass(frozen=True, slots=True)
 class Part:
     held: tuple[Held, ...] = ()
     more: bool = False
-    """There is something after the last of them."""
+    """Whether more entries may follow."""
     error: str = ""
-    """Why there is no answer."""
+    """The reason for a failure; empty on success."""
 
 
 @dataclass(slots=True)
 class Reader:
-    """Reads the disk itself, past the page cache, which belongs to those who use the volume."""
+    """Reads directly from the disk, leaving the page cache to the volume's users."""
 
     rate: int
     _began: float = field(default_factory=time.monotonic)
@@ -151,7 +150,7 @@ class Inventory:
         return replace(found, marked=_is_marked(self.brick + place[0]) or _is_marked(self.brick + above))
 
     def _held(self, place: Place) -> Held | None:
-        """None if the brick does not have it, or has it in the name of another set."""
+        """Returns None if the brick lacks the place, or has only a link file that points to another set."""
         path, piece = place
         at = self.brick + path
         try:
@@ -185,8 +184,8 @@ class Inventory:
 
 
 def _paths(brick: str, folder: str, after: str | None) -> Iterator[str]:
-    """Of a folder and of all below it: each folder before what is in it, and names in order. From `after` on,
-    which comes first."""
+    """Yields the paths of a folder and everything below it: each folder before its contents, names sorted. If
+    `after` is given, starts with that path."""
     to_come = [folder]
     if after is not None and after != folder:
         to_come, above = [], folder
@@ -200,13 +199,13 @@ def _paths(brick: str, folder: str, after: str | None) -> Iterator[str]:
 
 
 def _below(brick: str, folder: str) -> list[str]:
-    """The last one first."""
+    """Returns the paths in a folder, in reverse order."""
     try:
         if stat.S_ISDIR(os.lstat(brick + folder).st_mode):
             names = sorted(os.listdir(brick + folder), reverse=True)
             return [_join(folder, name) for name in names if folder != "/" or not name.startswith(OWN)]
     except OSError:
-        pass  # deleted since; or it cannot be read, which `Held.contents` tells
+        pass  # deleted meanwhile, or unreadable, which `Held.contents` reports
     return []
 
 

@@ -1,7 +1,7 @@
-"""The Kubernetes API, as little of it as the sidecar needs; the only module that speaks HTTP.
+"""A minimal client for the Kubernetes API; the only module that makes HTTP requests.
 
-Written on urllib3 rather than on a Kubernetes client package: the official one costs more memory
-by itself than the whole sidecar may take (40 MB). urllib3's errors end here.
+It uses urllib3, because the official client alone needs more memory than the whole sidecar may use (40 MB).
+No urllib3 error escapes this module.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ ANSWER_SECONDS: Final = 10
 WATCH_SECONDS: Final = 240
 """The API server ends a watch after this long."""
 SILENCE_SECONDS: Final = 90
-"""A watch that has said nothing for so long is given up, for its connection may have died unseen. The server
-sends a bookmark about every minute, but promises none: for pods that did not change it sent none for twelve
+"""A watch that is silent for this long is closed, because its connection may have died unnoticed. The server
+sends a bookmark about every minute, but does not guarantee it: for unchanged pods it sent none for twelve
 minutes (seen on 1.34)."""
 Object = dict[str, Any]
 
 
 class Silence(ApiError):
-    """A watch said nothing for `SILENCE_SECONDS`: nothing happened, or its connection has died."""
+    """A watch received nothing for `SILENCE_SECONDS`: nothing happened, or its connection has died."""
 
 
 def _connections(context: ssl.SSLContext | None) -> urllib3.PoolManager:
@@ -39,12 +39,12 @@ def _connections(context: ssl.SSLContext | None) -> urllib3.PoolManager:
 
 
 class Api:
-    """A caller of one API server with the pod's own token."""
+    """A client of one API server that authenticates with the pod's token."""
 
     def __init__(
         self, server: str, *, token_file: Path | None, context: ssl.SSLContext | Path | None
     ) -> None:
-        """`context`: or a file with the authorities to trust, which is read again whenever it changes."""
+        """`context` is an SSL context, or a file of trusted authorities that is reloaded when it changes."""
         self._server = server
         self._token_file = token_file
         self._context = context
@@ -56,7 +56,7 @@ class Api:
 
     @classmethod
     def in_cluster(cls, environ: Mapping[str, str]) -> Api:
-        """From what kubelet puts into every pod. Raises ApiError outside of one."""
+        """Builds a client from the pod's environment and service account. Raises ApiError outside a pod."""
         try:
             host, port = environ["KUBERNETES_SERVICE_HOST"], environ["KUBERNETES_SERVICE_PORT"]
             host = f"[{host}]" if ":" in host else host
@@ -69,7 +69,7 @@ class Api:
             raise ApiError(f"not in a pod of Kubernetes with a service account: {error}") from error
 
     def _follow_authorities(self) -> None:
-        """A cluster's authority is rotated while its pods run. Raises ApiError."""
+        """Reloads the trusted authorities, which may be rotated while pods run. Raises ApiError."""
         if not isinstance(self._context, Path):
             return
         try:
@@ -79,8 +79,8 @@ class Api:
             context = ssl.create_default_context(cafile=self._context)
         except (OSError, ValueError) as error:
             raise ApiError(f"{self._context} cannot be read: {error}") from error
-        # Python 3.13 asks more of certificates than Kubernetes' own clients do, such as a key identifier
-        # that the authorities of older clusters do not write.
+        # Python 3.13 checks certificates more strictly than Kubernetes' own clients. For example, it requires
+        # a key identifier that the authorities of older clusters omit.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         self._pool, self._trusted = _connections(context), text
 
@@ -90,7 +90,7 @@ class Api:
         self._follow_authorities()
         headers = {"Accept": "application/json", "Content-Type": content}
         if self._token_file is not None:
-            # Read anew for each request: bound tokens are replaced within the hour (mistake 5).
+            # Reread for each request: bound tokens rotate within the hour (mistake 5).
             try:
                 headers["Authorization"] = f"Bearer {self._token_file.read_text().strip()}"
             except (OSError, ValueError) as error:
@@ -128,7 +128,7 @@ class Api:
         content: str = "application/json",
         query: Mapping[str, str] | None = None,
     ) -> Object:
-        """One call, its answer decoded. Raises ApiError, Conflict for 409."""
+        """Sends one request and returns the decoded response. Raises ApiError, or Conflict for 409."""
         answer = self._open(
             method, path, body=body, content=content, query=query or {}, seconds=ANSWER_SECONDS
         )
@@ -155,11 +155,11 @@ class Api:
         return self.request("POST", path, body, query={"fieldManager": FIELD_MANAGER})
 
     def replace(self, path: str, body: object) -> Object:
-        """PUT; with the resourceVersion in `body` a compare-and-swap."""
+        """Sends a PUT, which is a compare-and-swap if `body` has a resourceVersion."""
         return self.request("PUT", path, body, query={"fieldManager": FIELD_MANAGER})
 
     def delete(self, path: str, options: Object) -> Object:
-        """`options`: of a DeleteOptions, such as preconditions."""
+        """`options` holds fields of DeleteOptions, such as preconditions."""
         return self.request("DELETE", path, {"apiVersion": "v1", "kind": "DeleteOptions", **options})
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[Object]:

@@ -1,5 +1,5 @@
-"""The logs of GlusterFS's programs are bounded: in a container nobody else rotates them, and they grow for
-years (Debian's package leaves that to logrotate, which is not in the image)."""
+"""Rotates GlusterFS's logs, which would otherwise grow for years in a container. Debian's package leaves that
+to logrotate, which is not in the image."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ log = logging.getLogger(__name__)
 
 FOLDER: Final = Path("/var/log/glusterfs")
 MOST_BYTES: Final = 16 << 20
-"""Of one log; as much again of what it said before is beside it, in `NAME.1`."""
+"""The size limit of one log. `NAME.1` holds the same amount of earlier output."""
 EVERY_SECONDS: Final = 60.0
 
 
 def bound(folder: Path = FOLDER, most: int = MOST_BYTES) -> list[str]:
-    """Sets aside what the logs that are above `most` bytes have said; their names.
+    """Rotates the logs that exceed `most` bytes, and returns their names.
 
-    They are emptied in place, for the programs keep them open, and go on at their new end (they append). What
-    is said between the copy and that is lost.
+    It truncates them in place, because the programs keep them open for appending. Lines written between the
+    copy and the truncation are lost.
     """
     found = []
     for file in sorted(folder.rglob("*.log")):
@@ -45,7 +45,7 @@ def _copy_end(file: Path, to: Path, most: int) -> None:
 
 
 def keep_bounded(stop: threading.Event) -> None:
-    """In a thread of its own, until `stop` is set."""
+    """Rotates the logs in a separate thread until `stop` is set."""
 
     def run() -> None:
         while not stop.wait(EVERY_SECONDS):

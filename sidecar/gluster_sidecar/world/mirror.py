@@ -1,4 +1,4 @@
-"""A local copy of a list of objects in Kubernetes, kept up by a watch."""
+"""A local copy of a list of Kubernetes objects, kept current by a watch."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from .kubernetes import Api, Object, Silence
 log = logging.getLogger(__name__)
 
 PAGE: Final = 100
-"""Objects in one answer of a list. A process keeps the memory that its largest answer took: 71 MB for 1,000
-Nodes at once, of which 0.2 MB are of use, and 9 MB for a hundred at a time."""
+"""Objects per page of a list. A process keeps the memory that its largest response needed: 71 MB for 1,000
+Nodes at once, of which 0.2 MB is useful, and 9 MB for a hundred at a time."""
 
 
 class Mirror:
-    """A local copy of one list of objects, kept up by a watch in a thread of its own.
+    """A local copy of one list of objects, kept current by a watch in its own thread.
 
-    Kubernetes is asked once and then only told us what changes, so its load does not grow with
-    the square of the nodes (design.md, section 5).
+    It lists once and then receives only changes, so the load on Kubernetes does not grow with the square of
+    the number of nodes (design.md, section 5).
     """
 
     def __init__(
@@ -35,7 +35,7 @@ class Mirror:
         retry_seconds: float = 2,
         keep: Callable[[Object], Object] = lambda item: item,
     ) -> None:
-        """`keep`: what is remembered of an object, with its name at least."""
+        """`keep` returns the part of an object to store, which must include its name."""
         self._api, self._path, self._query = api, path, dict(query)
         self._changed = changed
         self._keep = keep
@@ -65,7 +65,7 @@ class Mirror:
             return list(self._objects.values())
 
     def known(self) -> list[Object] | None:
-        """As `objects`, but None while the copy cannot be trusted. The first call starts the watch."""
+        """Like `objects`, but None while the copy cannot be trusted. The first call starts the watch."""
         if not self.started:
             self.start()
         try:
@@ -78,16 +78,16 @@ class Mirror:
             try:
                 self._list_and_watch()
             except Silence as silence:
-                log.info("%s: lists again", silence)  # at once, and believed until that has failed
+                log.info("%s: lists again", silence)  # at once; the copy is trusted unless that fails
                 continue
             except ApiError as error:
                 self._distrust(str(error))
             except Exception as error:
-                # A copy that nobody keeps up must not be believed, whatever ended this: an object of a shape
-                # that nobody thought of, no file handles, no memory.
+                # Distrust a copy that is no longer updated, whatever the cause: an object with an unexpected
+                # shape, or a lack of file handles or memory.
                 log.exception("watch of %s", self._path)
                 self._distrust(f"{type(error).__name__}: {error}")
-            # Not all sidecars at once, and not at once: thousands of them may have lost the same server.
+            # Wait with jitter: thousands of sidecars may have lost the same server.
             self._stop.wait(self._retry_seconds * (0.5 + random.random()))
 
     def _distrust(self, why: str) -> None:
@@ -96,7 +96,7 @@ class Mirror:
         self._changed()
 
     def _list(self) -> tuple[str, dict[str, Object]]:
-        """The version that the list is of, and what is kept of each object by name."""
+        """Returns the list's resourceVersion, and the stored part of each object by name."""
         found = dict[str, Object]()
         meta = self._add_page({}, found)
         while rest := meta.get("continue"):
@@ -104,7 +104,7 @@ class Mirror:
         return meta["resourceVersion"], found
 
     def _add_page(self, start: Mapping[str, str], found: dict[str, Object]) -> Object:
-        """Adds what one answer has to `found`; returns the list's metadata."""
+        """Adds the objects of one page to `found`. Returns the list's metadata."""
         page = self._api.get(self._path, {**self._query, **start, "limit": str(PAGE)})
         found |= {item["metadata"]["name"]: self._keep(item) for item in page["items"]}
         return dict(page["metadata"])
@@ -123,7 +123,7 @@ class Mirror:
                 version = event["object"]["metadata"]["resourceVersion"]
                 if event["type"] != "BOOKMARK":
                     self._take(event)
-            if version == before:  # ended without a word: not to be asked again at once
+            if version == before:  # the watch ended without events: wait before retrying
                 self._stop.wait(self._retry_seconds)
 
     def _take(self, event: Object) -> None:

@@ -1,8 +1,7 @@
-"""Events on their way to Kubernetes: none is lost while the API is away, and none is repeated.
+"""Queues Events for Kubernetes, so that none is lost while the API is down and none is duplicated.
 
-Callers only put an event here. One thread posts them at a limited rate and retries what the API did not take.
-What is put again soon after it was posted is counted, and posted later as one Event with that count: so
-`create` is the only verb that is needed.
+Callers only enqueue an event. One thread posts events at a limited rate and retries failures. Repeats soon
+after a post are counted, and posted later as one Event with that count. So `create` is the only verb needed.
 """
 
 from __future__ import annotations
@@ -23,30 +22,30 @@ from .kubernetes import Api, Object
 log = logging.getLogger(__name__)
 
 LONGEST: Final = 1000
-"""Characters of a message; the API takes 1024."""
+"""The maximum characters in a message. The API accepts 1024."""
 LONGEST_NAME: Final = 230
-"""Characters of an object's name in that of its Event, which has 253 at most."""
+"""The maximum characters of an object's name used in its Event's name, which is limited to 253."""
 MOST: Final = 4000
-"""Events that are remembered. The oldest goes, with a line in the log, when one more comes."""
+"""The maximum number of events kept. Beyond it the oldest is dropped, and logged if it was not yet posted."""
 PAUSE_SECONDS: Final = 0.1
-"""Between two that are posted."""
+"""The pause between two posts."""
 LAST_REST: Final = 60.0
-"""Seconds until the API is tried again at most; doubled from one each time."""
+"""The longest retry delay in seconds. The delay starts at one and doubles."""
 USERS_SECONDS: Final = 600.0
-"""`quiet_seconds` for what is told on claims and pods: the same at most so often."""
+"""`quiet_seconds` for Events on claims and pods: the same one is posted at most this often."""
 REFUSED: Final = (400, 403, 404, 405, 413, 422)
-"""Answers that do not change by trying again: the namespace has gone, or may not be written to."""
+"""Status codes that a retry does not change, as when the namespace is gone or writing to it is forbidden."""
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """What is told of one object. Equal ones are one that is repeated."""
+    """An event about one object. Equal values count as repeats."""
 
     kind: str
     namespace: str
     name: str
     uid: str
-    """`kubectl describe` shows only Events that have the object's own."""
+    """`kubectl describe` shows only Events that have the object's UID."""
     reason: str
     message: str
     warning: bool = False
@@ -60,11 +59,11 @@ class _Entry:
     """How often it has happened since it was posted last."""
     quiet_until: float = 0.0
     body: Object | None = None
-    """Of an attempt of which the end is not known: the next is the same, so the API makes one of both."""
+    """The body of an attempt with unknown outcome. The retry reuses it, so the API creates only one Event."""
 
 
 class Outbox:
-    """Thread-safe. `host`: who tells. What is repeated within `quiet_seconds` is counted."""
+    """A thread-safe queue. `host` names the source. Repeats within `quiet_seconds` are counted."""
 
     def __init__(
         self,
@@ -82,7 +81,7 @@ class Outbox:
 
     @property
     def is_empty(self) -> bool:
-        """Whether the API has taken, or refused, all that was put here."""
+        """Whether the API has accepted or refused every queued event."""
         with self._lock:
             return not any(entry.count or entry.body for entry in self._entries.values())
 
@@ -90,7 +89,7 @@ class Outbox:
         threading.Thread(target=self._run, name="events", daemon=True).start()
 
     def put(self, event: Event) -> None:
-        """Never waits, never fails."""
+        """Queues an event. Never blocks and never fails."""
         now = datetime.now(UTC)  # noqa: TID251
         with self._lock:
             entry = self._entries.get(event)
@@ -120,14 +119,14 @@ class Outbox:
             self._news.wait(self.send())
 
     def flush(self, seconds: float) -> None:
-        """Posts what is due, for so long at most: to be called before the process ends."""
+        """Posts due events for at most `seconds`. Call it before the process exits."""
         end = self._clock() + seconds
         while (wait := self.send()) is not None and self._clock() + wait < end:
             time.sleep(wait)
 
     def send(self) -> float | None:
-        """Posts the next one that is due. Returns the seconds until there may be another; None: not before
-        something is put."""
+        """Posts the next due event. Returns the seconds until another may be due, or None if there is none
+        until the next `put`."""
         now = self._clock()
         if now < self._rests_until:
             return self._rests_until - now
@@ -149,7 +148,7 @@ class Outbox:
         return self._rests_until - self._clock()
 
     def _next(self, now: float) -> tuple[Event, _Entry] | None:
-        """Forgets those that were posted and have not happened again."""
+        """Returns the next due event, and forgets posted events that have not recurred."""
         for event, entry in list(self._entries.items()):
             if entry.body is not None or (entry.count and now >= entry.quiet_until):
                 return event, entry
@@ -158,7 +157,7 @@ class Outbox:
         return None
 
     def _post(self, event: Event, body: Object) -> bool:
-        """Whether it need not be tried again."""
+        """Posts the event. Returns False if it must be retried."""
         try:
             self._api.create(f"/api/v1/namespaces/{event.namespace}/events", body)
         except Conflict:
@@ -166,12 +165,12 @@ class Outbox:
         except ApiError as error:
             if error.status not in REFUSED:
                 log.warning("an event waits (%s): %s", event.message, error)
-                if error.status:  # what is wrong may be wrong in its namespace only, such as a webhook
+                if error.status:  # the cause, such as a webhook, may affect only this namespace
                     self._put_last(event)
                 return False
             log.warning("an event is lost (%s): %s", event.message, error)
         except Exception:
-            # Not let through: nobody would post the others.
+            # Keep the thread alive to post the other events.
             log.exception("an event is lost (%s)", event.message)
         return True
 

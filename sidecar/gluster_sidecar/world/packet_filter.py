@@ -1,4 +1,4 @@
-"""Keeps one table of our own in the nftables of this machine's network, and touches no other."""
+"""Maintains one nftables table in this machine's network namespace, and touches no other."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .run_files import MACHINES_FILE, RULES_FILE, put
 log = logging.getLogger(__name__)
 
 TURN_SECONDS: Final = 5.0
-"""Between two looks whether the table is as it was made."""
+"""The interval between checks that the table is unchanged."""
 RENEW_SECONDS: Final = 60.0
 FIRST_SECONDS: Final = 10.0
 """How long a start of glusterd waits for the machines to be known."""
@@ -31,7 +31,7 @@ class FilterError(SidecarError):
 
 
 def nft(*words: str) -> str:
-    """What the program says. Raises FilterError."""
+    """Runs nft and returns its output. Raises FilterError."""
     try:
         answer = programs.run(("nft", *words), NFT_SECONDS)
     except programs.NoAnswer as error:
@@ -42,10 +42,10 @@ def nft(*words: str) -> str:
 
 
 def machines_rules(table: str, clients: list[Network], file: Path = Path(MACHINES_FILE)) -> str:
-    """For the machines that the sidecar told last, and `clients`; empty while it knows none.
+    """Returns rules that admit `clients` and the machines that the sidecar last reported.
 
-    Then the ports are as open as without a table: unknown is not "nobody", and copies that cannot reach each
-    other are worse.
+    Returns an empty string while no machines are known. The ports are then as open as without a table:
+    unknown does not mean "nobody", and copies that cannot reach each other are worse.
     """
     try:
         known = parse(file.read_text().split())
@@ -59,7 +59,7 @@ def machines_rules(table: str, clients: list[Network], file: Path = Path(MACHINE
 
 @dataclass(slots=True)
 class PacketFilter:
-    """`wanted`: the table's text; empty where it is not known now, and the last one stands."""
+    """`wanted` returns the table's text, or an empty string if it is unknown: the last table then stays."""
 
     table: str
     wanted: Callable[[], str]
@@ -67,21 +67,21 @@ class PacketFilter:
     nft: Callable[..., str] = nft
     clock: Callable[[], float] = time.monotonic
     wrong: str = ""
-    """Why the ports are open to everybody; empty if they are not, or shall be."""
+    """Why the ports are open to everybody; empty if they are filtered, or open on purpose."""
     _rules: str = ""
     _listed: str = ""
     """The table as nft shows it, right after it was made."""
     _made_at: float = float("-inf")
 
     def open(self) -> None:
-        """Takes away what an earlier start may have left."""
+        """Removes the table that an earlier start may have left."""
         try:
             self._load(removal(self.table))
         except (FilterError, OSError) as error:
             log.info("no table of ours is taken away: %s", error)
 
     def close(self, stop: threading.Event) -> None:
-        """To be called before anybody listens at the ports."""
+        """Installs the table. Call it before any process listens on the ports."""
         end = self.clock() + FIRST_SECONDS
         while not self.wanted() and self.clock() < end and not stop.is_set():
             stop.wait(0.1)
@@ -92,7 +92,7 @@ class PacketFilter:
             self.turn()
 
     def turn(self) -> None:
-        """Makes the table if it is not there as it should be."""
+        """Loads the table if it is missing, changed or due for renewal."""
         before = self.wrong
         try:
             self._keep(self.wanted() or self._rules)
@@ -104,7 +104,7 @@ class PacketFilter:
             log.warning("table %s: %s", self.table, self.wrong or "it is in force")
 
     def distrust(self) -> None:
-        """For whoever sees that nobody keeps the table any more."""
+        """Records that the thread that maintains the table has failed."""
         self.wrong = "nobody keeps the table of nftables: see the log of this node's pod"
 
     def _keep(self, wanted: str) -> None:
@@ -117,7 +117,7 @@ class PacketFilter:
         self._rules, self._listed, self._made_at = wanted, self._list(), self.clock()
 
     def _list(self) -> str:
-        """Without counters and the time that is left; empty if there is none."""
+        """Returns the table without counters and expiry times; empty if it does not exist."""
         try:
             return self.nft("--stateless", "list", "table", "inet", self.table)
         except FilterError:

@@ -1,8 +1,8 @@
-"""The one place that runs a program and waits for its answer. Nothing here waits for ever.
+"""The one place that runs a program and waits for its output. Every wait has a timeout.
 
-`subprocess.run(timeout=...)` kills the program alone, and then waits for its end and for everybody who holds
-its output. A child of it lives on (`glfsheal`, which the gluster CLI starts: one more at each look), and a
-process whose request a FUSE server has taken does not die by SIGKILL before that server answers.
+`subprocess.run(timeout=...)` kills only the program, and then waits for it and for every process that holds
+its pipes. Its children survive (the gluster CLI would leak one `glfsheal` per observation). Also, a process
+whose request a FUSE server has taken survives SIGKILL until that server answers.
 """
 
 from __future__ import annotations
@@ -22,18 +22,18 @@ from gluster_sidecar.errors import SidecarError
 ANSWER_BYTES: Final = 64 << 20
 """`volume status` of 1,000 bricks is 1 MB."""
 LOOK_SECONDS: Final = 0.05
-"""Between two looks whether a program has ended that has closed its output, or gave it to a child."""
+"""How often to check for the exit of a program that closed its output or passed it to a child."""
 END_SECONDS: Final = 1.0
-"""How long a killed program may take to be gone. One that is not is left to itself."""
+"""How long a killed program may take to exit. After that it is abandoned."""
 
 
 class NoAnswer(SidecarError):
-    """The program could not be started, did not end in time, or said more than anybody can read."""
+    """The program could not be started, timed out, or exceeded the output limit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """How a program ended (0: well; negative: by that signal), and what it said."""
+    """A program's exit status (0: success; negative: killed by that signal) and its output."""
 
     status: int
     output: str
@@ -43,11 +43,11 @@ class Answer:
 def run(
     command: Sequence[str], seconds: float, most: int = ANSWER_BYTES, *, holds: Sequence[int] = ()
 ) -> Answer:
-    """Runs a program in a session of its own, without input, for at most so many `seconds`. When it has
-    ended, or its time is over, or it has said more than `most` bytes, what is left of its group is killed.
+    """Runs a program in its own session, without input, for at most `seconds`. Kills the rest of its process
+    group when it exits, times out, or prints more than `most` bytes.
 
-    `holds`: descriptors that the program has open until it is gone, though it may not die when it is killed.
-    Bytes that are no UTF-8 are replaced. Raises NoAnswer.
+    `holds`: descriptors that the program inherits and keeps open until it exits, even if it outlives the
+    kill. Invalid UTF-8 is replaced. Raises NoAnswer.
     """
     try:
         process = subprocess.Popen(
@@ -75,7 +75,8 @@ def run(
 
 
 def _listen(pid: int, said: dict[IO[bytes], bytearray], deadline: float, most: int) -> str:
-    """Until the program has ended; what is wrong, if it has not. It is not reaped: its group is still its."""
+    """Collects output until the program exits, or returns why it gave up. Does not reap the program, so its
+    process group id stays reserved."""
     with selectors.DefaultSelector() as open_:
         for pipe in said:
             os.set_blocking(pipe.fileno(), False)
@@ -100,7 +101,7 @@ def _ended(pid: int) -> bool:
 
 
 def _take(said: dict[IO[bytes], bytearray], pipe: IO[bytes]) -> bool:
-    """Whether there may be more to come."""
+    """Reads one chunk from the pipe. Returns whether more may follow."""
     try:
         chunk = os.read(pipe.fileno(), 1 << 16)
     except BlockingIOError:
@@ -113,10 +114,10 @@ def _end(process: subprocess.Popen[bytes], said: dict[IO[bytes], bytearray], mos
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGKILL)
     with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(END_SECONDS)  # else it is reaped when the next one is started
+        process.wait(END_SECONDS)  # on timeout, the next Popen reaps it
     for pipe in said:
         before = -1
-        while before < len(said[pipe]) <= most:  # what it said last, with nobody left to say more
+        while before < len(said[pipe]) <= most:  # drain the remaining output
             before = len(said[pipe])
             _take(said, pipe)
         pipe.close()

@@ -1,4 +1,4 @@
-"""What the two containers of a pod tell each other, in files under the `/run` that they share."""
+"""The files in the shared `/run` through which the two containers of a pod communicate."""
 
 from __future__ import annotations
 
@@ -16,31 +16,31 @@ RIGHT_BRICKS: Final = "rightBricks"
 """Key in that file: `planner.unclean.right_bricks`, with spaces between them."""
 
 LIFE_FILE: Final = f"{_FOLDER}/life"
-"""The daemon's own: as `durable.life`."""
+"""Private to the daemon: see `durable.life`."""
 
 UNCLEAN_FILE: Final = f"{_FOLDER}/unclean.json"
-"""From the daemon, at each start of it: `model.Unclean`, or `null` after a clean stop. Only then may the
-sidecar write `START_FILE`."""
+"""From the daemon, whenever it starts: `model.Unclean`, or `null` after a clean stop. Only once this file
+exists may the sidecar write `START_FILE`."""
 
 MARK_FILE: Final = f"{_FOLDER}/mark.json"
 """From the sidecar: what the daemon shall mark, a list of `model.Marking`."""
 
 MARKED_FILE: Final = f"{_FOLDER}/marked"
-"""From the daemon: those that it has done, in the form of `MemberKey.MARKED`."""
+"""From the daemon: the completed markings, in the form of `MemberKey.MARKED`."""
 
 RESTART_FILE: Final = f"{_FOLDER}/restart"
-"""From the sidecar: the daemon shall restart glusterd, which starts bricks that died and leaves those that
-run. The daemon renames it once the old glusterd has ended."""
+"""From the sidecar: a request to restart glusterd, which starts dead bricks and leaves running ones alone.
+The daemon renames the file once the old glusterd has exited."""
 YIELD: Final = "yield"
-"""In that file: before that start, glusterd's configuration of the volume gives way to that of its peers."""
+"""As the text of that file: glusterd is to adopt its peers' configuration of the volume when it restarts."""
 
 END_FILE: Final = f"{_FOLDER}/end"
-"""From the sidecar: the process (`Own.processes`) of a brick that the daemon shall end, for its disk hangs.
-The daemon removes it."""
+"""From the sidecar: the process (`Own.processes`) of a brick to kill because its disk hangs. The daemon
+removes the file."""
 
 BRICKS_FILE: Final = f"{_FOLDER}/bricks"
-"""From the daemon: which bricks run and have answered, `PROCESS PATH` a line. Only in its container can their
-processes be seen, and to ask glusterd takes the lock of the whole pool."""
+"""From the daemon: the bricks that run and have answered, one `PROCESS PATH` per line. Their processes are
+visible only in its container, and querying glusterd locks the whole pool."""
 
 SERVICE_FILE: Final = f"{_FOLDER}/service.json"
 """From the daemon: what else it knows of the node's parts, as `model.Service`."""
@@ -54,7 +54,7 @@ UNMOVED_FILE: Final = f"{_FOLDER}/unmoved.json"
 container has the log."""
 
 STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
-"""From the daemon: `Own.stranded`, as by `format_left`."""
+"""From the daemon: `Own.stranded`, formatted by `format_left`."""
 
 REPLACED_FILE: Final = f"{_FOLDER}/replaced"
 """From the sidecar: `planner.replaced.fenced`, one brick a line. The brick reads it whenever a client
@@ -64,14 +64,14 @@ MACHINES_FILE: Final = f"{_FOLDER}/machines"
 """From the sidecar: addresses of the cluster's machines, one a line."""
 
 RULES_FILE: Final = f"{_FOLDER}/rules.nft"
-"""The daemon's own: what it told nftables last."""
+"""Private to the daemon: the rules that it last loaded into nftables."""
 
 PROBLEM_FILE: Final = f"{_FOLDER}/problem"
 """From the daemon: why glusterd may not start on this disk; one line for an operator."""
 
 
 def put(file: Path, text: str) -> None:
-    """Writes one of them so that the other container never reads the half of it. Raises OSError."""
+    """Writes a file atomically, so that the other container never reads part of it. Raises OSError."""
     file.parent.mkdir(exist_ok=True)
     draft = file.with_suffix(".new")
     draft.write_text(text)

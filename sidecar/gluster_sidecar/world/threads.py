@@ -1,4 +1,4 @@
-"""No thread ends unseen: it is restarted, or it ends its process."""
+"""Ensures that no thread dies unnoticed: it is restarted, or it ends its process."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ RESTART_SECONDS: Final = 3
 def keep_on(
     name: str, run: Callable[[threading.Event], None], stop: threading.Event, forget: Callable[[], None]
 ) -> None:
-    """Runs `run` in a thread. An error that nobody thought of must not end it unseen: by `forget` what it
-    told is taken back, and it begins again. For processes whose end would take bricks or mounts along."""
+    """Runs `run` in a thread. After an unexpected error, logs it, calls `forget` to withdraw the thread's
+    reports, and restarts `run`. For processes whose exit would take down bricks or mounts."""
 
     def persist() -> None:
         while not stop.is_set():

@@ -1,12 +1,12 @@
-"""The version of an entry that one brick has, and a copy of it beside the brick.
+"""Describes one brick's version of an entry, or saves a copy of it beside the brick.
 
-`kubectl gluster split-brain` runs this where the disk can be written and its marks be read, which is the
-container `glusterd` of a node:
+`kubectl gluster split-brain` runs this in a node's `glusterd` container, which can write to the disk and read
+its marks:
 
     python3 -m gluster_sidecar.world.versions look BRICK SECONDS ENTRY...
     python3 -m gluster_sidecar.world.versions keep BRICK FOLDER ENTRY
 
-ENTRY is a path of the volume from its root on (`/a/b`), or `gfid:` and a GFID. It prints an `Answer` as JSON.
+ENTRY is an absolute path in the volume (`/a/b`), or `gfid:` and a GFID. It prints an `Answer` as JSON.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ KEPT: Final = "split-brain"
 """Folder beside the bricks. No sidecar deletes anything there."""
 COPY_SECONDS: Final = 3600
 MOST_NAMES: Final = 10_000
-"""Of a folder, whose names are then compared between the copies."""
+"""The most names that a folder may have for them to be compared between the copies."""
 SPARE: Final = 20
-"""A copy leaves one part of so many of the disk free: a full disk would take no writes of the volume."""
+"""A copy must leave 1/SPARE of the disk free, because a full disk would refuse the volume's writes."""
 REFLINK: Final = "--reflink=always"
-"""Of `cp`: both files share their blocks, or it fails."""
+"""Makes `cp` share the blocks between both files, or fail."""
 _KINDS: Final = {stat.S_IFREG: "file", stat.S_IFDIR: "folder", stat.S_IFLNK: "symbolic link"}
 
 
@@ -55,29 +55,30 @@ class Version:
     mode: str
     """Permissions, octal."""
     owner: str
-    """Numbers of the user and the group: `1000:1000`."""
+    """The user and group ids: `1000:1000`."""
     content: str = ""
-    """The sha256 of a file, empty if it could not be read to its end in time; the target of a link."""
+    """The sha256 of a file (empty if reading it timed out), or the target of a link."""
     names: Mapping[str, str] | None = None
-    """Of a folder: the GFID of each name in it; None if there are more than `MOST_NAMES`."""
+    """For a folder: the GFID of each name in it; None if there are more than `MOST_NAMES`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
     versions: tuple[Version | None, ...] = ()
-    """Of each entry that was asked for; None: the brick does not have it."""
+    """One version per requested entry; None if the brick does not have it."""
     place: str = ""
     """Where the copy is."""
     error: str = ""
-    """Why there is no other answer."""
+    """The reason for a failure; empty on success."""
 
 
 class NotKept(SidecarError):
-    """There is no copy beside the brick; the text says why."""
+    """The copy could not be saved. The message gives the reason."""
 
 
 def look(brick: str, entry: str, until: float) -> Version | None:
-    """Reads contents until that moment of the monotonic clock. Raises OSError."""
+    """Returns the brick's version, if any. Reads contents up to the monotonic time `until`. Raises
+    OSError."""
     try:
         place = _place(brick, entry)
         seen = os.lstat(place)
@@ -106,8 +107,8 @@ def look(brick: str, entry: str, until: float) -> Version | None:
 
 
 def keep(brick: str, folder: str, entry: str) -> str:
-    """Copies what the brick has of a file into `folder` of `KEPT`; the copy's path on the disk, once it
-    survives a power cut. Raises NotKept, OSError."""
+    """Copies the brick's version of a file into `folder` under `KEPT`, syncs it, and returns its path on the
+    disk. Raises NotKept, OSError."""
     place, kept = _place(brick, entry), Path(brick).parent / KEPT / folder
     target = kept / (entry.replace(":", "-") if entry.startswith("gfid:") else entry.strip("/"))
     if target.exists():
@@ -129,7 +130,7 @@ def _copy(place: str, draft: Path) -> None:
     command = ("cp", "--no-dereference", "--preserve=mode,ownership,timestamps")
     shared = programs.run([*command, REFLINK, "--", place, str(draft)], COPY_SECONDS)
     if shared.status == 0:
-        return  # xfs: the copy takes no room before one of the two is written
+        return  # xfs: the copy uses no space until one of the two files is written
     needed, disk = os.lstat(place).st_blocks * 512, usage(str(draft.parent))
     if disk is None or needed > disk.free - (disk.used + disk.free) // SPARE:
         free = size(disk.free) if disk else "nobody knows how much"
@@ -149,8 +150,8 @@ def _sync(path: Path) -> None:
 
 
 def _place(brick: str, entry: str) -> str:
-    """Where an entry is on the disk. Raises FileNotFoundError for what a user's link would lead out of the
-    brick."""
+    """Returns an entry's path on the disk. Raises FileNotFoundError if the path goes through a user's
+    symbolic link, which could lead out of the brick."""
     if entry.startswith("gfid:"):
         handle = handle_of(brick, str(uuid.UUID(entry.removeprefix("gfid:"))))
         return os.path.realpath(handle) if leads_to_a_directory(handle) else handle
@@ -189,5 +190,5 @@ def main(words: Sequence[str]) -> Answer:
 
 
 if __name__ == "__main__":
-    os.umask(0o077)  # a copy has its owner and mode, and the folders around it are root's
+    os.umask(0o077)  # a copy keeps its owner and mode, but only root may enter the folders above it
     print(json.dumps(encode(main(sys.argv[1:]))))
