@@ -1,4 +1,4 @@
-"""What holds for every test."""
+"""Settings shared by all tests."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ import pytest
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling  # type: ignore[import-untyped]
 
-# How fast an example is depends on what else the machine does: no test fails for that.
+# The speed of an example depends on the machine's load, so slowness must not fail a test.
 settings.register_profile("ours", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("ours")
 
-# What a shell began in its background ignores interrupts, and so would all that tests start and interrupt.
+# A shell's background job ignores SIGINT. The processes that tests interrupt would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 

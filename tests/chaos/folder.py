@@ -1,4 +1,4 @@
-"""A writer at work on a folder of this machine, in the place of the volume."""
+"""Runs a writer on a local folder that stands in for the volume."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ OPERATIONS = 400
 
 @dataclass
 class CountingLog(writer.Log):
-    """Stops its writer after so many operations."""
+    """Stops its writer after `left` operations."""
 
     left: int = OPERATIONS
     stop: writer.Writer | None = None
@@ -40,10 +40,10 @@ class Written:
 
 
 def written(place: Path, seed: int, monkeypatch: pytest.MonkeyPatch, operations: int = OPERATIONS) -> Written:
-    """What a writer did, without rests."""
+    """Runs a writer without pauses and returns what it did."""
     monkeypatch.setattr(writer, "REST", 0)
     monkeypatch.setattr(writer, "STALE", 0)
-    monkeypatch.chdir(place)  # the writer changes it, too
+    monkeypatch.chdir(place)  # the writer changes the working directory too
     monkeypatch.setattr(os, "fsync", lambda file: None)
     log = CountingLog(str(place / "log"), operations)
     log.stop = writer.Writer(str(place / "folder"), log, random.Random(seed))

@@ -1,4 +1,4 @@
-"""The checker on a folder of this machine, in the place of the volume: faithful ones, and unfaithful ones."""
+"""Runs the checker on local folders that stand in for the volume, both intact and damaged."""
 
 from __future__ import annotations
 
@@ -24,9 +24,7 @@ def kinds(done: Written) -> set[Kind]:
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_nothing_is_said_of_a_faithful_folder(
-    tmp_path: Path, seed: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_intact_folder_has_no_findings(tmp_path: Path, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     done = written(tmp_path, seed, monkeypatch)
     result = check(done.events, (), done.found(), END)
     assert result.findings == []
@@ -37,7 +35,7 @@ def test_nothing_is_said_of_a_faithful_folder(
 # -- a volume that does not keep its promises
 
 
-def test_a_writer_that_hangs_is_told(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_hung_writer_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     done = written(tmp_path, 1, monkeypatch)
     assert [finding.kind for _, finding in check(done.events, (), None, END).findings] == [Kind.HUNG]
 
@@ -151,8 +149,8 @@ def test_each_fault_of_a_volume_is_found(
     assert kinds(done) == told
 
 
-def test_a_look_that_may_lack_files_still_shows_what_became_of_a_failed_operation() -> None:
-    """The writer goes on with what it saw, and so must the check."""
+def test_a_partial_scan_shows_the_outcome_of_a_failed_operation() -> None:
+    """The writer continues from what it observed, and so must the check."""
     folder = Entry(FOLDER_MODE)
     events = (
         Tried(1.1, Operation(1, "mkdir", "old"), 1.0),

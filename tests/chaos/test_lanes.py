@@ -1,4 +1,4 @@
-"""Faults by their seed, and the rules by which they overlap."""
+"""How a seed determines the faults, and how faults may overlap."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def plans(*kinds: str, hold: float = 0) -> Iterator[Planned]:
 
 
 def told(log: list[str]) -> Callable[[Planned], AbstractContextManager[None]]:
-    """Faults that say when they begin and end; the one called `impossible` does not begin."""
+    """Returns faults that log their start and end. The fault named `impossible` fails to start."""
 
     @contextmanager
     def deed(plan: Planned) -> Iterator[None]:
@@ -57,7 +57,7 @@ def test_a_fault_begins_when_all_is_well_after_the_one_before(monkeypatch: pytes
     log = list[str]()
 
     def well(last: float) -> bool:
-        """At every other look."""
+        """Returns True from the second check in a row."""
         log.append("looks")
         return log[-2:] == ["looks", "looks"]
 
@@ -104,7 +104,7 @@ def test_a_mistake_in_one_lane_ends_the_faults_of_all() -> None:
     assert log == ["a begins", "a ends"]
 
 
-def test_what_was_in_memory_only_is_taken_along_by_some_faults() -> None:
+def test_only_some_faults_lose_data_in_memory() -> None:
     happened = [
         Happened("set 1", "power of a copy", 1, 2, 9),
         Happened("set 1", "power of a copy, soft", 11, 12, 19),

@@ -1,4 +1,4 @@
-"""What may be missing or back after a failure, and what not: stories of a writer, an operation a second."""
+"""What may be lost or reappear after a failure, shown by writer histories of one operation per second."""
 
 from __future__ import annotations
 
@@ -20,7 +20,8 @@ SYNCED, ACKNOWLEDGED = Durability
 
 
 def story(*lines: str) -> tuple[Event, ...]:
-    """`create PATH BLOCKS`, `rename OLD NEW`, ...; of one that `fails` nobody knows whether it was done."""
+    """Parses `create PATH BLOCKS`, `rename OLD NEW` and so on. The suffix `fails` marks an unknown
+    outcome."""
     events = list[Event]()
     for number, line in enumerate(lines, 1):
         kind, path, *rest = line.removesuffix(" fails").split()
@@ -33,7 +34,7 @@ def story(*lines: str) -> tuple[Event, ...]:
 
 
 def tree(**contents: str | None) -> Tree:
-    """By path, with `__` for a slash; None for a folder."""
+    """Builds a tree from contents by path. `__` stands for a slash, and None for a folder."""
     modes = {path: 0o755 if content is None else 0o644 for path, content in contents.items()}
     return {
         path.replace("__", "/"): Entry(modes[path], place, content)
@@ -69,7 +70,7 @@ def told(events: Sequence[Event], found: Tree, ended: Sequence[Ended] = (), how:
         ((ONE, "overwrite a 2 fails"), tree(a=""), ""),
         ((ONE, "overwrite a 2 fails"), tree(a="1x4"), ""),
         ((FOLDER, "rename d e fails", "fsync ."), tree(e=None), "lost d, strange e"),
-        # Whoever was told of a later operation on the same file knows how the one before has ended.
+        # A later acknowledged operation on the same file reveals the outcome of the failed one.
         ((ONE, "rename a b fails", "unlink a"), tree(), ""),
         ((ONE, "rename a b fails", "unlink a"), tree(b="1x4"), "strange b"),
     ],
@@ -152,7 +153,7 @@ def test_acknowledged_names_survive_and_contents_may_be_in_memory_only(
     assert (told(events, tree(a=""), ended, ACKNOWLEDGED) == "") is contents
 
 
-def test_what_was_seen_wrong_once_is_told_once() -> None:
+def test_each_finding_is_reported_once() -> None:
     events = (*story(ONE, "create b 2"), Looked(3, tree(b="2x1")))
     assert told(events, tree(b="2x1")) == "lost b, lost a"
     assert told(events, tree(a="1x4", b="2x2")) == "lost b, lost a"
@@ -164,7 +165,7 @@ def test_what_cannot_be_read_for_a_while_is_no_loss() -> None:
     assert told(story(ONE), away) == "unreadable a"
 
 
-def test_what_a_look_lacks_while_a_whole_set_is_away_is_no_loss() -> None:
+def test_files_missing_while_a_whole_set_is_down_are_not_lost() -> None:
     events = (*story(ONE, "create b 2"), Looked(3, tree(a="1x4")))
     there = tree(a="1x4", b="2x2")
     assert check(events, (), there, 9).findings

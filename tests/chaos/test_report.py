@@ -1,4 +1,4 @@
-"""The report, and what is read of `kubectl gluster status` for it."""
+"""The report, and the data that it takes from `kubectl gluster status`."""
 
 from __future__ import annotations
 

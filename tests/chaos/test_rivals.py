@@ -1,4 +1,4 @@
-"""Names that several change at once: which histories have an order, by the real checker."""
+"""Concurrent changes to shared names: which histories the real checker finds linearizable."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ROUND = 7
 
 
 def log(*operations: Said, start: float = 100.0) -> str:
-    """One a second, each answered half a second later."""
+    """Returns a log with one operation per second, each answered half a second later."""
     lines = list[dict[str, object]]()
     for number, (kind, name, to, answer) in enumerate(operations, 1):
         at = start + number
@@ -54,20 +54,20 @@ UNLOCKED: Said = ("unlock", "lock", "", 1)
         ([log(MADE, ("take", "a", "1-2", 1))], {"1-2": 11}),
         ([log(MADE, ("move", "a", "b", 1)), log(("take", "b", "2-1", "refused"))], {"b": 11}),
         ([log(LOCKED, UNLOCKED), log(LOCKED, UNLOCKED, start=102)], {}),
-        # It had an error, and was done or not.
+        # An operation that failed may or may not have taken effect.
         ([log(MADE, ("drop", "a", "", "EIO"))], {"a": 11}),
         ([log(MADE, ("drop", "a", "", "EIO"))], {}),
         ([log(MADE, ("take", "a", "1-2", "EIO"))], {"a": 11}),
         ([log(MADE, ("take", "a", "1-2", "EIO"))], {"1-2": 11}),
         ([log(("make", "a", "", "EIO"), ("move", "a", "b", 1))], {"b": 11}),
-        # It was killed, and its lock is free at some time.
+        # The process was killed, so its lock is eventually released.
         ([log(LOCKED), log(LOCKED, start=105)], {}),
         ([log(("lock", "lock", "", "")), log(LOCKED, start=105)], {}),
         # A file was renamed and deleted at the same time.
         ([log(MADE, ("take", "a", "1-2", 1)), log(("drop", "a", "", 1), start=101.2)], {"1-2": 11}),
     ],
 )
-def test_an_order_explains_it(logs: list[str], found: dict[str, int]) -> None:
+def test_linearizable_histories_pass(logs: list[str], found: dict[str, int]) -> None:
     assert judged(*logs, found=found) == Judgement(rounds=1)
 
 
@@ -86,7 +86,7 @@ def test_an_order_explains_it(logs: list[str], found: dict[str, int]) -> None:
         ([log(LOCKED, ("drop", "a", "", "refused"), UNLOCKED), log(LOCKED, start=101)], {}),
     ],
 )
-def test_no_order_explains_it(logs: list[str], found: dict[str, int]) -> None:
+def test_non_linearizable_histories_fail(logs: list[str], found: dict[str, int]) -> None:
     result = judged(*logs, found=found)
     assert len(result.broken) == 1
     assert result.broken[0].startswith(f"round {ROUND}, rival ")
@@ -99,7 +99,7 @@ def test_a_round_of_which_nothing_is_promised_is_left_out() -> None:
 
 
 def test_rivals_on_a_local_folder(tmp_path: Path) -> None:
-    """With nothing but what their pods have; one is killed and goes on."""
+    """The rivals run with only the files that their pods have. One is killed and resumes."""
     crew.install(tmp_path)
     names = ("1", "2", "3")
 

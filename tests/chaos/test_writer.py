@@ -42,7 +42,7 @@ def test_an_operation_that_fails_was_done_or_not(
 
 
 def test_a_writer_that_is_killed_goes_on_where_it_was(tmp_path: Path) -> None:
-    """With nothing but what its pod has."""
+    """The writer runs with only the files that its pod has."""
     crew.install(tmp_path / "home")
     folder, log = tmp_path / "folder", tmp_path / "log"
 

@@ -1,9 +1,9 @@
 """One machine as the driver sees it, with the image's own programs: glusterd, FUSE, holder, plugin.
 
-A mount, process and network namespace over the image's root file system; no Kubernetes, so the test
-plays the kubelet and the containers. What it does not imitate: propagation between the mount namespaces
-of two pods (the lab has it); here holder and machine are one, and a "container" is a namespace of its
-own that gets mounts from it. All of it is shared, as runc makes the root of a container that has a
+It is a mount, process and network namespace over the image's root file system. There is no Kubernetes, so the
+test plays the kubelet and the containers. Propagation between the mount namespaces of two pods is not
+simulated (the lab has it). The holder runs in the machine's namespace, and a "container" is a separate
+namespace that receives mounts from it. All mounts are shared, as runc sets up the root of a container with a
 Bidirectional mount.
 """
 
@@ -93,7 +93,7 @@ class Container:
         return self.machine.enter(self.pid(), script)
 
     def pid(self) -> int:
-        """Of the process inside; nsenter is its parent."""
+        """Returns the PID of the process inside, a descendant of nsenter."""
         return _child(_child(self.process.pid))
 
     def runs(self) -> bool:
@@ -178,17 +178,17 @@ class Machine:
         wait_for("the plugin serves", lambda: self._ok(f"test -S {registry} && test -S {SOCKET}"))
 
     def kill_holder(self) -> None:
-        """With all that it started, as the end of its container would; it stays away."""
+        """Kills the holder and its clients, as the exit of its container would. It is not restarted."""
         self.shell("rm /run/go-holder; kill -9 $(cat /run/holder.pid)")
 
         def ended() -> bool:
-            self.kill_clients()  # one that it was just starting has its name a moment later
+            self.kill_clients()  # a client that is just starting gets its process name a moment later
             return self.clients() == []
 
         wait_for("what it started ends with it", ended)
 
     def end_holder(self) -> None:
-        """As the end of its pod, or of its machine, begins; it stays away."""
+        """Sends SIGTERM to the holder, as when its pod or machine shuts down. It is not restarted."""
         self.shell("rm /run/go-holder; kill -TERM $(cat /run/holder.pid)")
 
     def holder_runs(self) -> bool:
@@ -198,12 +198,12 @@ class Machine:
         self.shell("kill -9 $(pgrep -x -r S,R,D glusterfs) || true")
 
     def kill_plugin(self) -> None:
-        """A new one is started at once."""
+        """Kills the plugin. A new one starts at once."""
         self.shell(f"rm {SOCKET}; kill -9 $(cat /run/plugin.pid)")
         self.start_plugin()
 
     def clients(self) -> list[str]:
-        """Process ids of the FUSE clients: the one brick has no self-heal daemon of that name."""
+        """Returns the PIDs of the FUSE clients. With one brick, no self-heal daemon shares their name."""
         return self.enter(self.init(), "pgrep -x -r S,R,D glusterfs").stdout.split()
 
     def log(self) -> str:
@@ -217,7 +217,7 @@ class Machine:
         return f"{folder}/mount"
 
     def container(self, target: str, *, propagation: str) -> Container:
-        """`propagation`: rslave as HostToContainer, rprivate as None."""
+        """Starts a container. `propagation` is rslave for HostToContainer, or rprivate for None."""
         script = (
             f"cd /; mkdir -p /mnt/volume; mount --make-rslave /; mount --rbind {target} /mnt/volume;"
             f"mount --make-{propagation} /mnt/volume; exec sleep infinity"
@@ -225,7 +225,7 @@ class Machine:
         process = subprocess.Popen(
             [
                 *("nsenter", "-t", str(self.init()), "--mount", "--net", "--pid", "--root"),
-                # With processes of its own, as any container: the holder sees them, being the machine's.
+                # A separate PID namespace, as in any container. The holder sees it from the host's.
                 *("unshare", "--mount", "--pid", "--fork", "--kill-child", "--propagation", "unchanged"),
                 *("sh", "-c", script),
             ],
@@ -246,7 +246,7 @@ link.call(pathlib.Path("{folder}") / link.SOCKET, "ping")'"""
 
 @contextmanager
 def running() -> Iterator[Machine]:
-    """A machine of the shipped image with this checkout's sidecar; gone at the end. Raises LabError."""
+    """Yields a temporary machine with the shipped image and this checkout's sidecar. Raises LabError."""
     image = rootfs.image()
     folder = Path(tempfile.mkdtemp(prefix="gcsi-"))
     made = Machine(folder, image, Path(gluster_sidecar.__file__).parent)
@@ -258,7 +258,7 @@ def running() -> Iterator[Machine]:
 
 
 def _child(pid: int) -> int:
-    """Raises IndexError while there is none."""
+    """Returns the PID of the first child. Raises IndexError if there is none yet."""
     return int(Path(f"/proc/{pid}/task/{pid}/children").read_text().split()[0])
 
 

@@ -1,4 +1,4 @@
-"""The process of a client that does not end."""
+"""A client process that does not exit."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from gluster_sidecar.csi.errors import Code, Refusal
 
 @pytest.fixture
 def stuck(monkeypatch: pytest.MonkeyPatch) -> Iterator[subprocess.Popen[bytes]]:
-    """One that no signal of ours ends, as one that waits for a disk."""
+    """A process that our signals do not stop, like one that is blocked on a disk."""
     process = subprocess.Popen(["sleep", "600"])
     for method in ("terminate", "kill"):
         monkeypatch.setattr(process, method, lambda: None)
@@ -34,7 +34,7 @@ def test_no_second_client_is_started_beside_one_that_does_not_end(
     one = Client("key", "data", [], tmp_path / "place", tmp_path / "logs")
     one.process = stuck
     one.stop()
-    monkeypatch.setenv("PATH", str(tmp_path))  # no glusterfs: a start that is tried fails otherwise
+    monkeypatch.setenv("PATH", str(tmp_path))  # without glusterfs, an attempted start raises another error
     for _ in range(2):
         with pytest.raises(Refusal, match=f"process {stuck.pid}, was killed and does not end") as caught:
             one.start(["member"])

@@ -1,6 +1,6 @@
-"""The rules of CSI at the gRPC interface: real servers on Unix sockets, a real link to a holder's end.
+"""The rules of CSI at the gRPC interface, with real servers on Unix sockets and a real link to a fake holder.
 
-What the holder does with mounts is in `test_mounts.py`, on a real FUSE.
+`test_mounts.py` tests the holder's mounts on real FUSE.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ STATUS = grpc.StatusCode
 
 
 class Holder:
-    """The holder's end of the link: notes what it is asked, and answers as told."""
+    """A fake holder that records the requests and returns preset answers."""
 
     def __init__(self) -> None:
         self.asked: list[tuple[str, dict[str, Any]]] = []
@@ -57,7 +57,7 @@ class Holder:
 
 
 class Driver:
-    """A caller of the driver, as the kubelet is."""
+    """Calls the driver as the kubelet does."""
 
     def __init__(self, socket: Path) -> None:
         self.channel = grpc.insecure_channel(f"unix://{socket}")
@@ -181,7 +181,7 @@ def test_publish_twice_asks_the_holder_twice_for_the_same(driver: Driver, holder
     assert first == second
     assert first[0] == "publish"
     assert first[1]["target"] == TARGET
-    # No more than that: a holder of an older version must understand it.
+    # No other fields: an older holder must understand the request.
     assert first[1]["use"] == {"volume_id": "v", "volume": "data"}
 
 
@@ -210,7 +210,7 @@ def test_publish_without_a_field_is_refused_and_asks_nobody(
         (capability(volume_mount_group="staff"), "volume_mount_group: 'staff' is no number"),
     ],
 )
-def test_publish_with_a_capability_that_cannot_be(
+def test_publish_with_an_invalid_capability_is_refused(
     driver: Driver, holder: Holder, wrong: csi.VolumeCapability, words: str
 ) -> None:
     assert words in refused(STATUS.INVALID_ARGUMENT, driver.publish, volume_capability=wrong)
@@ -218,7 +218,7 @@ def test_publish_with_a_capability_that_cannot_be(
 
 
 @pytest.mark.parametrize("mode", [m for m in MODE.Mode.values() if m != MODE.UNKNOWN])
-def test_every_access_mode_can_be_had(driver: Driver, holder: Holder, mode: int) -> None:
+def test_every_access_mode_is_supported(driver: Driver, holder: Holder, mode: int) -> None:
     driver.publish(volume_capability=capability(mode))
     reads = {MODE.SINGLE_NODE_READER_ONLY, MODE.MULTI_NODE_READER_ONLY}
     assert holder.asked[0][1]["use"].get("read_only", False) is (mode in reads)
@@ -357,7 +357,7 @@ def test_the_holder_is_told_whose_mount_it_is(driver: Driver, holder: Holder) ->
     assert holder.asked[1][1] == {"target": TARGET, "pod": "namespace/name/uid"}
 
 
-def test_a_holder_that_is_older_than_names_mounts_all_the_same(driver: Driver, holder: Holder) -> None:
+def test_an_old_holder_without_the_name_method_still_mounts(driver: Driver, holder: Holder) -> None:
     del holder.served["name"]
     driver.publish(volume_context=POD)
     assert [method for method, _ in holder.asked] == ["publish"]

@@ -1,6 +1,6 @@
-"""A volume that hangs: its brick is stopped, so the client has taken the requests and never answers them.
+"""A volume hangs: its brick is stopped, so the client accepts requests and never answers them.
 
-Whoever waits for such an answer does not die by SIGKILL. All others go on.
+Even SIGKILL does not end a process that waits for such an answer. Everything else must keep working.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ MANY = 24
 def machine() -> Iterator[Machine]:
     with running() as made:
         made.shell(
-            # As a disk that hangs: the brick's connection is alive, and no timeout ends the wait.
+            # Like a hung disk: the brick's connection stays alive, and no timeout ends the wait.
             "gluster --mode=script volume set data network.ping-timeout 0"
             " && gluster --mode=script volume create well member:/data/well"
             " && gluster --mode=script volume start well"
@@ -69,13 +69,13 @@ def hung(machine: Machine) -> Iterator[None]:
 
 
 def askers(machine: Machine) -> list[str]:
-    """Processes of the holder that ask something of a mount."""
+    """Returns the holder's helper processes that are querying a mount."""
     script = "pgrep -f '^(stat|/usr/bin/stat) -f|^[^ ]*python3 -m gluster_sidecar.csi.show' || true"
     return machine.shell(script).split()
 
 
 def code_of(call: Any, **fields: Any) -> grpc.StatusCode | None:
-    """None if it succeeded."""
+    """Returns the call's error code, or None if it succeeded."""
     try:
         call(**fields)
     except grpc.RpcError as error:
@@ -86,7 +86,7 @@ def code_of(call: Any, **fields: Any) -> grpc.StatusCode | None:
 
 
 def threads(machine: Machine) -> int:
-    """Of the holder."""
+    """Counts the holder's threads."""
     return len(machine.shell("ls /proc/$(cat /run/holder.pid)/task").split())
 
 
@@ -97,7 +97,7 @@ def is_mounted(pod: Pod) -> bool:
 def test_claims_that_hang_at_their_start_keep_no_other_from_being_mounted(
     pods: Any, machine: Machine
 ) -> None:
-    """Each has options of its own, and so a client of its own."""
+    """Each claim has its own options, and therefore its own client."""
     sick = [pods() for _ in range(MANY)]
     with hung(machine), ThreadPoolExecutor(MANY) as kubelet:
         calls = [
@@ -149,10 +149,8 @@ def test_a_pod_of_a_client_that_hangs_can_go(pods: Any, machine: Machine) -> Non
         wait_for("its client ends, and whoever asked it", lambda: machine.clients() == askers(machine) == [])
 
 
-def test_a_client_that_is_ended_for_its_hanging_comes_back(
-    pods: Any, machine: Machine, driver: Driver
-) -> None:
-    """The process itself hangs: requests are not even taken. The way out that the refusal names."""
+def test_a_hung_client_is_replaced_after_it_is_killed(pods: Any, machine: Machine, driver: Driver) -> None:
+    """The process itself hangs and accepts no requests. The test applies the fix that the error names."""
     old, new = pods().publish(), pods()
     container = old.container()
     (client,) = machine.clients()

@@ -1,4 +1,4 @@
-"""Which dead mounts at a target stay, by what the kernel tells of all namespaces."""
+"""Which dead mounts stay at a target, based on the mount tables of all namespaces."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def line(number: int, parent: int, point: str, groups: str, kind: str = FUSE, so
 
 
 def stack(*groups: int) -> list[Mount]:
-    """On the machine: a floor, and one mount above the other of these peer groups."""
+    """Returns the host's mounts: a floor, and one stacked mount for each of these peer groups."""
     lines = [line(40, 30, TARGET, f"shared:{FLOOR_GROUP}", "tmpfs", FLOOR)]
     lines += [line(41 + n, 40 + n, TARGET, f"shared:{group}") for n, group in enumerate(groups)]
     return mounts.parse("\n".join(lines))
@@ -51,7 +51,7 @@ def test_a_mount_that_is_seen_nowhere_else_is_followed_by_nobody() -> None:
 
 
 def test_the_machines_own_stack_and_copies_of_it_follow_nothing() -> None:
-    """But for the floor, which stays anyhow."""
+    """The exception is the floor, which always stays."""
     assert layers.followed(stack(1, 2, 3), GROUPS) == {FLOOR_GROUP}
     agent = [line(90, 80, f"/host{TARGET}", f"master:{FLOOR_GROUP}", "tmpfs", FLOOR)]
     agent += [line(90 + n, 89 + n, f"/host{TARGET}", f"master:{n}") for n in (1, 2, 3)]
@@ -59,7 +59,7 @@ def test_the_machines_own_stack_and_copies_of_it_follow_nothing() -> None:
 
 
 def test_a_container_follows_what_it_was_started_with_alone() -> None:
-    """What was laid upon it since came by itself."""
+    """Later mounts on top arrived by propagation."""
     container = [line(90, 80, "/data", "master:2"), line(91, 90, "/data", "master:3")]
     assert layers.followed(mounts.parse("\n".join(container)), GROUPS) == {2}
     both_ways = [line(90, 80, "/data", "shared:2"), line(91, 90, "/data", "shared:3")]

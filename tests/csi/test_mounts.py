@@ -18,7 +18,7 @@ from tests.csi.test_grpc import MODE, Driver, capability, refused
 pytestmark = pytest.mark.lab
 STATUS = grpc.StatusCode
 GONE = ("Transport endpoint is not connected", "Software caused connection abort")
-"""What the kernel says of a FUSE mount without its process."""
+"""The kernel's errors for a FUSE mount whose process has died."""
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +29,7 @@ def machine() -> Iterator[Machine]:
 
 @pytest.fixture
 def driver(machine: Machine) -> Iterator[Driver]:
-    machine.start_holder()  # a test that failed may have left none
+    machine.start_holder()  # a failed test may have left it stopped
     made = Driver(machine.socket)
     yield made
     made.channel.close()
@@ -53,7 +53,7 @@ class Pod:
         return made
 
     def layers(self) -> list[str]:
-        """Kinds of what is mounted at the target, the lowest first."""
+        """Returns the file system types of the mounts at the target, lowest first."""
         lines = self.machine.shell("cat /proc/self/mountinfo").splitlines()
         return [line.split(" - ")[1].split()[0] for line in lines if line.split()[4] == self.target]
 
@@ -101,8 +101,8 @@ def test_publish_and_unpublish_twice_each(pods: Any, machine: Machine) -> None:
         assert not pod.is_there()
 
 
-def test_a_call_while_another_is_under_way_is_to_be_asked_again(pods: Any, machine: Machine) -> None:
-    """Or an unpublish would end before what it is to take away is there."""
+def test_a_concurrent_call_for_the_same_target_is_aborted(pods: Any, machine: Machine) -> None:
+    """Otherwise an unpublish could finish before the mount that it should remove exists."""
     pod = pods()
 
     def is_aborted(call: Any) -> bool:
@@ -164,13 +164,13 @@ def test_set_uid_programs_and_device_nodes_do_nothing(pods: Any, machine: Machin
 
 
 def harm(container: Container) -> str:
-    """Who a stranger becomes by a program of root's, and whether a device can be read."""
+    """Returns the UID that a user gets from a setuid-root program, and whether a device is readable."""
     user = container.shell("setpriv --reuid=1000 --regid=1000 --clear-groups /mnt/volume/id -u")
     device = container.shell("cat /mnt/volume/null")
     return f"{user.stdout.strip()} {'open' if device.returncode == 0 else 'closed'}"
 
 
-def test_the_target_as_something_else_is_refused(pods: Any) -> None:
+def test_republishing_with_other_options_is_refused(pods: Any) -> None:
     pod = pods().publish()
     words = refused(STATUS.ALREADY_EXISTS, pod.publish, readonly=True)
     assert "read-only" in words
@@ -207,7 +207,7 @@ def test_somebody_elses_mount_is_left_alone(machine: Machine, driver: Driver) ->
     machine.shell(f"test -e {target}/file; umount {target}; rmdir {target}")
 
 
-def test_giving_up_never_deletes_what_is_in_a_folder(machine: Machine, driver: Driver) -> None:
+def test_unpublish_never_deletes_the_contents_of_a_folder(machine: Machine, driver: Driver) -> None:
     target = machine.target("left")
     machine.shell(f"mkdir {target}; touch {target}/file")
     refused(STATUS.INTERNAL, driver.unpublish, target_path=target)
@@ -243,7 +243,7 @@ def test_a_symbolic_link_leads_nowhere(pods: Any, machine: Machine) -> None:
 
 
 def as_group(container: Container, group: int, script: str) -> str:
-    """Output and errors of a script run as a stranger with one more group, as kubelet's fsGroup is."""
+    """Runs a script as a non-root user with an extra group, like an fsGroup. Returns output and errors."""
     done = container.shell(f"setpriv --reuid=1000 --regid=1000 --groups={group} sh -c '{script}' 2>&1")
     return done.stdout
 
@@ -273,7 +273,7 @@ def test_an_fsgroup_may_write_in_its_folder_and_nothing_below_is_touched(pods: A
     machine.shell(f"rm -r {whole.target}/groups")
 
 
-# --- what dies
+# --- process failures
 
 
 def test_the_plugin_may_die_and_nobody_notices(pods: Any, machine: Machine) -> None:
@@ -306,7 +306,7 @@ def has_layers(pod: Pod, number: int) -> bool:
 
 
 def guarded_writer(container: Container) -> None:
-    """Creates files without end, each in the volume's folder, and notes what each attempt met."""
+    """Creates files on the volume in a loop, and records the result of each attempt."""
     container.shell(
         "(n=0; while ! [ -e /tmp/stop-creating ]; do n=$((n+1));"
         " touch /mnt/volume/n$n 2>>/tmp/refusals && echo n$n >> /tmp/made; done) >/dev/null 2>&1 &"
@@ -349,7 +349,7 @@ def test_a_dead_client_is_an_error_and_never_the_bare_folder(
 
 
 def restart_client(machine: Machine, pods: list[Pod]) -> None:
-    """Ends the client; returns when another is laid upon the targets."""
+    """Kills the client and waits until a new one is mounted over the targets."""
     (old,) = machine.clients()
     machine.kill_clients()
     wait_for("another client runs", partial(has_new_client, machine, old))
@@ -362,10 +362,10 @@ def has_volume(container: Container) -> bool:
 
 
 def test_restarts_of_a_client_pile_up_no_mounts(pods: Any, machine: Machine) -> None:
-    """Whatever containers are started and end in between; those that run get each new client's mount."""
-    own = {"volume_capability": capability(mount_flags=["negative-timeout=1"])}  # a client without a past
+    """This holds while containers start and stop. Running containers get each new client's mount."""
+    own = {"volume_capability": capability(mount_flags=["negative-timeout=1"])}  # a fresh client
     plain, watched, idle = pods().publish(**own), pods().publish(readonly=True, **own), pods().publish(**own)
-    whole = machine.container("/var/lib/kubelet", propagation="rslave")  # as agents that see all mounts
+    whole = machine.container("/var/lib/kubelet", propagation="rslave")  # like an agent that sees all mounts
     first, private = watched.container(), plain.container("rprivate")
     for _ in range(5):
         last = watched.container()
@@ -377,7 +377,7 @@ def test_restarts_of_a_client_pile_up_no_mounts(pods: Any, machine: Machine) -> 
         watched.containers.remove(last)
     assert not has_volume(private), "nothing reaches it, and it keeps nothing"
     assert idle.layers() == plain.layers() == ["tmpfs", "fuse.glusterfs", "fuse.glusterfs"]
-    # The floor, the first one's, that of the one that has just ended, and the one that serves.
+    # The tmpfs floor, the mounts of the first and of the just stopped container, and the live mount.
     assert watched.layers() == ["tmpfs", *["fuse.glusterfs"] * 3]
     seen = whole.shell(f"grep -c {watched.target.removeprefix('/var/lib/kubelet')} /proc/self/mountinfo")
     whole.stop()
@@ -400,7 +400,7 @@ def test_a_new_holder_goes_on_where_the_old_one_ended(pods: Any, machine: Machin
     container.shell("rm /mnt/volume/file")
 
 
-def test_a_holder_that_ends_lets_the_pods_go_first(pods: Any, machine: Machine) -> None:
+def test_a_terminating_holder_waits_for_its_pods(pods: Any, machine: Machine) -> None:
     pod = pods().publish()
     container = pod.container()
     machine.end_holder()
@@ -441,11 +441,11 @@ def test_a_lost_record_takes_no_mount_away(pods: Any, machine: Machine) -> None:
     machine.kill_holder()
     machine.shell("echo nonsense > /var/lib/kubelet/plugins/default.gluster-stack.dev/published.json")
     machine.start_holder()
-    pod.publish()  # as the kubelet does when it is started again
+    pod.publish()  # as the kubelet does after a restart
     assert container.shell("ls /mnt/volume").returncode == 0
 
 
-def test_a_record_of_another_version_is_gone_on_from(pods: Any, machine: Machine) -> None:
+def test_a_holder_resumes_from_a_record_of_another_version(pods: Any, machine: Machine) -> None:
     pod = pods().publish()
     container = pod.container()
     machine.kill_holder()

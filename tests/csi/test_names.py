@@ -52,7 +52,7 @@ def file(tmp_path: Path) -> Path:
     return hosts
 
 
-def test_members_and_those_who_serve_are_written(file: Path) -> None:
+def test_member_and_service_addresses_are_written(file: Path) -> None:
     cluster = Cluster()
     cluster.pods = [pod(1, "10.0.0.1"), pod(2, "10.0.0.2"), pod(3, None)]
     cluster.slices = [entry("10.0.0.2", "10.0.0.1")]
@@ -103,7 +103,7 @@ def test_an_address_that_is_not_ready_serves_nobody() -> None:
 
 
 class Probes:
-    """Who answers, and who was asked."""
+    """A fake probe that decides which servers respond and records which were probed."""
 
     def __init__(self, alive: Callable[[str], bool] = lambda name: True) -> None:
         self.alive, self.asked = alive, list[str]()
@@ -118,7 +118,7 @@ def member(number: int) -> str:
 
 
 def started(file: Path, members: int, serving: int, probes: Probes, seed: int = 1) -> Names:
-    """Of a holder that knows so many members, the first of which serve."""
+    """Returns the `Names` of a holder that knows `members` members. The first `serving` of them serve."""
     cluster = Cluster()
     cluster.pods = [pod(n, f"10.0.{n // 250}.{n % 250}") for n in range(1, members + 1)]
     cluster.slices = [entry(*(f"10.0.{n // 250}.{n % 250}" for n in range(1, serving + 1)))]
@@ -127,7 +127,7 @@ def started(file: Path, members: int, serving: int, probes: Probes, seed: int = 
     return found
 
 
-def test_those_who_answer_are_named_first(file: Path) -> None:
+def test_responding_servers_are_listed_first(file: Path) -> None:
     servers = started(file, 3, 3, Probes(lambda name: name == member(2))).servers()
     assert servers[0] == member(2)
     assert sorted(servers[1:]) == sorted([SERVICE, member(1), member(3)])
@@ -138,8 +138,8 @@ def test_while_nobody_is_known_to_serve_the_service_is_asked(file: Path) -> None
     assert started(file, 0, 0, Probes()).servers() == [SERVICE, member(1), member(2)]
 
 
-def test_those_who_serve_are_named_and_no_others(file: Path) -> None:
-    """One that has not joined yet knows no volume, and a client that asks it ends."""
+def test_only_serving_members_are_listed(file: Path) -> None:
+    """A member that has not joined yet knows no volume, and a client that asks it exits."""
     servers = started(file, 6, 2, Probes()).servers()
     assert sorted(servers) == sorted([member(1), member(2), SERVICE])
     assert servers[-1] == SERVICE
@@ -163,10 +163,8 @@ def test_members_that_do_not_answer_are_named_after_all_others(file: Path) -> No
     assert len(servers) == names.MOST_NAMED
 
 
-def test_a_name_that_is_resolved_without_end_holds_no_start_up(
-    file: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The resolver knows no deadline."""
+def test_a_hanging_name_lookup_blocks_no_start(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The resolver takes no timeout."""
     monkeypatch.setattr(names, "PROBE_SECONDS", 0.05)
     resolved = threading.Event()
     probes = Probes(lambda name: name != member(2) and resolved.wait())

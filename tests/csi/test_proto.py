@@ -1,4 +1,4 @@
-"""The committed Python of the protocols is what their sources say."""
+"""The committed Python modules match their .proto sources."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The record of what is published, as other versions and accidents leave it."""
+"""The record of published volumes, including damaged files and files from other versions."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_a_new_holder_reads_what_the_old_one_wrote(file: Path) -> None:
     assert [entry.name for entry in file.parent.iterdir()] == [file.name]
 
 
-def test_the_pod_is_kept_and_makes_no_other_use_of_it(file: Path) -> None:
+def test_the_pod_is_stored_but_ignored_in_comparisons(file: Path) -> None:
     Record(file).put("/a", replace(USE, pod="web/shop/uid"))
     found = Record(file).all()["/a"]
     assert found == USE

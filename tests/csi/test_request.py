@@ -1,4 +1,4 @@
-"""What a PersistentVolume may ask for, and what it is told when it makes no sense."""
+"""What a PersistentVolume may request, and the errors for invalid requests."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def read(
     )
 
 
-def test_nothing_said_is_the_whole_volume_of_the_stack() -> None:
+def test_the_default_is_the_stacks_whole_volume() -> None:
     assert read() == Use(volume_id="id", volume="data")
 
 

@@ -1,7 +1,7 @@
-"""Kubernetes' own conformance suite for CSI drivers, against the driver on a real volume.
+"""Runs Kubernetes' conformance suite for CSI drivers against the driver on a real volume.
 
-The suite makes its volumes itself, by a controller, which this driver has not: the one of the test hands
-out the names of volumes that the stack would declare. All else is asked of the driver.
+The suite creates its volumes through a controller service, which this driver lacks. The test's controller
+returns the names of volumes that the stack would declare. All other calls go to the driver.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def controller() -> dict[str, serve.Method]:
 
 
 class Front(grpc.GenericRpcHandler):  # type: ignore[type-arg]
-    """The controller's methods, and the driver's for all others, as they are."""
+    """Serves the controller's methods, and forwards all others to the driver unchanged."""
 
     def __init__(self, driver: grpc.Channel) -> None:
         self._driver = driver
@@ -91,7 +91,7 @@ class Front(grpc.GenericRpcHandler):  # type: ignore[type-arg]
 
 @pytest.fixture
 def endpoint(machine: Machine) -> Iterator[str]:
-    """Where the suite finds driver and controller, as the machine sees it."""
+    """The address of the driver and the controller, as seen inside the machine."""
     server = grpc.server(ThreadPoolExecutor(max_workers=4))
     with grpc.insecure_channel(f"unix://{machine.socket}") as driver:
         server.add_generic_rpc_handlers((Front(driver),))

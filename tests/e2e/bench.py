@@ -1,4 +1,4 @@
-"""The product's program on a lab, as a person at its command line would use it."""
+"""Runs the product's Pulumi program on a lab, as an operator would from the command line."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Stack:
     project: Path
 
     def pulumi(self, *words: str, ok: bool = True) -> str:
-        """What it printed. One that takes ten minutes is ended by Ctrl-C, so that it leaves no lock."""
+        """Returns Pulumi's output. After ten minutes it sends Ctrl-C, which leaves no lock behind."""
         with self.start(*words) as process:
             try:
                 output, _ = process.communicate(timeout=600)
@@ -68,7 +68,7 @@ class Stack:
         return output
 
     def start(self, *words: str) -> subprocess.Popen[str]:
-        """Pulumi at work, for a test that interrupts it."""
+        """Starts Pulumi in the background, for a test that interrupts it."""
         return subprocess.Popen(
             ["pulumi", *words],
             cwd=self.project,
@@ -128,19 +128,19 @@ class Stack:
         )
 
     def settled(self) -> str:
-        """The nodes of the plan if all that it asks for holds, else nothing."""
+        """Returns the plan's nodes if the plan is settled, otherwise an empty string."""
         plan = json.loads(self.kubectl("get", "configmap", "gluster-plan", "-o", "jsonpath={.data}"))
         holds = self.data("gluster-settled", "settled") == settled_mark(plan)
         return str(plan["nodes"]) if holds else ""
 
     def command(self, *words: str) -> str:
-        """What `kubectl gluster` prints, however it ends."""
+        """Returns the output of `kubectl gluster`, whatever its exit code."""
         with self._started(*words) as process:
             return process.communicate()[0]
 
     @contextmanager
     def opened(self, *words: str) -> Iterator[str]:
-        """The address that `kubectl gluster` tells, which serves until the end of the block."""
+        """Yields the address that `kubectl gluster` prints. It serves until the block ends."""
         with self._started(*words) as process:
             assert process.stdout
             try:
@@ -173,7 +173,7 @@ class Stack:
         return self.kubectl("exec", self.pod(node), "-c", "glusterd", "--", "sh", "-c", script)
 
     def as_it_is(self) -> str:
-        """What a person would look at first: the pods, our documents, what sidecars and clients said last."""
+        """Returns basic diagnostics: the pods, our ConfigMaps, and the latest sidecar and client logs."""
         data = "jsonpath={range .items[*]}{.metadata.name}: {.data}{'\\n'}{end}"
         return "\n".join(
             self._try(*command)

@@ -1,4 +1,4 @@
-"""Pods that use the claim, as people would write them, and what they met."""
+"""Typical application pods that use the claim, and the errors and delays that they saw."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ while True:
     os.rename("/tmp/new", "/tmp/state")
     time.sleep(0.01)
 """
-"""Appends a number at a time and never gives up; counts, and notes the longest time one took (s)."""
+"""Appends one number at a time, forever. Records the count and the slowest write in seconds."""
 
 
 def spec(
@@ -44,7 +44,7 @@ def spec(
     file: str = "",
     group: int | None = None,
 ) -> dict[str, Any]:
-    """`group`: the pod's fsGroup; its program then is an ordinary user's."""
+    """Returns a pod spec. `group` sets the fsGroup and runs the program as a non-root user."""
     mount: dict[str, Any] = {"name": "files", "mountPath": PLACE}
     if propagation:
         mount["mountPropagation"] = propagation
@@ -120,7 +120,7 @@ class App:
 
 
 def free_machines(stack: Stack) -> list[int]:
-    """Without a brick: what a member's end does is not mixed with what a client's machine does."""
+    """Returns the machines without a brick, where client failures stay separate from member failures."""
     taken = {stack.machine(pod) for pod in stack.pods()}
     return [number for number in stack.lab.ready() if number not in taken]
 

@@ -1,10 +1,10 @@
-"""One lab of its own for the whole run, and one stack in it that the tests move through its life.
+"""One dedicated lab for the whole run, and one stack that the tests take through its lifecycle.
 
-The tests of a file run in order and lean on the one before: a cluster that has grown is what is
-shrunk. Each names the state it starts from and fails at once if that is not so.
+The tests of a file run in order and depend on each other: one shrinks the cluster that another has grown.
+Each names its starting state and fails at once if the cluster is not in it.
 
-Power cuts here keep what was not synced: by default it may differ between the copies afterwards. What is
-lost and what is not, tests/integration/test_power.py shows.
+Power cuts here keep unsynced data, which by default could differ between the copies afterwards.
+tests/integration/test_power.py shows what a real cut loses.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def stack(lab: Lab, empty_objects: str, tmp_path_factory: pytest.TempPathFactory
 
 @pytest.fixture(scope="module")
 def cluster(stack: Stack) -> Stack:
-    """With two nodes, and machines that have none, for the clients."""
+    """A cluster of two nodes, with free machines for the clients."""
     stack.set(nodeCount=2)
     stack.up()
     wait_for("the plan is settled", lambda: stack.settled() == "1,2")
@@ -57,7 +57,7 @@ def cluster(stack: Stack) -> Stack:
 
 @pytest.fixture(scope="module")
 def machine(cluster: Stack) -> int:
-    """One that may be drained: the sample app, in which the tests look at the files, stays where it is."""
+    """A machine that tests may drain. It does not run the sample app, through which they read the files."""
     wait_for("the sample app has a machine", lambda: cluster.ready(cluster.app_pod()))
     home = cluster.machine(cluster.app_pod())
     return next(number for number in free_machines(cluster) if number != home)
@@ -80,7 +80,7 @@ def apps(cluster: Stack) -> Iterator[Any]:
 def pytest_runtest_makereport(
     item: pytest.Function, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """A failure says how the cluster was, for it is gone when somebody reads of it."""
+    """Adds the cluster's state to a failure report, because the cluster is gone after the run."""
     report = yield
     stack = item.funcargs.get("stack")
     if report.failed and isinstance(stack, Stack):

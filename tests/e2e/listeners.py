@@ -6,16 +6,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 LISTENS = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}
-"""The state of a socket that takes packets from everybody, by the table in /proc/net."""
+"""The state code of a listening socket, for each table in /proc/net."""
 
 
 def held() -> Iterator[str]:
-    """What the container's processes have open. A file that they may not show is an error."""
+    """Yields the open files of the container's processes. Permission errors are not ignored."""
     container = Path("/proc/self/ns/mnt").readlink()
     for process in Path("/proc").glob("[0-9]*"):
         try:
             if (process / "ns/mnt").readlink() != container:
-                continue  # the machine's: the holder sees those, too
+                continue  # a host process: the holder sees those too
             handles = list((process / "fd").iterdir())
         except (FileNotFoundError, ProcessLookupError):
             continue

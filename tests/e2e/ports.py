@@ -1,4 +1,4 @@
-"""What docs/security.md says that our containers listen on, and what they do."""
+"""Compares the ports in docs/security.md with the ports that our containers listen on."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ _ROW = re.compile(r"^\| (\d+)(?: to (\d+))? \| `(\w+)`[^|]*\| all of ", re.M)
 
 
 def documented(container: str) -> list[range]:
-    """Ports, of TCP and on all addresses, that the page's table has for the container."""
+    """Returns the documented TCP ports on which the container listens on all addresses."""
     rows = [match.groups() for match in _ROW.finditer(PAGE.read_text())]
     return [range(int(first), int(last or first) + 1) for first, last, name in rows if name == container]
 
 
 def wrong(container: str, listening: str) -> list[str]:
-    """How the table differs from what `listeners.py` said in that container."""
+    """Returns the differences between the table and the output of `listeners.py` in that container."""
     rows = documented(container)
     known = {f"tcp all {port}" for row in rows for port in row}
     found = listening.splitlines()

@@ -1,6 +1,6 @@
-"""The histories in which disks or pods were deleted, on real glusterd, with files that must all be there
-afterwards. `make thorough` runs them all, then histories at random: `LAB_HISTORIES=10` runs ten, `LAB_SEED`
-names the first."""
+"""Replays on real glusterd the histories in which disks or pods were wrongly deleted. Every file must
+survive. `make thorough` runs them all, then random histories: `LAB_HISTORIES=10` runs ten, and `LAB_SEED`
+sets the first seed."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def two(stack: Stack) -> Stack:
 
 @dataclass
 class Files:
-    """What the tests of this module write, by the app's pod."""
+    """The files that this module's tests write through the sample app."""
 
     stack: Stack
     names: list[str] = field(default_factory=list)
@@ -64,7 +64,7 @@ def files(two: Stack) -> Files:
 
 @contextmanager
 def ended(stack: Stack, number: signal.Signals) -> Iterator[None]:
-    """An `up` that gets `number` at the end of the block, in its whole process group."""
+    """Runs an `up`, and sends the signal `number` to its process group when the block ends."""
     with stack.start("up", "--yes", "--skip-preview") as process:
         try:
             yield
@@ -78,18 +78,18 @@ def ended(stack: Stack, number: signal.Signals) -> Iterator[None]:
 
 
 def waits(stack: Stack, words: str = "") -> bool:
-    """`up` has come to its end and waits there; for what, in `words`."""
+    """Returns whether `up` is in its final wait, for a reason that contains `words`."""
     said = stack.data("gluster-settled", "settled")
     return bool(said) and "@" not in said and words in said
 
 
 def deletions(stack: Stack) -> int:
-    """Pods that the sidecars which run now have deleted since they were started."""
+    """Counts the pods that the running sidecars have deleted since they started."""
     logs = [stack.kubectl("logs", pod, "-c", "sidecar") for pod in stack.pods()]
     return sum(log.count("does DeletePod") for log in logs)
 
 
-def test_growth_and_an_option_that_is_refused_killed_and_taken_back(two: Stack, files: Files) -> None:
+def test_a_killed_growth_with_an_invalid_option_can_be_reverted(two: Stack, files: Files) -> None:
     """Case 1: a plain `up` deleted two disks, and 110 of 200 files were left."""
     two.set(nodeCount=4)
     two.pulumi("config", "set", "--path", 'volumeOptions["performance.cache-size"]', "banana")
@@ -106,7 +106,7 @@ def test_growth_and_an_option_that_is_refused_killed_and_taken_back(two: Stack, 
     two.pulumi("preview", "--expect-no-changes")
 
 
-def test_a_template_taken_back_midway_deletes_no_pod_without_end(two: Stack, files: Files) -> None:
+def test_reverting_a_template_midway_causes_no_deletion_loop(two: Stack, files: Files) -> None:
     """Case 2: as soon as one pod died its successors were deleted more than once a second."""
     two.set(sleepSeconds=SLEEPS + 1)
     with ended(two, signal.SIGINT):
@@ -154,7 +154,7 @@ def test_the_shrink_after_all_of_it_loses_nothing(two: Stack, files: Files) -> N
     files.complete()
 
 
-# -- at random, beside a writer
+# -- random histories while a client writes
 
 FOLDER = "/mnt/glusterfs/guard"
 WRITER = f"""
@@ -175,12 +175,12 @@ CHOICES: dict[str, tuple[object, ...]] = {
     "profile": ("general", "small-files"),
 }
 EVENTS = 40
-"""About as many lines as an `up` prints that grows the cluster by two."""
+"""The approximate number of lines that `up` prints when it adds two nodes."""
 
 
 @contextmanager
 def writer(stack: Stack) -> Iterator[None]:
-    """Files written one after another in the sample app: each that was acknowledged must be there."""
+    """Writes files in the sample app during the block, then checks that every acknowledged one exists."""
     command = [str(stack.lab.paths.bin / "kubectl"), "exec", SAMPLE_APP, "--", "sh", "-c", WRITER]
     with subprocess.Popen(command, env={**os.environ, **stack.lab.environment()}) as process:
         try:
@@ -194,8 +194,7 @@ def writer(stack: Stack) -> Iterator[None]:
 
 
 def go_on(stack: Stack, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The next `up`, with what docs/how-to/pulumi-killed.md says of a Pulumi that was killed while it
-    created."""
+    """Runs the next `up`. Follows docs/how-to/pulumi-killed.md if Pulumi was killed during a create."""
     text = stack.pulumi("up", "--yes", "--skip-preview", ok=False)
     if "disks/" in text and "already exists" in text:
         holders = stack.gluster("volume", "info", "data")
@@ -211,7 +210,7 @@ def go_on(stack: Stack, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("seed", range(FIRST, FIRST + HISTORIES))
-def test_an_up_ended_anywhere_beside_a_writer_loses_no_file(
+def test_an_up_interrupted_at_random_under_load_loses_no_file(
     two: Stack, seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     chance = random.Random(seed)
@@ -238,8 +237,8 @@ def test_an_up_ended_anywhere_beside_a_writer_loses_no_file(
     two.pulumi("preview", "--expect-no-changes")
 
 
-def test_all_that_was_set_is_taken_back(two: Stack, files: Files) -> None:
-    """Also options and spares; what the next tests begin with."""
+def test_all_settings_can_be_reverted(two: Stack, files: Files) -> None:
+    """Resets options and spares too. The following tests start from this state."""
     for key in CHOICES:
         two.pulumi("config", "rm", key)
     two.set(nodeCount=2)

@@ -1,4 +1,4 @@
-"""The life of one cluster on real parts: up, grow, shrink, failures, destroy. In this order."""
+"""The lifecycle of one cluster on real components: up, grow, failures, shrink, destroy, in this order."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ MANY = "/mnt/glusterfs/many"
 
 
 def checksums(stack: Stack) -> dict[str, str]:
-    """Of every file that was written, by name."""
+    """Returns the checksum of every written file, by name."""
     lines = stack.app("cd /mnt/glusterfs && sha256sum precious many/*").splitlines()
     return {name: digest for digest, name in (line.split() for line in lines)}
 
@@ -60,7 +60,7 @@ def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -
     assert "Status: Started" in info
 
 
-def test_the_status_command_tells_it_on_the_machine_and_in_a_pod(stack: Stack) -> None:
+def test_the_status_command_works_on_the_host_and_in_a_pod(stack: Stack) -> None:
     command = ("python3", "-m", "gluster_sidecar.cli", "status")
     wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
     found = stack.status()
@@ -90,7 +90,7 @@ for path in ("healthz", "", "status.json"):
 """Prints what the status page answers to the pod that runs this."""
 
 
-def test_the_page_is_served_in_the_cluster_to_who_may_forward_ports_and_to_no_pod(stack: Stack) -> None:
+def test_the_page_is_reachable_only_by_port_forwarding(stack: Stack) -> None:
     page = min(stack.pods("name=gluster-page"))
     wait_for("the page is ready", lambda: stack.ready(page))
     with stack.opened("page", "--no-browser") as address:
@@ -112,7 +112,7 @@ for address in sys.argv[1:]:
         except TimeoutError:
             pass
 """
-"""Prints which ports of these addresses take a connection."""
+"""Prints which ports of these addresses accept a connection."""
 
 
 def test_a_pod_reaches_the_volume_by_its_claim_alone(stack: Stack) -> None:
@@ -160,8 +160,8 @@ def test_growth_only_adds(stack: Stack, written: dict[str, str]) -> None:
 def test_a_second_cluster_takes_no_machine_that_another_has(
     lab: Lab, stack: Stack, written: dict[str, str], tmp_path: Path
 ) -> None:
-    """Ports are the machine's. Four nodes have left two of six machines: the second cluster's other two wait,
-    `up` says where, the pod says why, and the first does not notice."""
+    """Nodes use host ports. The first cluster occupies four of six machines, so two nodes of the second stay
+    pending. `up` reports which, the pods report why, and the first cluster is unaffected."""
     before = stack.objects(), stack.pods()
     other = new_stack(lab, tmp_path, "another")
     other.set(nodeCount=4, namespace="another", diskPrefix="second", sampleApp=False)
@@ -188,7 +188,7 @@ def test_a_second_cluster_takes_no_machine_that_another_has(
 
 
 def refusals(stack: Stack, namespace: str) -> list[str]:
-    """What the scheduler says of each pod that it has no machine for."""
+    """Returns the scheduler's message for each unschedulable pod."""
     pods = json.loads(stack.kubectl("get", "pods", "-n", namespace, "-o", "json"))["items"]
     conditions = [one for pod in pods for one in pod["status"].get("conditions", ())]
     return [one["message"] for one in conditions if one.get("reason") == "Unschedulable"]
@@ -208,8 +208,8 @@ def test_a_pod_that_is_deleted_comes_back_and_heals(stack: Stack, written: dict[
 def test_a_machine_that_was_taken_out_of_the_cluster_and_comes_back_as_new(
     stack: Stack, written: dict[str, str]
 ) -> None:
-    """Its object is deleted. (If it never comes back, its pod moves, but Kubernetes keeps the disk attached
-    to it for six minutes more.)"""
+    """The Node object is deleted. (If the machine never comes back, its pod moves, but Kubernetes keeps the
+    disk attached to it for six more minutes.)"""
     node = next(n for n in (2, 3, 4) if stack.machine(stack.pod(n)) != stack.machine(stack.app_pod()))
     old, machine = stack.containers(node), stack.machine(stack.pod(node))
     before = stack.data("gluster-status", "bricks")
@@ -244,7 +244,7 @@ def test_the_machine_of_server1_loses_its_power(stack: Stack, written: dict[str,
     finally:
         stack.lab.power_on(machine)
     wait_for("its pod is ready again", lambda: stack.ready(stack.pod(server1)))
-    # Kubernetes may not have noticed that it was away; the next test loses a disk, which is another failure.
+    # Kubernetes may have missed the outage. Wait for the heal, because the next test loses a disk.
     wait_for("all copies are whole", lambda: stack.whole() == 4)
     assert checksums(stack) == written
 
@@ -319,6 +319,6 @@ def test_destroy_leaves_nothing(stack: Stack, empty_objects: str) -> None:
         return set(stack.objects().split()) - set(empty_objects.split())
 
     assert not [name for name in left() if not name.startswith("pod/")]
-    # A DaemonSet's controller may make one more pod before it hears that the DaemonSet was deleted.
+    # A DaemonSet's controller may create one more pod before it sees the DaemonSet's deletion.
     wait_for("the garbage collector has deleted the last pod", lambda: not left())
     assert not list(stack.lab.disks.rglob("*.img"))

@@ -1,6 +1,6 @@
-"""What a bad neighbour tries: an ordinary pod, and whoever took the sidecars' token.
+"""Attacks from inside the cluster: by an ordinary pod, and with a stolen sidecar token.
 
-tests/integration has the rest: strangers on the network (`test_strangers.py`), and certificates that are
+tests/integration covers the rest: outsiders on the network (`test_strangers.py`), and certificates that are
 missing, foreign, expired or stolen (`test_encryption.py`).
 """
 
@@ -57,14 +57,14 @@ while time.monotonic() < until:
         call()
 print(reached)
 """
-"""Keeps so many connections to a port open for longer than three probes take, and calls again whenever it is
-hung up on; how often it was connected."""
+"""Holds the given number of connections to a port for longer than three probes take, and reconnects whenever
+one is closed. Prints how often it connected."""
 
 AS_A_SIDECAR = f"--as=system:serviceaccount:{NAMESPACE}:gluster-sidecar"
 
 
 def since_ready(stack: Stack) -> dict[str, tuple[str, int]]:
-    """By storage pod, since when it is Ready, and how often its containers were started again."""
+    """Returns, for each storage pod, when it became Ready and how often its containers restarted."""
     found = {}
     for pod in json.loads(stack.kubectl("get", "pods", "-l", "role=gluster", "-o", "json"))["items"]:
         status = pod["status"]
@@ -94,7 +94,7 @@ def test_a_flood_of_connections_from_a_pod_harms_nobody(cluster: Stack, apps: An
     assert writer.errors() == []
 
 
-def test_who_has_the_sidecars_token_changes_nothing_of_others(cluster: Stack) -> None:
+def test_the_sidecars_token_cannot_change_foreign_objects(cluster: Stack) -> None:
     mine = ("create", "configmap", "mine", "--from-literal=a=b")
     cluster.kubectl(*mine)
     try:
@@ -134,7 +134,7 @@ def _patch_as_sidecar(stack: Stack, name: str, change: object) -> None:
 
 
 def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
-    """Neither by itself nor through a controller, not even for a user who may edit the namespace."""
+    """This holds directly and through a controller, even for a user who may edit the namespace."""
     cluster.kubectl("create", "role", "editor", "--verb=create,get,patch", "--resource=pods")
     cluster.kubectl("create", "rolebinding", "editor", "--role=editor", "--user=editor")
     run = ("run", "copy", "--image=gluster-stack:dev", "--dry-run=server")

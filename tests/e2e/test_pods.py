@@ -1,4 +1,4 @@
-"""Pods and their claims on real parts: what they share, and what they meet when things die."""
+"""Pods and their claims on real components: what they share, and what they see during failures."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def state_seen_on(stack: Stack, machine: int, name: str) -> int:
 
 
 def alive_on(stack: Stack, machine: int) -> list[str]:
-    """Processes of a machine besides its init, this look and what only waits to be reaped."""
+    """Returns a machine's processes, except init, zombies and this `ps`."""
     lines = on_machine(stack, machine, "ps -eo pid=,ppid=,stat=,args=").splitlines()
     words = [line.split(maxsplit=3) for line in lines]
     return [" ".join(w) for w in words if w[0] != "1" and w[2][0] != "Z" and "ps -eo" not in w[3]]
@@ -79,7 +79,7 @@ def test_pods_on_two_machines_read_what_the_other_wrote(cluster: Stack, apps: An
 
 
 def declare_claim(stack: Stack, namespace: str, name: str, **attributes: str) -> None:
-    """As docs/how-to/claim-folder.md has it."""
+    """Creates a volume and a claim as docs/how-to/claim-folder.md describes."""
     meta = {"name": f"{namespace}-{name}"}
     csi = {
         "driver": driver_name(NAMESPACE),
@@ -252,7 +252,7 @@ def told(stack: Stack, kind: str, name: str) -> set[str]:
 def test_pod_and_claim_are_told_what_happens_to_their_storage(
     cluster: Stack, apps: Any, machine: int
 ) -> None:
-    """With a claim of its own, for the same is told of a claim once in ten minutes."""
+    """Uses its own claim, because a claim gets the same Event only once in ten minutes."""
     declare_claim(cluster, NAMESPACE, "told")
     app = apps("told").write(machine=machine, claim="told").ready()
     app.writes_on()
@@ -275,7 +275,7 @@ def test_pod_and_claim_are_told_what_happens_to_their_storage(
 
 
 def test_a_client_needs_neither_api_nor_dns(cluster: Stack, apps: Any, machine: int) -> None:
-    """Once mounted it goes on, and even one that dies is replaced."""
+    """A mounted client keeps working, and is even replaced if it dies."""
     app = apps("apart").write(machine=machine).ready()
     app.writes_on()
     dns = cluster.lab.registry.get("coredns")
@@ -320,12 +320,12 @@ def test_a_member_that_moved_is_found_again(cluster: Stack, apps: Any, machine: 
     wait_for("both bricks have every write", lambda: cluster.whole() == 2)
 
 
-def test_the_kubelet_tells_what_df_tells(cluster: Stack, machine: int) -> None:
+def test_the_kubelets_volume_stats_match_df(cluster: Stack, machine: int) -> None:
     pod = cluster.app_pod()
     machine_name = f"kn{cluster.machine(pod)}"
 
     def told() -> list[int]:
-        """Bytes in all and bytes free, as the kubelet counts them each minute."""
+        """Returns total and free bytes, which the kubelet measures every minute."""
         text = cluster.kubectl("get", "--raw", f"/api/v1/nodes/{machine_name}/proxy/stats/summary")
         for one in json.loads(text)["pods"]:
             for volume in one.get("volume", ()):
@@ -343,14 +343,14 @@ def test_the_kubelet_tells_what_df_tells(cluster: Stack, machine: int) -> None:
 
 
 def test_a_machine_that_shuts_down_does_not_hang(cluster: Stack, apps: Any, machine: int) -> None:
-    """All its processes are asked to end at once, then made to, as an init does that knows no pods."""
+    """All processes get SIGTERM at once and then SIGKILL, as from an init that is unaware of pods."""
     app = apps("shut").write(machine=machine).ready()
     app.writes_on()
     written = app.written()
     node = cluster.lab.node(machine)
     init = node.init()
     assert init is not None
-    os.kill(init.pid, signal.SIGSTOP)  # nothing is started again
+    os.kill(init.pid, signal.SIGSTOP)  # so that it restarts nothing
     try:
         on_machine(cluster, machine, "kill -TERM -1")
         wait_for("its clients have ended", lambda: clients(cluster, machine) == [])
@@ -368,8 +368,8 @@ def test_a_machine_that_shuts_down_does_not_hang(cluster: Stack, apps: Any, mach
     assert int(again.shell(f"wc -l < {PLACE}/shut")) >= written
 
 
-def test_nothing_is_left_beneath(cluster: Stack, machine: int) -> None:
-    """The folders that targets were made of never held a file."""
+def test_no_file_is_left_beneath_the_mounts(cluster: Stack, machine: int) -> None:
+    """No file was ever written to the folders beneath the mounts."""
     found = on_machine(
         cluster, machine, "find /var/lib/kubelet/pods -xdev -path '*kubernetes.io~csi*/mount/*' | head"
     )

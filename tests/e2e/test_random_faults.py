@@ -12,7 +12,7 @@ pytestmark = pytest.mark.lab
 
 SECONDS = 75
 SEED = "97"
-"""Begins with the power of one copy and the network of another."""
+"""This seed starts by cutting the power of one copy and the network of another."""
 
 
 @pytest.mark.thorough

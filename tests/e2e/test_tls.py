@@ -49,7 +49,7 @@ def test_a_cluster_in_use_is_moved_to_tls(cluster: Stack) -> None:
 
 
 def test_the_authority_and_all_certificates_are_replaced(cluster: Stack) -> None:
-    """By the command of docs/security.md. The test shortens the waits by backdating the Secret."""
+    """Uses the command from docs/security.md. The test shortens the waits by backdating the Secret."""
 
     def backdate(turns: int) -> None:
         since = str(int(time.time()) - turns * TURN_SECONDS - 1)  # noqa: TID251

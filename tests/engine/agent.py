@@ -1,10 +1,9 @@
-"""A small scripted sidecar: what `up`, a shrink and a destroy wait for, without any glusterd.
+"""A small scripted sidecar without glusterd. It provides what `up`, a shrink and a destroy wait for.
 
-It does to Kubernetes' objects what the contract promises of the sidecars. Which nodes hold bricks stands in a
-file, in place of a volume: a test reads there which disks are needed. What the agent shall not do it reads
-from the names of files in a folder: `no-join`, `no-drain`, `no-release`, `no-settle`, `no-roll`. Pods, which
-no machine runs here, it calls ready, unless their image is one that cannot be pulled. Run inside the network
-namespace of the API server.
+It changes Kubernetes objects as the contract requires of the sidecars. Instead of a volume, a file lists the
+nodes that hold bricks, so tests can read which disks are needed. Files in a folder name the steps to skip:
+`no-join`, `no-drain`, `no-release`, `no-settle`, `no-roll`. No machine runs the pods, so the agent marks them
+ready unless their image cannot be pulled. Run it inside the network namespace of the API server.
 """
 
 from __future__ import annotations
@@ -29,18 +28,18 @@ from lab.waiting import looks
 
 READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
 WAITS: Final = "not yet"
-"""What it says where `up` waits."""
+"""The reason that the agent reports while `up` waits."""
 BAD_IMAGE: Final = "example.invalid/nope:1"
 VOLUME: Final = "volume.json"
-"""Beside the folder of refusals: numbers of the nodes that hold bricks."""
+"""A file next to the folder of refusals. It lists the nodes that hold bricks."""
 LOST: Final = "lost"
-"""Beside it too, and only if ever a disk of those was missing: which one."""
+"""Another file there. It exists only if the disk of such a node was ever missing, and names that disk."""
 GUARDED: Final = ("persistentvolumeclaims", "replicationcontrollers")
 Object = dict[str, Any]
 
 
 class Api:
-    """Of one namespace, with the certificates of a kubeconfig."""
+    """A client for one namespace that uses the certificates of a kubeconfig."""
 
     def __init__(self, kubeconfig: Path, namespace: str) -> None:
         document = json.loads(kubeconfig.read_text())
@@ -58,7 +57,7 @@ class Api:
         self._url = f"{self._server}/api/v1/namespaces/{namespace}"
 
     def list(self, kind: str, place: str = "") -> list[Object]:
-        """Raises OSError if the API server does not list them. `place`: where, if not in the namespace."""
+        """Lists objects, or raises OSError. `place` is the API path if they are outside the namespace."""
         answer = self._pool.request("GET", f"{self._at(place)}/{kind}", timeout=5)
         if answer.status != 200:
             raise OSError(f"{kind}: {answer.status}")
@@ -68,7 +67,7 @@ class Api:
         return self._server + place if place else self._url
 
     def patch(self, path: str, body: Object, place: str = "") -> Object:
-        """A merge patch; of an object that has gone or changed meanwhile, nothing."""
+        """Applies a merge patch. Returns an empty object if the target was deleted or changed meanwhile."""
         headers = {"Content-Type": "application/merge-patch+json"}
         url = f"{self._at(place)}/{path}?fieldManager={contract.FIELD_MANAGER}"
         answer = self._pool.request("PATCH", url, body=json.dumps(body), headers=headers, timeout=5)
@@ -87,7 +86,7 @@ class Api:
 class Agent:
     api: Api
     folder: Path
-    """Of what it shall not do."""
+    """The folder whose files name the steps to skip."""
     documents: dict[str, Object] = field(default_factory=dict)
     members: dict[int, Member] = field(default_factory=dict)
     plan: Plan | None = None
@@ -109,7 +108,7 @@ class Agent:
 
     @staticmethod
     def has_disk(node: int) -> bool:
-        """By any `diskPrefix`. True where the stack has its disks elsewhere."""
+        """Accepts any `diskPrefix`. Also returns True if the stack keeps its disks elsewhere."""
         disks = Path(os.environ["GLUSTER_LAB_DISKS"])
         return not disks.exists() or any(disks.rglob(f"*-node-{node}-disk.img"))
 
@@ -133,7 +132,7 @@ class Agent:
         self.settle()
 
     def observe(self) -> None:
-        """As the product reads them."""
+        """Reads the objects with the product's own parsers."""
         maps = self.api.list("configmaps")
         self.documents = {m["metadata"]["name"]: m for m in maps}
         self.members = {m.node: m for item in maps if (m := documents.member(item)) is not None}
@@ -150,7 +149,7 @@ class Agent:
         return set(self.members) - self.named if self.plan else set()
 
     def tear_down(self) -> bool:
-        """Whether every member is being deleted."""
+        """Releases the terminating members. Returns whether all members are terminating."""
         whole = all(member.terminating for member in self.members.values())
         if whole:
             for node in sorted({*self.guarded[GUARDED[0]], *self.guarded[GUARDED[1]]}):
@@ -166,14 +165,14 @@ class Agent:
         self.api.patch(f"configmaps/{contract.member_name(node)}", {**told, **rest})
 
     def hold(self, node: int, bricks: str | None) -> bool:
-        """Whether both objects are there to stay."""
+        """Annotates the node's claim and controller. Returns whether both exist and are not terminating."""
         annotations = {"metadata": {"annotations": {BRICKS_ANNOTATION: bricks}}}
         name = contract.controller_name(node)
         both = [self.api.patch(f"{kind}/{name}", annotations) for kind in GUARDED]
         return all(found and "deletionTimestamp" not in found["metadata"] for found in both)
 
     def free_volumes(self) -> None:
-        """As the sidecars do for a claim that was created again."""
+        """Makes a released volume available to its recreated claim, as the sidecars do."""
         waiting = [node for node, claim in self.guarded[GUARDED[0]].items() if claim.released]
         for volume in self.api.list("persistentvolumes", "/api/v1") if waiting else []:
             name, version = volume["metadata"]["name"], volume["metadata"]["resourceVersion"]
@@ -212,7 +211,7 @@ class Agent:
 
     @property
     def outdated(self) -> list[str]:
-        """Names of the pods of which their controllers would create others."""
+        """The names of the pods whose template differs from their controller's."""
         templates = {n: found.template for n, found in self.guarded[GUARDED[1]].items()}
         pods = [pod for item in self.pods if (pod := documents.pod(item)) is not None]
         old = [pod for pod in pods if pod.template != templates.get(pod.node, pod.template)]
@@ -252,7 +251,7 @@ def _is_bad(pod: Object) -> bool:
 
 
 def _member(number: int) -> Object:
-    """As the sidecars create it where somebody deleted it."""
+    """Returns a member object as the sidecars recreate it after a deletion."""
     labels = {contract.KIND_LABEL: str(Kind.MEMBER), contract.NODE_LABEL: str(number)}
     metadata = {
         "name": contract.member_name(number),
@@ -266,7 +265,7 @@ def main() -> None:
     kubeconfig, folder, namespace = Path(sys.argv[1]), Path(sys.argv[2]), sys.argv[3]
     agent = Agent(Api(kubeconfig, namespace), folder)
     for _ in looks():
-        # The API server may be away: a sidecar waits too.
+        # The API server may be down. A real sidecar retries too.
         with contextlib.suppress(urllib3.exceptions.HTTPError, OSError):
             agent.cycle()
 

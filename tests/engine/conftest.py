@@ -20,7 +20,7 @@ __all__ = ["installed", "plane", "programs"]
 def new_project(
     plane: ControlPlane, installed: tuple[Path, Path], tmp_path: Path
 ) -> Iterator[Callable[[], Project]]:
-    """Makes one in a namespace that no other has: what a test leaves is in nobody's way."""
+    """Creates each project in its own namespace, so that leftovers do not affect other tests."""
     with ExitStack() as stack:
 
         def make() -> Project:

@@ -1,8 +1,8 @@
-"""What sidecar and holder ask of Kubernetes, done by their own code under the stack's own grants.
+"""Makes the Kubernetes requests of the sidecar and the holder, with their own code and the stack's roles.
 
 Run inside the network namespace of a real API server: `python -m tests.engine.duties KUBECONFIG NAMESPACE`.
-First with the whole grants, then with each verb taken away once. Prints, as JSON, the duties that failed:
-`{"": [...], "sidecar: pods list": [...], ...}`.
+It runs first with all grants, then once without each verb. Prints the failed duties as JSON: `{"sidecar:
+all": [...], "sidecar: pods list": [...], ...}`.
 """
 
 from __future__ import annotations
@@ -44,16 +44,16 @@ GRANTS: dict[str, tuple[str, Grant]] = {
     "sidecar": (access.NAME, access.RULES),
     "holder": (driver.HOLDER, driver.RULES),
 }
-"""Of whom: the account's name and what it may do."""
+"""The service account and the rules of each component."""
 NAMES = access.only(Settings().cluster_name)
 _POD = {"containers": [{"name": "c", "image": "none"}]}
 SECONDS = 20
-"""For what must come at last; only a test that fails takes as long."""
+"""The timeout for expected events. Only a failing test waits this long."""
 
 
 @dataclass(frozen=True)
 class Site:
-    """One namespace, seen by its administrator and by an account of the stack's."""
+    """One namespace, accessed by its administrator and by one of the stack's service accounts."""
 
     admin: Api
     api: Api
@@ -80,7 +80,7 @@ class Site:
 
 
 def account(admin: Api, context: ssl.SSLContext, server: str, namespace: str, name: str) -> Api:
-    """The API as the account calls it, by a token as the kubelet would put into its pod."""
+    """Creates a service account and returns a client that uses its token, as a pod would."""
     admin.create(f"/api/v1/namespaces/{namespace}/serviceaccounts", {"metadata": {"name": name}})
     path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token"
     token = admin.create(path, {"spec": {"expirationSeconds": 3600}})["status"]["token"]
@@ -93,7 +93,7 @@ def account(admin: Api, context: ssl.SSLContext, server: str, namespace: str, na
 
 
 def follows(mirror: Mirror, changed: threading.Event, change: Callable[[], object], key: str) -> None:
-    """A change made by another comes through the watch, and not by a list after the watch was refused."""
+    """Checks that another client's change arrives through the watch, not by a list after a denied watch."""
     mirror.start()
     try:
         made = False
@@ -210,7 +210,7 @@ def the_clients_addresses(site: Site) -> None:
 
 
 def an_event(site: Site) -> None:
-    """Telling never fails by itself: whether it is there is asked."""
+    """Posting an Event never raises, so this checks that the Event exists."""
     reason = f"Rule{secrets.token_hex(4)}"
     about = {"kind": "ConfigMap", "metadata": {"name": contract.STATUS_NAME}}
     outbox = Outbox(site.api, "pod")
@@ -225,7 +225,7 @@ def an_event(site: Site) -> None:
 
 
 def names_follow(site: Site, which: str, path: str, key: str, change: Callable[[], object]) -> None:
-    """Of the two lists that the holder keeps, the one at `path`."""
+    """Checks the watch on `path`, one of the two lists that the holder mirrors."""
     changed = threading.Event()
     names, _ = hold._names(site.settings, site.api, changed)
     mirror: Mirror = getattr(names, which).__self__
@@ -265,7 +265,7 @@ DUTIES: dict[str, Sequence[Callable[[Site], None]]] = {
 }
 
 
-# --- what is there before
+# --- setup
 
 
 def _pod(site: Site, labels: dict[str, str]) -> str:
@@ -275,7 +275,7 @@ def _pod(site: Site, labels: dict[str, str]) -> str:
 
 
 def _map(site: Site, name: str, kind: Kind, node: int | None = None) -> str:
-    """A ConfigMap of ours; there already is as good."""
+    """Creates one of our ConfigMaps unless it exists."""
     meta: Object = {"name": name, "labels": {contract.KIND_LABEL: str(kind)}}
     if node:
         meta["finalizers"] = [contract.DRAIN_FINALIZER]
@@ -293,7 +293,7 @@ def _make(admin: Api, collection: str, body: Object) -> None:
 
 
 def _delete(admin: Api, path: str) -> None:
-    """With its finalizers, if it is there."""
+    """Removes the finalizers and deletes the object, if it exists."""
     try:
         admin.merge(path, {"metadata": {"finalizers": None}})
         admin.delete(path, {})
@@ -303,7 +303,7 @@ def _delete(admin: Api, path: str) -> None:
 
 
 def prepare(site: Site) -> None:
-    """Everything as the stack declares it, whatever the last round left."""
+    """Resets the objects to what the stack declares, whatever the last round left."""
     _map(site, contract.STATUS_NAME, Kind.STATUS)
     _delete(site.admin, f"{site.core}/configmaps/{contract.member_name(1)}")
     _map(site, contract.member_name(1), Kind.MEMBER, 1)
@@ -340,7 +340,7 @@ def without(grant: Grant, kind: str, verb: str) -> Grant:
 
 @contextmanager
 def lacking(site: Site, who: str, kind: str, verb: str) -> Iterator[None]:
-    """For a while `who` may not `verb` what is of `kind`."""
+    """Revokes `verb` on `kind` from `who` during the block."""
     name, grant = GRANTS[who]
     path = f"{roles(site.namespace)}/{name}"
     site.admin.merge(path, body(name, without(grant, kind, verb)))
@@ -351,7 +351,7 @@ def lacking(site: Site, who: str, kind: str, verb: str) -> Iterator[None]:
 
 
 def _until(site: Site, who: str, kind: str, verb: str, *, allowed: bool) -> None:
-    """The API server learns of a role a moment later."""
+    """Waits until a role change takes effect in the API server."""
     name, grant = GRANTS[who]
     group = next(g for g, k, _ in grant if k == kind)
     wanted = {"namespace": site.namespace, "verb": verb, "group": group, "resource": kind}

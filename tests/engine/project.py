@@ -25,8 +25,8 @@ PROJECT, ZONE = "gluster-lab", "us-central1-b"
 
 @dataclass
 class Project(Bench):
-    """One stack of the product in a namespace of its own. It has the defaults on small disks, but for
-    the sample app and the protection."""
+    """One stack of the product in its own namespace. It uses the defaults, except that disks are small and
+    unprotected and the sample app is on."""
 
     namespace: str = "default"
 
@@ -54,7 +54,7 @@ class Project(Bench):
 
     @contextmanager
     def refused(self, what: str) -> Iterator[None]:
-        """`no-drain` or `no-join`, for a while."""
+        """Makes the agent skip a step during the block, for example with `no-drain` or `no-join`."""
         (self.refusals / what).touch()
         try:
             yield
@@ -76,7 +76,7 @@ class Project(Bench):
             process.wait(30)
 
     def configure(self, **config: object) -> None:
-        """Written as `pulumi config set` leaves them; a command for each would take a second."""
+        """Writes the settings file directly, because each `pulumi config set` would take a second."""
         file = self.folder / "Pulumi.dev.yaml"
         saved: dict[str, Any] = yaml.safe_load(file.read_text()) if file.exists() else {}
         for key, value in config.items():
@@ -84,7 +84,7 @@ class Project(Bench):
         file.write_text(yaml.safe_dump(saved))
 
     def add_kubectl(self) -> None:
-        """On the program's PATH, as people have one."""
+        """Puts a `kubectl` on the program's PATH, as users have."""
         assert self.plane
         tools = self.folder / "tools"
         tools.mkdir()
@@ -94,11 +94,11 @@ class Project(Bench):
         self.variables["PATH"] = f"{tools}:{self.env['PATH']}"
 
     def go(self, *argv: str) -> Done:
-        """`pulumi up` as an impatient person runs it."""
+        """Runs `pulumi up` without a preview."""
         return self.run("up", "--skip-preview", *argv)
 
     def cancel(self) -> None:
-        """The way out after `kill -9`, as docs/how-to/pulumi-killed.md has it."""
+        """Recovers from `kill -9` as docs/how-to/pulumi-killed.md describes."""
         done = self.run("cancel", "--yes")
         if "failed to load checkpoint: EOF" in done.text:
             (self.folder / "state/.pulumi/stacks/gluster-stack/dev.json.attrs").unlink()
@@ -127,7 +127,7 @@ class Project(Bench):
         return whole
 
     def forget(self, kind: str) -> int:
-        """Takes the records of all resources whose type begins so out of the state; how many."""
+        """Removes all resources whose type starts with `kind` from the state, and returns their number."""
         saved = json.loads(self.run("stack", "export").ok().text)
         held = saved["deployment"]["resources"]
         saved["deployment"]["resources"] = kept = [r for r in held if not r["type"].startswith(kind)]
@@ -142,8 +142,8 @@ class Project(Bench):
         return len(held) - len(kept)
 
     def everything(self) -> dict[str, str]:
-        """What is there: identities of objects and of disks, by name. The same before and after means
-        that nothing was made, deleted or made anew."""
+        """Returns the identities of objects and disks, by name. Equal results before and after mean that
+        nothing was created, deleted or recreated."""
         assert self.plane
         path = (
             "{range .items[*]}{.kind}/{.metadata.name} {.metadata.uid} {.metadata.deletionTimestamp}\n{end}"
@@ -154,11 +154,11 @@ class Project(Bench):
         return {**found, **self.disks()}
 
     def has_gone(self) -> None:
-        """Asserts that nothing is there any more. A controller may make one more pod before it hears that
-        it was deleted; the garbage collector deletes that a moment later."""
+        """Asserts that nothing is left. A controller may create one more pod before it sees its own deletion;
+        the garbage collector deletes that pod a moment later."""
         assert not [name for name in self.everything() if not name.startswith("Pod/")]
         wait_for("the last pod has gone", lambda: not self.everything())
 
     def disks(self) -> dict[str, str]:
-        """Which file each disk is."""
+        """Returns the inode of each disk's file, by disk name."""
         return {f.stem: str(f.stat().st_ino) for f in (self.folder / "disks").rglob("*.img")}

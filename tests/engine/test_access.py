@@ -46,10 +46,10 @@ NEEDED = {
     "holder: endpointslices list": ["who_serves_the_volume"],
     "holder: endpointslices watch": ["who_serves_the_volume"],
 }
-"""Which verb is taken away, and what is refused then. `?`: it fails without a word, by design."""
+"""For each revoked verb, the duties that then fail. `?` marks one that fails silently, by design."""
 
 
-def test_without_any_one_verb_something_named_is_refused(plane: ControlPlane) -> None:
+def test_every_granted_verb_is_needed(plane: ControlPlane) -> None:
     plane.kubectl("create", "namespace", "duties")
     command = plane.inside(
         *(sys.executable, "-m", "tests.engine.duties", str(plane.kubeconfig), "duties"),

@@ -1,4 +1,4 @@
-"""The API server is away before and during a preview, an `up` and a destroy: nothing is lost by it."""
+"""The API server is down before and during a preview, an `up` and a destroy. Nothing is lost."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_what_begins_without_an_api_server_fails_clearly_and_goes_on_later(two: 
     before = two.everything()
     with two.plane.api_away():
         two.run("preview").failed(AWAY)
-        # As Pulumi's provider has it: a preview that does not refresh asks the state alone.
+        # Without a refresh, Pulumi's provider previews from the state alone.
         assert two.steps("--refresh=false") == {}
         two.configure(nodeCount=4)
         planned = two.steps("--refresh=false")
@@ -48,7 +48,7 @@ def test_what_begins_without_an_api_server_fails_clearly_and_goes_on_later(two: 
 
 
 def waits(process: Popen[str]) -> None:
-    """Returns when the `up` waits until the plan holds."""
+    """Returns once the `up` waits for the plan to settle."""
     assert process.stdout
     assert any("Waiting for {.data.settled}" in line for line in process.stdout)
 

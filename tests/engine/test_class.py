@@ -36,7 +36,7 @@ def claims(project: Project) -> dict[str, dict[str, Any]]:
 
 
 def provide(project: Project) -> None:
-    """A volume for every claim that waits for one."""
+    """Creates a volume for every pending claim."""
     assert project.plane
     for name, claim in claims(project).items():
         if claim["status"]["phase"] != "Pending":
@@ -73,7 +73,7 @@ def test_a_cluster_lives_on_disks_of_a_class(project: Project) -> None:
     provide(project)
     project.unchanged("--refresh")
 
-    # A disk is lost with its machine, as docs/kubernetes.md has it.
+    # A disk is lost with its machine. These are the steps from docs/kubernetes.md.
     lost = ("pvc", "gluster-2", "-n", project.namespace)
     with pytest.raises(AssertionError, match="may hold data"):
         plane.kubectl("delete", *lost)

@@ -1,4 +1,4 @@
-"""A preview of a shrink tells what it costs, from objects of a real API server."""
+"""The preview of a shrink reports its cost, from the objects of a real API server."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ GIB = 1 << 30
 
 
 def report(project: Project, name: str, data: dict[str, str]) -> None:
-    """As the sidecars do; the scripted one has no disks to measure."""
+    """Writes a report as the sidecars do. The scripted sidecar has no disks to measure."""
     assert project.plane
     patch = json.dumps({"data": data})
     project.plane.kubectl("patch", "configmap", name, "-n", project.namespace, "--type=merge", "-p", patch)

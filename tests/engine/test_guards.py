@@ -1,4 +1,4 @@
-"""What must not happen to a disk by a changed setting or a mistaken command, with any of the flags."""
+"""No changed setting or mistaken command may harm a disk, whatever the flags."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ OTHER = {
     "diskPrefix": "files",
     "fileSystem": "xfs",
 }
-"""None is the default, and each is kept from the first `up` on."""
+"""Non-default values for the settings that the first `up` fixes, and a `nodeCount` that fits them."""
 
 
-def test_what_a_cluster_was_made_with_stays(project: Project) -> None:
+def test_immutable_settings_cannot_be_changed(project: Project) -> None:
     project.configure(sampleApp=False)
     project.go().ok()
     before = project.everything()
@@ -76,7 +76,7 @@ def test_disks_grow_through_their_claims_and_never_shrink(project: Project) -> N
 
 @pytest.mark.thorough
 def test_where_disks_are_protected_nothing_is_deleted(project: Project) -> None:
-    """A shrink and a destroy, with all that could be typed; and the way that is documented."""
+    """Tries a shrink and a destroy with each flag, then follows the documented procedure."""
     project.configure(nodeCount=4, protectDisks=True, snapshotHours=6)
     project.go().ok()
     project.configure(snapshotDays=3)

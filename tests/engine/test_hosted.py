@@ -1,7 +1,7 @@
-"""`GlusterCluster` constructed through Pulumi's component host, as a program in another language does it.
+"""Constructs `GlusterCluster` through Pulumi's component host, as a program in another language does.
 
-The program is Python, for no other language's host can be had here; but it knows the component by its
-token and its schema alone, and imports nothing of it.
+The program is Python because no other language host is available here. It knows only the component's token
+and schema, and imports none of its code.
 """
 
 from __future__ import annotations

@@ -40,7 +40,7 @@ def four(project: Project) -> Project:
 
 
 def field(project: Project, name: str, path: str) -> str:
-    """Of a ConfigMap; empty if it is not there."""
+    """Returns a field of a ConfigMap, or an empty string if it is missing."""
     assert project.plane
     path = f"jsonpath={{{path}}}"
     command = ("get", "configmap", name, "-n", project.namespace, "-o", path, "--ignore-not-found")
@@ -48,12 +48,12 @@ def field(project: Project, name: str, path: str) -> str:
 
 
 def draining(project: Project) -> bool:
-    """`up` has changed the plan and waits until it holds."""
+    """`up` has changed the plan and waits for it to settle."""
     return field(project, "gluster-plan", ".data.nodes") == "1,2"
 
 
 def deleting(project: Project) -> bool:
-    """The plan holds, and `up` waits for the end of the members."""
+    """The plan is settled, and `up` waits for the deletion of the members."""
     return all(field(project, f"gluster-member-{n}", ".metadata.deletionTimestamp") for n in (3, 4))
 
 
@@ -66,7 +66,7 @@ def nothing_lost(project: Project) -> None:
 def interrupted(
     project: Project, interrupt: Interrupt, *argv: str, where: Callable[[Project], bool] = draining
 ) -> None:
-    """Begins what drains nodes 3 and 4, and ends it `where` it waits."""
+    """Starts a command that drains nodes 3 and 4, and interrupts it once `where` is true."""
     with project.start(*argv, "--skip-preview") as process:
         wait_for(where.__name__, lambda: where(project))
         assert process.stdout
@@ -88,7 +88,7 @@ def test_a_shrink_cut_short_deletes_nothing_and_is_taken_up_again(
     with four.refused("no-drain"):
         interrupted(four, interrupt, "up")
         nothing_lost(four)
-        # The next one waits for the drain as well, whatever it is told.
+        # The next `up` also waits for the drain, whatever its flags.
         interrupted(four, interrupt, "up", *next_up)
         nothing_lost(four)
     with four.refused("no-release"):
@@ -104,7 +104,7 @@ def test_a_shrink_cut_short_deletes_nothing_and_is_taken_up_again(
 
 
 @pytest.mark.thorough
-def test_who_changes_their_mind_midway_keeps_the_nodes(four: Project) -> None:
+def test_reverting_a_shrink_midway_keeps_the_nodes(four: Project) -> None:
     before = four.everything()
     four.configure(nodeCount=2)
     with four.refused("no-drain"):
@@ -121,7 +121,7 @@ def test_who_changes_their_mind_midway_keeps_the_nodes(four: Project) -> None:
         four.go().ok()
     nothing_lost(four)
     four.unchanged()
-    # Their members are those that were to be deleted, and guard them as before.
+    # The member objects are still terminating, and still protect their nodes.
     assert deleting(four)
     four.configure(nodeCount=2)
     with four.refused("no-drain"):
@@ -132,8 +132,7 @@ def test_who_changes_their_mind_midway_keeps_the_nodes(four: Project) -> None:
 
 
 def take_over(project: Project) -> None:
-    """What a killed Pulumi was making is there without its knowledge; as docs/how-to/pulumi-killed.md
-    says."""
+    """Adopts objects that a killed Pulumi created but did not record (docs/how-to/pulumi-killed.md)."""
     project.go().failed("already exists")
     project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"] = "true"
     project.go().ok()
@@ -144,7 +143,7 @@ def take_over(project: Project) -> None:
 @pytest.mark.parametrize("interrupt", [press_ctrl_c, kill])
 def test_a_first_up_cut_short_is_taken_up_again(project: Project, interrupt: Interrupt) -> None:
     project.configure(nodeCount=2, sampleApp=False)
-    # What `up` waits for is said in the sidecar's own words.
+    # `up` quotes the sidecar's reason for the wait.
     waits = f'(found "{WAITS}")'
     with project.refused("no-join"), project.start("up", "--skip-preview") as process:
         assert process.stdout
@@ -161,7 +160,7 @@ def test_a_first_up_cut_short_is_taken_up_again(project: Project, interrupt: Int
 
 @pytest.mark.thorough
 def test_every_object_that_pulumi_does_not_know_it_made_is_taken_over_as_it_is(project: Project) -> None:
-    """A Pulumi that is killed may have made any of them, without its record."""
+    """A killed Pulumi may have created any of them without recording it."""
     project.configure(nodeCount=2)
     project.go().ok()
     before = project.everything()
@@ -176,9 +175,9 @@ DELETING = re.compile(r"^ - .* (gluster-\S+) deleting")
 
 
 def interrupted_once(project: Project, interrupt: Interrupt, known: set[str], *flags: str) -> Done:
-    """An `up` that is ended as soon as it deletes something whose name is not among `known`.
+    """Runs an `up` and interrupts it as soon as it deletes a resource that is not in `known`.
 
-    One step at a time: else its neighbours would be deleted beside it, uninterrupted.
+    It runs one step at a time. Otherwise other resources would be deleted in parallel, uninterrupted.
     """
     with project.start("up", "--skip-preview", "--parallel", "1", *flags) as process:
         assert process.stdout
@@ -196,7 +195,7 @@ def interrupted_once(project: Project, interrupt: Interrupt, known: set[str], *f
 
 
 def in_order(project: Project) -> None:
-    """Of each node all that its member depends on is there while the member is, and so on to the disk."""
+    """Asserts that each node's resources are deleted in order: member, controller, claim, disk."""
     there = project.everything()
     for n in (1, 2, 3, 4):
         chain = (
@@ -212,7 +211,7 @@ def in_order(project: Project) -> None:
 
 @pytest.mark.thorough
 def test_a_shrink_interrupted_at_every_resource_goes_on_where_it_was(four: Project) -> None:
-    """By Ctrl-C and by `kill -9` in turn, and with what people add to the next `up`."""
+    """Alternates between Ctrl-C and `kill -9`, with the flags that users add to the next `up`."""
     four.configure(nodeCount=2)
     known: set[str] = set()
     turns = itertools.cycle([(press_ctrl_c, ()), (kill, ("--refresh",)), (kill, ()), (press_ctrl_c, FLAGS)])

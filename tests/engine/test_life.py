@@ -96,8 +96,8 @@ def test_the_api_server_knows_every_field_that_is_written(project: Project) -> N
 
 
 @pytest.mark.thorough
-def test_a_disk_that_is_lost_is_made_anew_and_nothing_else_is(project: Project) -> None:
-    """The documented way to give a node a new disk, too: delete it at Google, then `up`."""
+def test_only_the_lost_disk_is_recreated(project: Project) -> None:
+    """This is also the documented way to give a node a new disk: delete it at Google, then run `up`."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     before = project.everything()
@@ -114,8 +114,8 @@ def test_a_disk_that_is_lost_is_made_anew_and_nothing_else_is(project: Project) 
 
 @pytest.mark.thorough
 def test_disks_restored_from_their_snapshots_are_kept(project: Project) -> None:
-    """Made anew at Google under their names, as docs/how-to/snapshots.md says: the same files here, for the
-    stand-in has no snapshots, but described as Google describes such disks."""
+    """docs/how-to/snapshots.md recreates the disks under their old names. The stand-in has no snapshots, so
+    the test keeps the files and gives them the metadata of restored disks."""
     project.configure(nodeCount=2, sampleApp=False, snapshotHours=6)
     project.go().ok()
     before = project.disks()

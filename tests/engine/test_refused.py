@@ -1,5 +1,5 @@
-"""What holds data is not deleted, whatever Pulumi believes and whoever asks; one more plain `up` settles
-it."""
+"""Resources that hold data are never deleted, whatever Pulumi's state contains and whoever asks. One more
+plain `up` settles the stack."""
 
 from __future__ import annotations
 
@@ -32,8 +32,7 @@ def volume(project: Project) -> list[int]:
 
 
 def holds(project: Project, count: int) -> None:
-    """The stack is that of `count` nodes, with all that belongs to it and nothing else, and no disk was
-    ever lost."""
+    """Asserts that the stack has exactly the resources of `count` nodes, and that no disk was ever lost."""
     nodes = list(range(1, count + 1))
     assert not (project.folder / LOST).exists(), (project.folder / LOST).read_text()
     project.unchanged()
@@ -62,7 +61,7 @@ def test_kubernetes_refuses_to_delete_a_controller_or_a_claim_of_a_node_that_hol
     refused(four, "delete", "rc", "gluster-3", "--cascade=foreground", "--wait=false")
     assert four.everything() == before
     assert four.plane
-    # The way out that the refusal names, for a cluster of which no sidecar lives.
+    # The error names a workaround for a cluster in which no sidecar runs.
     with pytest.raises(AssertionError) as refusal:
         four.plane.kubectl("delete", "pvc", "gluster-3", "-n", four.namespace)
     command = str(refusal.value).rpartition("If no sidecar lives to release it: kubectl ")[2].split("\n")[0]
@@ -104,8 +103,8 @@ def test_a_state_that_knows_nothing_of_the_members_deletes_nothing_that_is_neede
     urn = urn_of(four, "::gluster-member-3")
     four.run("state", "delete", urn, "--target-dependents", "--yes").ok()
     four.configure(nodeCount=2)
-    # The engine deletes nothing before everything else has succeeded, unless it is told to go on: then it
-    # waits for the end of a member that the plan, which it could not write, still names.
+    # The engine deletes only after everything else has succeeded. With `--continue-on-error` it waits for the
+    # deletion of a member that is still in the plan, because it could not update the plan.
     before = four.disks()
     process = four.start("up", "--skip-preview", "--continue-on-error")
     assert process.stdout
@@ -133,7 +132,7 @@ def test_an_old_checkpoint_deletes_nothing_that_is_needed(project: Project) -> N
     project.run("stack", "import", "--file", str(old)).ok()
     project.go().failed("already exists")
     assert project.everything() == before
-    # With its own settings nodes 3 and 4 are drained, and stay: Pulumi does not know them.
+    # The old settings drain nodes 3 and 4. They remain, because Pulumi does not know them.
     project.configure(nodeCount=2)
     project.go().ok()
     assert volume(project) == [1, 2]
@@ -146,8 +145,7 @@ def test_an_old_checkpoint_deletes_nothing_that_is_needed(project: Project) -> N
 
 @pytest.mark.thorough
 def test_growth_and_a_bad_option_killed_in_the_wait_and_taken_back(project: Project) -> None:
-    """Case 1: Pulumi's state had the plan's old words and the API the new ones; a plain `up` deleted two
-    disks."""
+    """Case 1: Pulumi's state had the old plan and the API the new one. A plain `up` deleted two disks."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     project.configure(nodeCount=4, volumeOptions={"performance.cache-size": "banana"})

@@ -1,7 +1,7 @@
-"""A state file of the first release: whatever is renamed later, no resource of it is made anew.
+"""No later rename may recreate a resource in a state file of the first release.
 
-Before the first release, and never after it, `RECORD_FIRST_RELEASE=1 pytest tests/engine/test_release.py`
-writes the file anew.
+`RECORD_FIRST_RELEASE=1 pytest tests/engine/test_release.py` rewrites the file. Never run it after the first
+release.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ def test_the_state_of_the_first_release_is_taken_over(project: Project) -> None:
     assert len(held) > 40
     (first,) = [r for r in held if r["urn"].endswith("::gluster-foundation")]
     project.configure(**SETTINGS, namespace=first["inputs"]["data"]["namespace"])
-    # The objects of that release are nowhere: a preview that finds no cluster asks the state alone.
+    # That release's objects do not exist here. Without a cluster, a preview uses only the state.
     project.variables["KUBECONFIG"] = "/nowhere/kubeconfig"
     project.run("stack", "import", "--file", str(state)).ok()
     planned = project.steps("--refresh=false")
-    # It was a pod of its own, and is a Deployment now.
+    # The sample app was a bare pod, and is now a Deployment.
     assert planned.pop("delete") == [SAMPLE_APP]
     planned["create"].remove(SAMPLE_APP)
     assert not planned.keys() - {"create", "update"}, planned

@@ -1,9 +1,9 @@
-"""`up` ended by Ctrl-C and by `kill -9` after each of its events; then the settings are kept or taken back.
+"""Stops `up` with Ctrl-C and with `kill -9` after each of its events, then keeps or reverts the settings.
 
-Each case goes on with the stack that the case before has left, so what accumulates is tested too.
-`STORM_ROUNDS=all` ends it after every event of every scenario by both; a number takes as many of these,
-evenly spread. `make test` takes one: `kill -9` early in a shrink. `STORM_ONLY=12,40` takes those of these
-numbers. `STORM_LANES` stacks share them (`-n` as many). What the next `up` is told is drawn.
+Each case continues with the stack of the previous case, so accumulated state is tested too.
+`STORM_ROUNDS=all` runs every scenario with every event and both signals; a number runs that many cases,
+evenly spaced. `make test` runs one: `kill -9` early in a shrink. `STORM_ONLY=12,40` selects cases by number.
+`STORM_LANES` stacks share the cases (pass the same number to `-n`). The flags of the next `up` are random.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ LANES: Final = int(os.environ.get("STORM_LANES", "1"))
 
 
 def chosen() -> list[int]:
-    """Which of the cases this run takes."""
+    """Returns the numbers of the cases to run."""
     if only := os.environ.get("STORM_ONLY"):
         return [int(word) for word in only.split(",")]
     rounds = os.environ.get("STORM_ROUNDS", "1")
@@ -62,10 +62,9 @@ def chosen() -> list[int]:
 
 
 def free_volumes(project: Project) -> bool:
-    """As docs/how-to/pulumi-killed.md says, where a deleted volume waits for a claim that Pulumi does not
-    know it made.
+    """Deletes the claims that Pulumi did not record and that block the deletion of a volume.
 
-    Whether there was such a claim.
+    Follows docs/how-to/pulumi-killed.md. Returns whether there was such a claim.
     """
     assert project.plane
     listed = json.loads(project.plane.kubectl("get", "persistentvolumes", "-o", "json"))["items"]
@@ -80,7 +79,7 @@ def free_volumes(project: Project) -> bool:
 
 
 def patient(project: Project, *flags: str) -> Done:
-    """An `up`; one that refreshes nothing may wait for what nobody does, and is ended by Ctrl-C."""
+    """Runs an `up`. Without a refresh it may wait forever, and then gets a Ctrl-C."""
     with project.start("up", "--skip-preview", *flags) as process:
         try:
             text, _ = process.communicate(timeout=60)
@@ -96,7 +95,7 @@ def patient(project: Project, *flags: str) -> Done:
 
 
 def ended_after(project: Project, events: int, number: signal.Signals) -> str:
-    """What an `up` still said that was ended after so many events."""
+    """Signals an `up` after `events` events, and returns its remaining output."""
     with project.start("up", "--skip-preview") as process:
         assert process.stdout
         told = (
@@ -112,14 +111,14 @@ def ended_after(project: Project, events: int, number: signal.Signals) -> str:
 
 
 def delete_disks(project: Project, names: Iterable[str]) -> None:
-    """By hand, as docs/how-to/pulumi-killed.md says."""
+    """Deletes disks by hand, as docs/how-to/pulumi-killed.md describes."""
     for name in names:
         for file in (project.folder / "disks").rglob(f"{name}.*"):
             file.unlink()
 
 
 def unknown_disks(project: Project) -> set[str]:
-    """Created by a Pulumi that was killed before it knew. Without data, or this raises AssertionError."""
+    """Returns the disks that a killed Pulumi did not record. Raises AssertionError if one holds data."""
     resources = project.saved()["checkpoint"]["latest"]["resources"]
     known = {r["outputs"]["name"] for r in resources if r["type"] == "gcp:compute/disk:Disk"}
     unknown = set(project.disks()) - known
@@ -128,19 +127,19 @@ def unknown_disks(project: Project) -> set[str]:
 
 
 def settle(project: Project, flags: tuple[str, ...], blank: set[str]) -> None:
-    """What a person does next, as docs/how-to/pulumi-killed.md says. `blank`: its `unknown_disks`."""
+    """Recovers as docs/how-to/pulumi-killed.md describes. `blank` is the result of `unknown_disks`."""
     done = patient(project, *flags)
     if done.status and "disks/" in done.text and "already exists" in done.text:
         delete_disks(project, blank)
         done = project.go()
     if done.status and "already exists" in done.text:
         take_over(project)
-    if done.status or flags:  # one that looked at nothing believed an old state
+    if done.status or flags:  # an `up` without a refresh relied on stale state
         project.go().ok()
 
 
 def run(project: Project, case: int, at: dict[str, Any]) -> dict[str, Any]:
-    """One case, on a stack that is settled with the settings `at`; those that it ends with."""
+    """Runs one case on a stack that is settled with the settings `at`. Returns the final settings."""
     name, number, events = CASES[case]
     before = at | {"nodeCount": SCENARIOS[name][0]}
     if before != at:
@@ -162,7 +161,7 @@ def run(project: Project, case: int, at: dict[str, Any]) -> dict[str, Any]:
     final = before if back else after
     project.configure(**final)
     settle(project, flags, blank)
-    delete_disks(project, blank & unknown_disks(project))  # after settings taken back no `up` names them
+    delete_disks(project, blank & unknown_disks(project))  # after a revert, no `up` mentions them
     assert not unknown_disks(project)
     holds(project, final["nodeCount"])
     return final
@@ -179,7 +178,7 @@ def test_an_up_ended_after_any_event_costs_nothing_and_the_next_settles_it(
             project, at = new_project(), START
             project.configure(sampleApp=False, **at)
             project.go().ok()
-        # The next that starts where the last has ended, if there is one.
+        # Prefer a case that starts where the last one ended.
         case = next((c for c in left if SCENARIOS[CASES[c][0]][0] == at["nodeCount"]), left[0])
         left.remove(case)
         try:

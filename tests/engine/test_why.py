@@ -1,4 +1,4 @@
-"""An `up` that waits for a pod says why, beside the node that the pod belongs to."""
+"""An `up` that waits for a pod reports the reason on the node that the pod belongs to."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ WHY = "dial tcp: lookup example.invalid: no such host"
 
 
 def equip(project: Project) -> None:
-    """With a `kubectl`, and less patience."""
+    """Gives the project a `kubectl` and a shorter polling interval."""
     project.add_kubectl()
     main = project.folder / "__main__.py"
     patient, impatient = "config.kube_context)\nfor ", "config.kube_context, every=1)\nfor "
@@ -38,7 +38,7 @@ def left(project: Project) -> list[str]:
 
 
 def refuse(project: Project, pod: str) -> None:
-    """As the machine's kubelet does, of which there is none here."""
+    """Reports a failed image pull, as a kubelet would. No kubelet runs here."""
     assert project.plane
     statuses = [{**container(waits("ErrImagePull", WHY)), "image": BAD_IMAGE, "imageID": ""}]
     patch = {"status": {"phase": "Pending", "containerStatuses": statuses}}

@@ -1,4 +1,4 @@
-"""Reads from a pool's API server. Tests that wait ask all the time, and a `kubectl` for each question took a
+"""Reads from a pool's API server. Waiting tests poll constantly, and one `kubectl` process per request used a
 quarter of the machine."""
 
 from __future__ import annotations

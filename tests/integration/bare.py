@@ -1,4 +1,4 @@
-"""Pools of real glusterd without sidecars and without Kubernetes: who asks for one gives the commands."""
+"""Pools of real glusterd without sidecars and without Kubernetes. The test runs the commands itself."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ SPOKEN = (
     f"until test -e {UNCLEAN_FILE}; do sleep 0.1; done; cat {KNOWN_FILE} > {START_FILE}.new ||"
     f' echo "{{\\"uuid\\": null}}" > {START_FILE}.new; mv {START_FILE}.new {START_FILE}'
 )
-"""Stands in for a sidecar that waits for no other copy: tells the daemon that glusterd may start, and what a
-blank disk gets back, where `KNOWN_FILE` says so."""
+"""Stands in for a sidecar that waits for no other copy. It lets the daemon start glusterd, and passes on the
+identity for a blank disk if `KNOWN_FILE` exists."""
 
 HOSTS = LOCAL_HOSTS + "".join(f"{address(node)} {host(node)}\n" for node in range(1, 7))
-"""What the sidecars would write."""
+"""The hosts file that the sidecars would write."""
 
 
 @contextmanager
 def bare(folder: Path, *nodes: int, rootfs: Path | None = None, file_system: str = "ext4") -> Iterator[Pool]:
-    """A pool in which these machines have power and a glusterd, strangers to each other; gone at the end.
+    """Yields a pool in which these machines run glusterd but are not peers, and removes it afterwards.
 
-    `rootfs`: in the place of the product's image. Raises LabError.
+    `rootfs` replaces the product's image. Raises LabError.
     """
     with unstarted(folder, sidecar=SPOKEN, hosts=HOSTS, rootfs=rootfs, file_system=file_system) as pool:
         pool.start_network()
@@ -66,7 +66,7 @@ def start_volume(
     folders: Iterable[str] = ("brick",),
     options: Mapping[str, str] = COMMON,
 ) -> None:
-    """Creates and starts it: a set for each of the folders, with a copy on each of these nodes."""
+    """Creates and starts a volume with one replica set per folder and a copy on each of these nodes."""
     bricks = [f"{host(node)}:/data/{folder}" for folder in folders for node in nodes]
     pool.gluster(nodes[0], "volume", "create", name, "replica", str(len(nodes)), *bricks, "force")
     for option in options.items():
@@ -76,13 +76,13 @@ def start_volume(
 
 @dataclass
 class NodeGluster:
-    """`Gluster` of one node of a `Pool`. That the volume is locked is no answer: it is asked again."""
+    """Implements `Gluster` for one node of a `Pool`. Retries while the volume is locked."""
 
     pool: Pool
     node: int
 
     def text(self, *words: str, seconds: int = 60) -> str:
-        """The answer as it is, be it a refusal."""
+        """Returns the raw output, even if the command failed."""
         command = f"gluster --mode=script --timeout={seconds} --xml {' '.join(words)} || true"
         return self.pool.shell(self.node, command)
 
@@ -104,7 +104,7 @@ class NodeGluster:
 
 
 def listed(*addresses: str) -> str:
-    """Writes, as a sidecar does, whose machines are the cluster's."""
+    """Returns a shell command that writes the list of the cluster's machines, as a sidecar does."""
     lines = "".join(f"{one}\\n" for one in addresses)
     return (
         f'mkdir -p /run/gluster-sidecar; printf "{lines}" > {MACHINES_FILE}.new;'

@@ -1,10 +1,9 @@
-"""Changes a folder until its input ends or a change fails: a program of its own, by Python alone.
+"""Changes a folder until stdin closes or a change fails. This standalone program needs only Python.
 
     python3 changes.py FOLDER SEED
 
-Prints a line for each change that was acknowledged. The last one is JSON: `there`, what the folder must hold
-by that, mode and content by path (folders have no content), and `asked`, the paths of the change that failed.
-Nothing is synced.
+Prints a line for each acknowledged change. The last line is JSON: `there` has the expected mode and content
+by path (folders have no content), and `asked` has the paths of the change that failed. Nothing is synced.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ MODES = (0o600, 0o640, 0o644, 0o755)
 
 
 class Changes:
-    """One change at a time, each chosen by what is there."""
+    """Makes one random change at a time, based on the folder's current contents."""
 
     def __init__(self, seed: str) -> None:
         self.random = random.Random(seed)
@@ -71,7 +70,7 @@ class Changes:
         self.there[path] = mode, self.there[path][1]
 
     def rename(self) -> None:
-        """A file, sometimes over another; or a folder."""
+        """Renames a folder or a file. A file sometimes replaces another."""
         old = self.random.choice(sorted(self.there))
         is_folder = self.there[old][1] is None
         new = str(self.number) if is_folder else self.random.choice([self.new(), *self.sorted(folders=False)])

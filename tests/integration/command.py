@@ -1,4 +1,4 @@
-"""`kubectl gluster` on a pool, which has no kubelet: `kubectl exec` leads into the machine itself."""
+"""Runs `kubectl gluster` on a pool. A pool has no kubelet, so `kubectl exec` enters the machine itself."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.integration.pool import ROOT, Pool
 
 
 def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:
-    """What it prints. Raises AssertionError if it ends with another status; None: any will do."""
+    """Returns the output. Raises AssertionError unless the exit code is `status`; None accepts any."""
     program = pool.folder / "bin/kubectl"
     program.parent.mkdir(exist_ok=True)
     program.write_text(_kubectl(pool))
@@ -32,8 +32,8 @@ def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:
 
 
 def _kubectl(pool: Pool) -> str:
-    """A program that takes `exec --namespace=N POD --container=C -- COMMAND...`, as `cli.source` has it, and
-    leaves everything else to the real one."""
+    """Returns a script that handles `exec --namespace=N POD --container=C -- COMMAND...`, as `cli.source`
+    calls it, and passes everything else to the real `kubectl`."""
     on = sorted(int(name[1:]) for name in pool.processes if name[1:].isdecimal())
     machines = "\n".join(
         f'  {pool.pod_name(node)}) exec nsenter {shlex.join(pool.into(node))} "$@" ;;' for node in on

@@ -1,4 +1,4 @@
-"""What tests of any pool of real glusterd ask for."""
+"""Fixtures shared by the tests on real glusterd."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.integration.seen import SUM
 
 @pytest.fixture
 def unharmed(pool: Pool) -> Iterator[None]:
-    """A client reads the same before and after, and all copies end alike; `pool` is the module's own."""
+    """Checks that the data is unchanged after the test and all copies match. Each module defines `pool`."""
     before = pool.shell(1, SUM)
     yield
     assert pool.shell(1, SUM) == before

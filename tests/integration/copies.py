@@ -16,12 +16,12 @@ from tests.integration.pool import PATIENCE, Pool
 from tests.integration.seen import bricks
 
 Facts = dict[tuple[str, str], object]
-"""By path and by what they are about."""
+"""Values by file path and property."""
 
 
 def await_alike(pool: Pool) -> None:
-    """Until every regular file has the same content and attributes on all bricks of its set, and no copy of
-    it is marked. Raises LabError with what differs."""
+    """Waits until every regular file has the same content and attributes on all bricks of its set, and no
+    copy is marked for healing. Raises LabError with the differences."""
     wait_for(
         "the copies are alike", lambda: not differences(pool), PATIENCE, lambda: str(differences(pool)[:9])
     )

@@ -1,4 +1,4 @@
-"""Clients of a pool at work together: each changes a folder of its own, and all change a few shared names."""
+"""Concurrent clients of a pool: each changes its own folder, and all change a few shared names."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Crowd:
         return path.read_text() if path.exists() else ""
 
     def go_on(self, operations: int = 50) -> None:
-        """Until each has begun so many more."""
+        """Waits until the slowest process has started `operations` more operations."""
 
         def least() -> int:
             return min(self.log(node, kind).count('"ask":') for node in self.nodes for kind in KINDS)
@@ -49,7 +49,7 @@ class Crowd:
         wait_for("all go on", lambda: least() >= goal)
 
     def stop(self) -> None:
-        """Each ends after the operation under way."""
+        """Stops each process after its current operation."""
         if self.processes:
             for node in self.nodes:
                 self.pool.shell(node, f"cd {HOME}; kill $(cat *.pid)")
@@ -57,13 +57,13 @@ class Crowd:
             self.processes.pop().wait()
 
     def found(self, folder: str) -> Tree:
-        """As a client sees it that is new, and so believes nothing of before."""
+        """Scans the folder through a new client, which has nothing cached."""
         read = f"mkdir -p {NEW}; mount -t glusterfs {host(1)}:/data {NEW}; cd {HOME}"
         scan = f"{read}; PYTHONPATH=. python3 -B -m chaos.scan {NEW}/{folder}; umount {NEW}"
         return parse(json.loads(self.pool.shell(self.nodes[0], scan)))
 
     def broken(self) -> list[str]:
-        """What the writers were refused, and what was acknowledged to them and is not so for others."""
+        """Returns the writers' errors, and the acknowledged changes that other clients do not see."""
         said = []
         for node in self.nodes:
             found = self.found(f"writer-{node}")
@@ -73,14 +73,14 @@ class Crowd:
         return said
 
     def judged(self) -> Judgement:
-        """Of the shared names."""
+        """Checks the history of the shared names for linearizability."""
         logs = [self.log(node, "rival") for node in self.nodes]
         return judge(history.rounds(logs, self.found(SHARED)), print)
 
 
 @contextmanager
 def crowd(pool: Pool, *nodes: int) -> Iterator[Crowd]:
-    """All at work, each through a client of its own."""
+    """Runs a writer and a rival on each node. Each node has its own client."""
     made = Crowd(pool, nodes)
     with ExitStack() as ending:
         for node in nodes:

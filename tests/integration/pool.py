@@ -1,9 +1,8 @@
 """Real glusterd daemons and real sidecars in network namespaces, around a real API server.
 
-All programs of a node are the shipped image's, on an overlay of its file system. Seconds to start:
-there is no kubelet, so pods are objects whose status the test writes, as a kubelet would. What it does
-not imitate: containers, Services, DNS, scheduling (the lab has them). A node is an own PID 1 with own
-mounts; killing it is a power cut.
+Each node runs the programs of the shipped image, on an overlay of its file system. A pool starts in seconds:
+there is no kubelet, so the test writes each pod's status itself. Containers, Services, DNS and scheduling are
+not simulated (the lab has them). Each node has its own PID 1 and mounts; killing that is a power cut.
 """
 
 from __future__ import annotations
@@ -51,8 +50,8 @@ TOKEN = "integration"
 HUB = "10.9.0.1"
 DISK_SIZE = "1G"
 PATIENCE = 900
-"""Seconds. Most takes a few, on a busy machine a hundred times as many. glusterd takes away a volume's lock
-that somebody left after three minutes, and gives up a probe that is not answered after two."""
+"""The timeout in seconds. Most waits take a few, or a hundred times as many on a busy machine. glusterd
+releases a stale volume lock after three minutes, and abandons an unanswered probe after two."""
 
 NODE_INIT = """
 set -e
@@ -86,7 +85,7 @@ SIDECAR = "python3 -m gluster_sidecar >>/var/log/sidecar.log 2>&1 & echo $! > /r
 
 
 def address(node: int) -> str:
-    """Of its machine."""
+    """Returns the IP address of the node's machine."""
     return f"10.9.0.{10 + node}"
 
 
@@ -102,10 +101,10 @@ def run(*command: str, text: str | None = None) -> str:
 
 
 def _start(log: Path, *command: str) -> subprocess.Popen[bytes]:
-    """In a session of its own; it is killed if this process ends first.
+    """Starts a command in its own session. The command is killed if this process exits first.
 
-    Linux may share the processors among sessions (autogroup, sched(7)), and every brick makes one. In ours,
-    all glusterd and the API server together would get as much as a single brick.
+    Linux may divide CPU time among sessions (autogroup, sched(7)), and every brick creates one. In our
+    session, all glusterd processes and the API server together would get as much as a single brick.
     """
     with log.open("ab") as file:
         return subprocess.Popen(
@@ -119,14 +118,15 @@ def _start(log: Path, *command: str) -> subprocess.Popen[bytes]:
 
 def wait_for(what: str, condition: Callable[[], bool], seconds: float = PATIENCE) -> None:
     """Raises AssertionError with `what` if `condition` does not hold within `seconds`."""
-    for waited in looks(step=0.4):  # a question costs the API server more than it costs here
+    for waited in looks(step=0.4):  # polling costs the API server more than it costs the test
         if condition():
             return
         assert waited < seconds, f"not within {seconds:.0f} s: {what}"
 
 
 def once_unlocked(ask: Callable[[], str]) -> str:
-    """What glusterd answers once no other command has the volume locked. Raises what else `ask` raises."""
+    """Calls `ask` until no other command holds the volume lock, and returns the output. Raises any other
+    error of `ask`."""
     answers: list[str] = []
 
     def unlocked() -> bool:
@@ -145,13 +145,13 @@ def once_unlocked(ask: Callable[[], str]) -> str:
 def declared(
     kind: str, name: str, labels: Mapping[str, str], finalizers: tuple[str, ...] = (), **rest: object
 ) -> dict[str, Any]:
-    """An object of Kubernetes."""
+    """Returns the manifest of a Kubernetes object."""
     meta = {"name": name, "namespace": "default", "labels": labels, "finalizers": list(finalizers)}
     return {"apiVersion": "v1", "kind": kind, "metadata": meta, **rest}
 
 
 def guarded(node: int) -> list[dict[str, Any]]:
-    """A node's controller and claim, by what the sidecars read of them; no controller works here."""
+    """Returns a node's controller and claim, with the fields that sidecars read. No controller runs here."""
     name = controller_name(node)
     labels = {CLUSTER_LABEL: Settings().cluster_name, NODE_LABEL: str(node)}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "x", "image": "x"}]}}
@@ -171,15 +171,15 @@ class Pool:
     rootfs: Path
     """The product's image as a folder."""
     environment: str = ""
-    """More variables of every sidecar, `KEY=VALUE` words."""
+    """Extra environment variables for every sidecar, as `KEY=VALUE` words."""
     sidecar: str = SIDECAR
-    """Starts the sidecar of a node, or what stands in its place."""
+    """The shell command that starts a node's sidecar, or a stand-in for it."""
     hosts: str = LOCAL_HOSTS
-    """The hosts file of a machine that starts."""
+    """The hosts file that a machine boots with."""
     file_system: str = "ext4"
-    """Of the disks."""
+    """The file system of the disks."""
     encryption: str = ""
-    """As `PlanKey.ENCRYPTION`."""
+    """The value of `PlanKey.ENCRYPTION`."""
     name: str = field(default_factory=lambda: f"it{secrets.token_hex(2)}")
     processes: dict[str, subprocess.Popen[bytes]] = field(default_factory=dict)
     births: dict[int, int] = field(default_factory=dict)
@@ -187,7 +187,7 @@ class Pool:
     # -- the API server ------------------------------------------------------------------------------
 
     def start_network(self) -> None:
-        """Of machines; for pools that need no Kubernetes."""
+        """Creates the machines' network. A pool without Kubernetes needs nothing else."""
         hub = f"{self.name}-hub"
         run("ip", "netns", "add", hub)
         run("ip", "-n", hub, "link", "set", "lo", "up")
@@ -228,7 +228,7 @@ class Pool:
 
     @property
     def _proxy(self) -> Path:
-        """Not in `folder`: the path of a socket has at most 107 bytes."""
+        """The proxy's socket. It is outside `folder` because a socket path is limited to 107 bytes."""
         return Path(f"/run/{self.name}-api.sock")
 
     def _keys(self) -> None:
@@ -276,7 +276,7 @@ class Pool:
             return False
 
     def apply(self, *objects: dict[str, Any]) -> None:
-        """In this order, within milliseconds of each other."""
+        """Applies the objects in order, within milliseconds of each other."""
         whole = {"apiVersion": "v1", "kind": "List", "items": list(objects)}
         self.kubectl("apply", "-f", "-", text=json.dumps(whole))
 
@@ -286,7 +286,7 @@ class Pool:
         return f"gluster-{node}-{self.births.get(node, 0)}"
 
     def announce(self, node: int, *, ready: bool = True) -> None:
-        """The pod's object and its status; `ready` as a kubelet's probe, or its silence, would set it."""
+        """Writes the node's pod and its status, as a kubelet would. `ready` sets the Ready condition."""
         name = self.pod_name(node)
         labels = {"role": "gluster", "environment": "test", NODE_LABEL: str(node)}
         spec = {"nodeName": f"kn{node}", "containers": [{"name": "x", "image": "x"}]}
@@ -298,7 +298,7 @@ class Pool:
         )
 
     def want(self, *nodes: int, spares: tuple[int, ...] = (), grace: int | None = None) -> None:
-        """As `pulumi up`: members first, then the plan, then the deletions."""
+        """Declares the nodes as `pulumi up` does: members first, then the plan, then the deletions."""
         have = {int(n.rpartition("-")[2]) for n in self.names("configmap", f"{KIND_LABEL}={Kind.MEMBER}")}
         objects = []
         for node in sorted({*nodes, *spares} - have):
@@ -333,7 +333,7 @@ class Pool:
     # -- machines ----------------------------------------------------------------------------------------
 
     def power_on(self, node: int, flags: str = "") -> None:
-        """`flags`: more mount options of its disk."""
+        """Boots a machine. `flags` are extra mount options for its disk."""
         folder, netns = self.folder / f"n{node}", f"{self.name}-{node}"
         if not folder.exists():
             folder.mkdir()
@@ -368,11 +368,11 @@ class Pool:
         wait_for("it has booted", lambda: self._has_booted(node))
 
     def cut_power(self, *nodes: int) -> None:
-        """Of all these at once, with what their disks have not been told to keep: what is in the page cache
-        and in the journal's next transaction is lost (FS_IOC_SHUTDOWN with NOLOGFLUSH, as xfstests cuts
-        power). A disk that lies about what it keeps, or tears a sector, is not imitated."""
+        """Cuts the power of these nodes at once. The page cache and the journal's next transaction are lost
+        (FS_IOC_SHUTDOWN with NOLOGFLUSH, as in xfstests). Disks that ignore flushes or tear sectors are not
+        simulated."""
         for node in nodes:
-            self.cut(node)  # nobody hears of anything that is lost
+            self.cut(node)  # so that the node acknowledges nothing more
         for node in nodes:
             self.shell(node, f'python3 -c "{FORGET}"')
         for node in nodes:
@@ -384,26 +384,26 @@ class Pool:
         process = self.processes.pop(f"n{node}")
         process.kill()
         process.wait()
-        # The namespaces end a moment later; a disk that is still mounted would be mounted as it was.
+        # The namespaces end a moment later. Until then, a new mount would reuse the old one's state.
         disk = str(self.folder / f"n{node}/disk.img")
         wait_for("its disk is free", lambda: not run("losetup", "--associated", disk))
 
     def shut_down(self, node: int) -> None:
-        """In order: its daemon ends glusterd and the brick, and notes that nothing is missing on the disk."""
+        """Shuts down cleanly: the daemon stops glusterd and the brick, and marks the disk as clean."""
         self.signal(node, "daemon", signal.SIGTERM)
         ended = "kill -0 $(cat /run/daemon.pid) 2>/dev/null || echo ended"
         wait_for("its daemon has ended", lambda: self.shell(node, ended) == "ended\n")
         self.power_off(node)
 
     def cut(self, node: int) -> None:
-        """Its network, so that it reaches nobody."""
+        """Disconnects the node from the network."""
         run("ip", "-n", f"{self.name}-hub", "link", "set", f"v{node}", "down")
 
     def mend(self, node: int) -> None:
         run("ip", "-n", f"{self.name}-hub", "link", "set", f"v{node}", "up")
 
     def lose_disk(self, node: int) -> None:
-        """Puts a blank disk in the place of a node's, which must be off."""
+        """Replaces the node's disk with a blank one. The node must be off."""
         (self.folder / f"n{node}/disk.img").unlink()
         self._make_disk(node)
 
@@ -414,20 +414,20 @@ class Pool:
         run(f"mkfs.{self.file_system}", "-q", *options[self.file_system], disk)
 
     def into(self, node: int) -> tuple[str, ...]:
-        """Words for `nsenter` that lead into a machine."""
+        """Returns the `nsenter` arguments that enter a machine."""
         return "-t", self._init(node), "--mount", "--net", "--pid", "--root", "--wd=/"
 
     def files(self, node: int) -> Path:
-        """Those of a machine, as they are seen from here."""
+        """Returns the path of a machine's root directory, as seen from the host."""
         return Path(f"/proc/{self._init(node)}/root")
 
     def _init(self, node: int) -> str:
-        """Id of the machine's first process; empty in the moment before it has one."""
+        """Returns the PID of the machine's first process, or an empty string before it exists."""
         pid = self.processes[f"n{node}"].pid
         return Path(f"/proc/{pid}/task/{pid}/children").read_text().strip()
 
     def _has_booted(self, node: int) -> bool:
-        """Before that, a command for the machine would run on the files of this one."""
+        """Until this is true, a command for the machine would run on the host's files."""
         assert self.processes[f"n{node}"].poll() is None, (self.folder / f"n{node}/init.log").read_text()
         return bool(self._init(node)) and (self.files(node) / "run/daemon.pid").exists()
 
@@ -435,11 +435,11 @@ class Pool:
         return run("nsenter", *self.into(node), *command)
 
     def signal(self, node: int, which: str, number: signal.Signals) -> None:
-        """To `daemon` or `sidecar` of a node, by its recorded process id."""
+        """Sends a signal to the node's `daemon` or `sidecar`, by its recorded PID."""
         self.shell(node, f"kill -{number.value} $(cat /run/{which}.pid)")
 
     def gluster(self, node: int, *words: str) -> str:
-        """The answer of its glusterd, once no command of a sidecar has the volume locked."""
+        """Runs `gluster` on the node and returns the output. Retries while the volume is locked."""
         return once_unlocked(lambda: self.inside(node, "gluster", "--mode=script", *words))
 
     def shell(self, node: int, script: str) -> str:
@@ -459,7 +459,7 @@ def unstarted(
     rootfs: Path | None = None,
     file_system: str = "ext4",
 ) -> Iterator[Pool]:
-    """A pool of which nothing runs yet; gone at the end. Raises LabError."""
+    """Yields a pool in which nothing runs yet, and removes it afterwards. Raises LabError."""
     found = parts()
     pool = Pool(folder, found.kube, rootfs or found.rootfs, environment, sidecar, hosts, file_system)
     try:
@@ -470,7 +470,8 @@ def unstarted(
 
 @contextmanager
 def running(folder: Path, *nodes: int, environment: str = "", file_system: str = "ext4") -> Iterator[Pool]:
-    """A pool in which these machines have power and a pod; gone at the end. Raises LabError."""
+    """Yields a pool in which these machines run and have a pod, and removes it afterwards. Raises
+    LabError."""
     with unstarted(folder, environment=environment, file_system=file_system) as pool:
         pool.start()
         for node in nodes:
@@ -486,6 +487,6 @@ class Parts:
 
 
 def parts() -> Parts:
-    """The programs, as the lab has them. Raises LabError."""
+    """Returns the lab's Kubernetes binary and root file system. Raises LabError."""
     tools = lab_tools.ensure(lambda line: print(line, file=sys.stderr, flush=True))
     return Parts(tools.kube, rootfs.ensure(tools, print))

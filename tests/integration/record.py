@@ -20,7 +20,7 @@ from tests.simulation.pool import host
 NODES = (1, 2, 3, 4)
 REMOVED = [f"{host(node)}:/data/brick" for node in (3, 4)]
 FILES = 3000
-"""So many that a rebalance and a removal are still under way when they are looked at."""
+"""Enough files that a rebalance and a removal are still running when they are recorded."""
 
 
 @dataclass
@@ -56,7 +56,8 @@ class Recorder:
 
 
 def record(to: Recorder) -> None:
-    """Of strangers. Raises AssertionError if glusterd does not come to a state, ActionError if it refuses."""
+    """Records all states, starting with nodes that are not peers. Raises AssertionError if glusterd does not
+    reach a state, and ActionError if it refuses a command."""
     to.keep("volume-info-none", "volume", "info", "all")
     for node in NODES[1:]:
         to.change("peer", "probe", host(node))

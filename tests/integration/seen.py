@@ -1,4 +1,4 @@
-"""What the tests look at in a pool: its data as a client sees it, and what the actor last said."""
+"""Helpers that observe a pool: its data as a client sees it, and the leader's last report."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ SUM = MOUNT + "cd /run/t && find . -type f | sort | xargs sha256sum | sha256sum"
 
 
 def fill(pool: Pool, files: int = 80) -> None:
-    """Writes so many small files through a client on node 1, and waits until they are spread.
+    """Writes `files` small files through a client on node 1, and waits until they are rebalanced.
 
-    A rebalance may begin long after `settled`. What it moves onto a brick whose other copy is away is on one
-    disk only, and gone with it.
+    A rebalance may start long after `settled`. A file that it moves to a brick whose partner is down exists
+    on one disk only, and is lost with that disk.
     """
     write = "head -c 20000 /dev/urandom > /run/t/f$i"
     pool.shell(1, f"{MOUNT} for i in $(seq {files}); do {write}; done")
@@ -28,9 +28,9 @@ def fill(pool: Pool, files: int = 80) -> None:
 
 
 def bricks(pool: Pool) -> dict[int, tuple[str, bool]]:
-    """Path of each node's brick, and whether it is online, as the leader said last.
+    """Returns the path of each node's brick and whether it is online, from the leader's last report.
 
-    Waits while it names none, as it does for a moment when its glusterd restarts.
+    Waits while the report lists no bricks, which happens briefly when the leader's glusterd restarts.
     """
     lines = list[str]()
 
@@ -49,7 +49,7 @@ def spread(pool: Pool) -> bool:
 
 
 def spread_over(pool: Pool, count: int) -> bool:
-    """The data is known to be spread over so many bricks."""
+    """The data is known to be spread over `count` bricks."""
     return _named(pool, "balanced") == count
 
 
@@ -74,12 +74,12 @@ def all_well(pool: Pool) -> None:
 
 
 def starts(pool: Pool, *nodes: int) -> dict[int, str]:
-    """Which start of its brick each node has reported."""
+    """Returns the identity of the brick process that each node last reported."""
     return {node: pool.data(f"gluster-member-{node}")["process"] for node in nodes}
 
 
 def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
-    """Until they are back and have everything: what was reported before the cut says nothing."""
+    """Waits until the nodes have restarted and are in sync. Reports from before the cut do not count."""
 
     def caught_up() -> bool:
         now = {node: pool.data(f"gluster-member-{node}") for node in nodes}
@@ -89,7 +89,7 @@ def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
 
 
 def come_back(pool: Pool, before: dict[int, str], *nodes: int) -> None:
-    """Gives copies that lost power together their power back; `before`: their `starts` before the cut."""
+    """Restores power to copies that lost it together. `before` is their `starts` from before the cut."""
     for node in nodes:
         pool.announce(node, ready=False)
     for node in nodes:
@@ -103,7 +103,7 @@ def why(pool: Pool, node: int) -> str:
 
 
 def answers(pool: Pool, node: int) -> bool:
-    """Whether a machine that was given power has a glusterd that can be asked."""
+    """Returns whether glusterd responds on a machine that was powered on."""
     try:
         return "<opRet>0" in pool.shell(node, "gluster --mode=script --timeout=10 --xml pool list || true")
     except subprocess.CalledProcessError:
@@ -118,7 +118,7 @@ def take_as_right(pool: Pool) -> None:
     """Runs the command that `trouble` names."""
 
     def given() -> bool:
-        """It is refused in a moment in which the leader does not see the bricks."""
+        """The command is refused while the leader does not see the bricks."""
         named = re.search(r"kubectl gluster (take-as-right .*)", trouble(pool))
         return named is not None and "Done." in kubectl_gluster(pool, *named[1].split(), "--yes", status=None)
 
@@ -126,7 +126,7 @@ def take_as_right(pool: Pool) -> None:
 
 
 def metrics(pool: Pool, node: int) -> dict[str, float]:
-    """What its sidecar tells Prometheus, by name and labels."""
+    """Returns the Prometheus metrics of the node's sidecar, by name and labels."""
     url = f"http://127.0.0.1:{HEALTH_PORT}/metrics"
     fetch = f"import urllib.request as u; print(u.urlopen('{url}').read().decode())"
     lines = pool.shell(node, f'cd /; python3 -c "{fetch}"').splitlines()
@@ -139,9 +139,9 @@ def state(pool: Pool, node: int) -> str:
 
 
 def changes(pool: Pool, nodes: tuple[int, ...]) -> int:
-    """Commands that changed the pool so far, by the sidecars' logs.
+    """Counts the commands that have changed the pool so far, from the sidecars' logs.
 
-    `heal` does not count: it only wakes the heal daemons, from time to time while entries wait.
+    `heal` does not count: it only wakes the heal daemons periodically while entries are pending.
     """
     lines = [line for node in nodes for line in pool.log(node).splitlines()]
     commands = [line for line in lines if "gluster_sidecar.world.gluster gluster" in line]
@@ -149,7 +149,7 @@ def changes(pool: Pool, nodes: tuple[int, ...]) -> int:
 
 
 def replaced(pool: Pool, node: int, *, off: bool = True) -> None:
-    """A node gets a blank disk and its power back; `off`: its power is to be cut first."""
+    """Gives a node a blank disk and powers it on. With `off`, powers it off first."""
     if off:
         pool.power_off(node)
         pool.announce(node, ready=False)
@@ -159,9 +159,9 @@ def replaced(pool: Pool, node: int, *, off: bool = True) -> None:
 
 
 def accuse(pool: Pool, node: int, file: str, other: int, lacks: str = "000000010000000000000000") -> None:
-    """As a write that reached only this node's brick would: the copy of node `other` lacks something.
+    """Makes this node's copy of `file` blame node `other`, as a write that reached only this brick would.
 
-    `lacks`: three counters of operations, of data, of metadata, and of entries.
+    `lacks` holds the three counters of pending operations: data, metadata and entries.
     """
     pool.shell(
         node,

@@ -50,13 +50,13 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def dropped(pool: Pool, node: int) -> int:
-    """Attempts to connect since the table was last loaded."""
+    """Counts the connection attempts dropped since the table was last loaded."""
     return int(re.findall(r"packets (\d+)", pool.shell(node, f"nft list table {TABLE}"))[0])
 
 
 @contextmanager
 def admitted(pool: Pool, node: int) -> Iterator[None]:
-    """The node takes the attacker for a machine of the cluster."""
+    """Makes the node treat the attacker as a machine of the cluster."""
 
     def tell(*addresses: str) -> None:
         show = f"nft list set {TABLE} machines"

@@ -51,7 +51,7 @@ def test_one_version_of_a_file_is_kept_and_the_other_is_put_aside(pool: Pool) ->
 
 
 def test_of_two_files_with_one_name_one_is_kept_too(pool: Pool) -> None:
-    """As two copies make them that serve alone, one after the other. GlusterFS lists no such file."""
+    """This happens when two copies serve alone, one after the other. GlusterFS lists no such file."""
     all_well(pool)
     brick, made = bricks(pool)[2][0], uuid.uuid4()
     read = f"getfattr --only-values --absolute-names -n trusted.gfid {brick}/f2 | od -An -tx1 | tr -d ' \\n'"
@@ -73,7 +73,7 @@ def test_of_two_files_with_one_name_one_is_kept_too(pool: Pool) -> None:
 
 
 def test_what_a_disk_lost_or_altered_by_itself_is_found_and_healed(pool: Pool) -> None:
-    """GlusterFS has no mark of it, and `heal info` shows nothing."""
+    """GlusterFS does not mark such damage, and `heal info` shows nothing."""
     all_well(pool)
     assert "the copies are alike" in kubectl_gluster(pool, "scrub")
     brick = bricks(pool)[2][0]
@@ -126,7 +126,7 @@ def test_a_bundle_of_a_failure_has_statedumps_and_replays(pool: Pool) -> None:
 
 
 def put_aside(pool: Pool, path: str, keep: int) -> str:
-    """Keeps the version of one node; what the other's is, where the command says that it is now."""
+    """Keeps one node's version. Returns the other version, read from the path that the command prints."""
     other = 3 - keep
     said = kubectl_gluster(pool, "split-brain", path, "--keep", str(keep))
     (place,) = re.findall(rf"kept aside: default/{pool.pod_name(other)}:(\S+) ", said)
@@ -134,7 +134,7 @@ def put_aside(pool: Pool, path: str, keep: int) -> str:
 
 
 def sums(pool: Pool, name: str) -> list[str]:
-    """Of what each brick has in a file."""
+    """Returns the file's checksum on each brick."""
     return [pool.shell(node, f"sha256sum < {bricks(pool)[node][0]}/{name}").split()[0] for node in NODES]
 
 

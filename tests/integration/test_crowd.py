@@ -1,7 +1,7 @@
 """Four clients create, rename, delete and lock the same few names at the same time.
 
-On stock GlusterFS 11.1 they hang for ever within seconds (`locks-renamed-files.patch`), and names that were
-renamed or deleted are believed to be there (`dht-replaced-names.patch`, `md-cache-old-names.patch`).
+On stock GlusterFS 11.1 they deadlock within seconds (`locks-renamed-files.patch`), and they still see names
+that were renamed or deleted (`dht-replaced-names.patch`, `md-cache-old-names.patch`).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ FEW, MANY = (1, 2, 3, 4), (1, 2, 3, 4, 5, 6)
 MOVED = "find /data/brick -path '*/writer-*' -type f -size +0 -not -perm /1000"
 
 
-def test_what_they_are_told_has_an_order(tmp_path: Path) -> None:
+def test_concurrent_changes_are_linearizable(tmp_path: Path) -> None:
     with bare(tmp_path, 1, 2, *CLIENTS) as pool:
         become_peers(pool, 1, 2)
         start_volume(pool, 1, 2, folders=("one", "two"))
@@ -35,10 +35,10 @@ def test_what_they_are_told_has_an_order(tmp_path: Path) -> None:
 
 
 @pytest.mark.thorough
-def test_a_volume_grows_and_shrinks_beside_them(tmp_path: Path) -> None:
-    """A removal of bricks always misses some files that are renamed meanwhile, and ends all the same.
+def test_a_volume_grows_and_shrinks_under_load(tmp_path: Path) -> None:
+    """A brick removal always misses some files that are renamed meanwhile, but it still finishes.
 
-    What the clients are told meanwhile is not judged: some renames go wrong (docs/chaos.md).
+    The test does not check the clients' results, because some renames go wrong (docs/chaos.md).
     """
     with running(tmp_path, *MANY) as pool:
         pool.want(*FEW)

@@ -1,7 +1,7 @@
-"""Every short sequence of operations ends in a power cut: what is left is compared with what was promised.
+"""Cuts the power after every short sequence of operations, and checks the result against the guarantees.
 
-`CUT_SEQUENCES=all` takes all of them for each kind of cut, which is an hour; a number takes as many, evenly
-spread. Beside `test_unclean.py`, where a cut meets a writer at work.
+`CUT_SEQUENCES=all` runs all sequences for each kind of cut, which takes an hour. A number runs that many,
+evenly spaced. In `test_unclean.py`, the cut hits a running writer instead.
 """
 
 from __future__ import annotations
@@ -28,16 +28,16 @@ from tests.simulation.pool import host
 pytestmark = [pytest.mark.lab]
 
 Answers = list[tuple[float, float, str]]
-"""As `chaos.sequences.run`."""
+"""The results of `chaos.sequences.run`."""
 BATCH = 150
-"""Sequences before one cut: done within the seconds in which a journal is written."""
+"""The number of sequences per cut. They finish within one commit interval of the journal."""
 KNOWN = list(sequences())
 PROGRAM = "cd /run/chaos-home && PYTHONPATH=. python3 -B -m chaos."
 CUTS = {"of one copy": (End.COPY, (2,)), "of all copies": (End.SET, COPIES)}
 
 
 def batches() -> list[list[int]]:
-    """Of the numbers of the sequences that this run takes."""
+    """Returns the numbers of this run's sequences, in batches."""
     count = os.environ.get("CUT_SEQUENCES", str(BATCH))
     many = len(KNOWN) if count == "all" else int(count)
     numbers = [place * len(KNOWN) // many for place in range(many)]
@@ -54,13 +54,13 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 def perform(pool: Pool, folder: str, what: str, numbers: list[int]) -> list[Answers]:
-    """What each sequence was told, through the mount."""
+    """Runs the sequences through the mount and returns their results."""
     words = f"{PROGRAM}sequences {folder} {what} {' '.join(map(str, numbers))}"
     return list(json.loads(pool.shell(CLIENT, words)))
 
 
 def cut(pool: Pool, nodes: tuple[int, ...]) -> tuple[float, float]:
-    """When they had power last, and when they surely had none; returns once they have everything again."""
+    """Cuts the power and waits until the nodes are in sync. Returns the times before and after the cut."""
     before, since = starts(pool, *COPIES), time.monotonic()
     pool.cut_power(*nodes)
     until = time.monotonic()
@@ -70,7 +70,7 @@ def cut(pool: Pool, nodes: tuple[int, ...]) -> tuple[float, float]:
 
 
 def seen(pool: Pool, folder: str) -> dict[int, Tree]:
-    """By a client that has never seen it."""
+    """Scans the folder through a new client, and returns the tree of each sequence."""
     mount = f"mkdir -p /new && mount -t glusterfs {host(1)}:/data /new"
     try:
         pool.shell(CLIENT, mount)

@@ -1,4 +1,4 @@
-"""A client dies while a file is locked for it: others go on."""
+"""A client dies while it holds a file lock, and the other clients continue."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; 
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with bare(tmp_path_factory.mktemp("dead"), WRITER, OTHER) as pool:
         become_peers(pool, WRITER, OTHER)
-        # Its next lock for that file, and the release of it, would wake the removal.
+        # The heal daemon is off: by locking and unlocking the file, it would wake the blocked removal.
         start_volume(pool, WRITER, OTHER, options={"cluster.self-heal-daemon": "off"})
         for node in (WRITER, OTHER):
             pool.shell(node, f"mkdir -p /m && mount -t glusterfs {host(node)}:/data /m")

@@ -1,5 +1,5 @@
-"""Encrypted connections between real glusterd, bricks and clients: who gets in, and how a pool in use comes
-to have no others."""
+"""TLS between real glusterd, bricks and clients: which callers are admitted, and how a pool in use migrates
+to TLS only."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ try:
 except OSError:
     print("refused")
 """
-"""Asks a process of GlusterFS which programs it knows, by one certificate or another."""
+"""Asks a GlusterFS process for its RPC programs, with the chosen kind of certificate."""
 
 
 RENEW = f"""
@@ -89,17 +89,17 @@ from gluster_sidecar.world.kubernetes import Api
 NodeKeys(Api.in_cluster(os.environ), Settings(), "node")(Path("{ENCRYPTION_FOLDER}"))'
 cat {ENCRYPTION_FOLDER}/ca.pem
 """
-"""What a sidecar does every two minutes; prints whom the node trusts then."""
+"""Refreshes the node's keys, as a sidecar does every two minutes, and prints the trusted authorities."""
 
 
 def authority(pool: Pool) -> list[str]:
-    """Its certificate and key."""
+    """Returns the certificate and the key of the authority."""
     secret = json.loads(pool.kubectl("get", "secret", AUTHORITY, "-o", "json"))["data"]
     return [b64decode(secret[key]).decode() for key in (CERTIFICATE, KEY)]
 
 
 def knock(pool: Pool, port: int, how: str, authority: list[str]) -> str:
-    """What node 1 does with a call from node 2 that is made so."""
+    """Calls node 1 from node 2 in the way that `how` names. Returns "answered" or "refused"."""
     asked = json.dumps([(address(1), port), HELLO.hex(), how, authority])
     command = ["nsenter", *pool.into(2), "python3", "-c", KNOCK]
     return subprocess.run(command, input=asked, text=True, capture_output=True, check=True).stdout.strip()
@@ -122,7 +122,7 @@ def encrypted(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         yield pool
 
 
-def test_a_new_pool_has_no_other_connections(encrypted: Pool) -> None:
+def test_a_new_pool_has_only_tls_connections(encrypted: Pool) -> None:
     encrypted.shell(1, f"{MOUNT} echo kept > /run/t/file")
     assert encrypted.shell(2, f"{MOUNT} cat /run/t/file") == "kept\n"
     for node in (1, 2):
@@ -146,7 +146,7 @@ def test_no_key_is_on_a_disk_or_in_a_log(encrypted: Pool) -> None:
         ("replayed", "refused"),
     ],
 )
-def test_only_who_has_a_certificate_of_the_cluster_is_heard(encrypted: Pool, how: str, answer: str) -> None:
+def test_only_callers_with_a_cluster_certificate_are_served(encrypted: Pool, how: str, answer: str) -> None:
     status = encrypted.gluster(1, "volume", "status", "data", f"{host(1)}:/data/brick", "--xml")
     brick = re.search(r"<port>(\d+)</port>", status)
     assert brick
@@ -155,7 +155,7 @@ def test_only_who_has_a_certificate_of_the_cluster_is_heard(encrypted: Pool, how
 
 
 def test_after_a_theft_another_authority_takes_over(encrypted: Pool) -> None:
-    """By the command of docs/security.md. The Secret says how much time has passed."""
+    """Uses the command from docs/security.md. The test skips the waits by backdating the Secret."""
     stolen = authority(encrypted)
     assert knock(encrypted, GLUSTERD_PORT, "signed", stolen) == "answered"
     gone = [{"op": "remove", "path": f"/data/{key}"} for key in (CERTIFICATE, KEY)]
@@ -170,13 +170,13 @@ def test_after_a_theft_another_authority_takes_over(encrypted: Pool) -> None:
         assert encrypted.shell(2, f"{MOUNT} cat /run/t/file") == "kept\n"
     assert knock(encrypted, GLUSTERD_PORT, "signed", stolen) == "refused"
     assert knock(encrypted, GLUSTERD_PORT, "signed", authority(encrypted)) == "answered"
-    encrypted.cut(1)  # and the nodes connect to each other again
+    encrypted.cut(1)  # forces the nodes to reconnect
     encrypted.mend(1)
     all_well(encrypted)
 
 
 def kubelet(pool: Pool, *nodes: int) -> None:
-    """Ends each pod that is being deleted and begins another, as a kubelet and a controller do."""
+    """Stops each terminating pod and starts its replacement, as a kubelet and a controller do."""
     for node in nodes:
         name = pool.pod_name(node)
         if pool.kubectl("get", "pod", name, "-o", "jsonpath={.metadata.deletionTimestamp}"):
@@ -191,7 +191,7 @@ def test_a_pool_in_use_is_encrypted_and_back_without_a_pause(tmp_path: Path) -> 
     with running(tmp_path, 1, 2) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)
-        pool.power_on(3)  # no member: a machine that mounts the volume
+        pool.power_on(3)  # not a member: it only mounts the volume
         wait_for("it knows the members", lambda: host(1) in pool.shell(3, "cat /etc/hosts"))
         pool.shell(3, MOUNT)
         with writer(pool, 3, "/run/t/w", 1) as writes:

@@ -1,4 +1,4 @@
-"""What breaks, on real daemons and real sidecars; each test ends with all of the data where it was."""
+"""Failures on real daemons and real sidecars. Each test ends with the data intact."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ def test_a_glusterd_that_was_killed_is_started_again(pool: Pool, unharmed: None)
     all_well(pool)
 
 
-def test_a_log_that_is_too_long_begins_again_while_its_brick_writes_it(pool: Pool, unharmed: None) -> None:
-    """A program that does not append would leave a hole of the old length before what it says next."""
+def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None) -> None:
+    """A program that does not append would leave a hole of the old length before its next line."""
     log = "/var/log/glusterfs/bricks/data-brick.log"
     bound = "from gluster_sidecar.world import logs; print(logs.bound(most=100))"
     assert "data-brick.log" in pool.shell(3, f'python3 -c "{bound}"')
-    pool.shell(3, "kill -9 $(pidof glusterd)")  # which its brick notices, and says
+    pool.shell(3, "kill -9 $(pidof glusterd)")  # the brick notices this and logs it
     wait_for("the brick says something", lambda: pool.shell(3, f"test -s {log} && echo x || true") != "")
     assert pool.shell(3, f"head -c 1 {log}") == "["
     assert int(pool.shell(3, f"stat -c %s {log}.1")) == 100
@@ -75,7 +75,7 @@ def test_a_lost_disk_is_filled_again_on_a_new_path(pool: Pool, unharmed: None) -
     assert pool.shell(2, f"ls {new} | sort") == pool.shell(1, "ls /data/brick | sort")
 
 
-def test_the_disk_of_another_is_not_touched(pool: Pool, unharmed: None) -> None:
+def test_another_nodes_disk_is_not_touched(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     note = json.loads(pool.shell(4, "cat /data/gluster-node.json"))
     pool.shell(4, f"echo '{json.dumps({**note, 'node': 7})}' > /data/gluster-node.json")
@@ -93,7 +93,7 @@ def test_the_disk_of_another_is_not_touched(pool: Pool, unharmed: None) -> None:
     all_well(pool)
 
 
-def test_a_read_only_disk_is_said_and_not_tried_again_and_again(pool: Pool, unharmed: None) -> None:
+def test_a_read_only_disk_is_reported(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     pool.power_off(4)
     pool.announce(4, ready=False)
@@ -106,8 +106,8 @@ def test_a_read_only_disk_is_said_and_not_tried_again_and_again(pool: Pool, unha
     all_well(pool)
 
 
-def test_two_lost_disks_of_one_set_are_left_to_a_person(pool: Pool) -> None:
-    """One is healed, the other is refused meanwhile: never is the last copy's partner taken."""
+def test_no_spare_is_used_while_both_copies_of_a_set_are_down(pool: Pool) -> None:
+    """Both copies of a set are down, so the leader replaces neither with the spare."""
     all_well(pool)
     pool.power_off(4)
     pool.announce(4, ready=False)
@@ -146,12 +146,12 @@ def test_a_spare_takes_the_place_of_one_that_stays_away(pool: Pool, unharmed: No
     wait_for("its old data is not served", lambda: pool.shell(4, "pidof glusterfsd || true") == "")
     all_well(pool)
     assert 4 not in bricks(pool)
-    # Else it takes the place of the next machine that is off, and is filled from the disk that is then lost.
+    # Otherwise node 4 replaces the next machine that is off, and heals from a disk that is then lost.
     pool.want(1, 2, 3, 4, spares=(5,), grace=3600)
 
 
 def test_a_lost_disk_is_filled_by_a_copy_that_was_just_away(pool: Pool, unharmed: None) -> None:
-    """It cannot ask whether it lacks anything; the last report of the one that was lost clears it."""
+    """The copy has no partner left to ask. The lost copy's last report shows that it is in sync."""
     all_well(pool)
     before = bricks(pool)[5][0]
     pool.power_off(3)
@@ -167,8 +167,8 @@ def test_a_lost_disk_is_filled_by_a_copy_that_was_just_away(pool: Pool, unharmed
     all_well(pool)
 
 
-def test_of_two_a_copy_that_lacks_writes_is_not_relied_on_before_an_operator_says_so(pool: Pool) -> None:
-    """The one that is lost blamed it: what it lacks, nobody has any more. What is told to do is done."""
+def test_a_stale_last_copy_is_used_only_after_take_as_right(pool: Pool) -> None:
+    """The lost copy blamed it, so the writes that it lacks are gone. The test runs the suggested command."""
     all_well(pool)
     before = bricks(pool)[5][0]
     pool.power_off(3)

@@ -21,7 +21,7 @@ NODES = (1, 2)
 CLIENT = 3
 PARENTS = "p0 p1 p2 p3 p4"
 FOLDERS = " ".join(f"p{number % 5}/d{number}" for number in range(60))
-"""Which set has what of a folder is left to chance, and one folder in four was hit."""
+"""A folder's layout across the sets is random, and the bug hit one folder in four."""
 OWNED = ["750 1000:1000"] * 60
 MOUNT = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
 SERVED = "cat /m/.meta/graphs/active/data-client-*/private"
@@ -39,14 +39,14 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def owned(pool: Pool, place: str) -> list[str]:
-    """As the second question shows them, for the first may have changed them. Nobody tells when the caches of
-    kernel and client have let go of an answer; they keep it for a second."""
+    """Returns modes and owners from a second `stat`, because the first may change them. Sleeps first: the
+    kernel and the client cache a result for a second, and their expiry cannot be observed."""
     show = f"cd /m/{place} && stat -c '%a %u:%g' {FOLDERS}"
     return pool.shell(CLIENT, f"sleep 2; {show}; {show}").splitlines()[-60:]
 
 
 def test_a_folder_that_could_not_be_removed_keeps_its_mode_and_owner(pool: Pool) -> None:
-    """It was removed from the set where it was empty, and is put back there."""
+    """`rmdir` removes the folder from the set where it is empty, and GlusterFS recreates it there."""
     made = "mkdir ${d}x && touch ${d}x/f && mv ${d}x $d && chown 1000:1000 $d && chmod 750 $d"
     pool.shell(
         CLIENT, f"mkdir /m/kept && cd /m/kept && mkdir {PARENTS} && for d in {FOLDERS}; do {made}; done"
@@ -70,8 +70,8 @@ def test_folders_keep_their_mode_and_owner_while_a_set_is_away(pool: Pool) -> No
 
 @pytest.mark.parametrize("first", ["old", "new"])
 def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: str) -> None:
-    """A client that dies meanwhile has renamed it on one set and not on the other. Each name then showed a
-    part of the files, and after a second look none."""
+    """A client that dies during the rename has renamed the folder on one set only. Without the patch, each
+    name showed some of the files, and none after a second lookup."""
     files = " ".join(str(number) for number in range(20))
     pool.shell(CLIENT, f"mkdir -p /m/{first}/old && cd /m/{first}/old && touch {files}")
     volume = pool.gluster(1, "system::", "getspec", "data")
@@ -79,7 +79,7 @@ def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: 
         : volume.index("end-volume", volume.index("volume data-replicate-1")) + len("end-volume\n")
     ]
     (pool.files(CLIENT) / "etc/one-set.vol").write_text(one_set)
-    # Places of its own: a client that was unmounted takes away whatever is mounted there when it ends.
+    # Use fresh mount points: when an unmounted client exits, it unmounts whatever is there by then.
     one, whole = f"/one-{first}", f"/whole-{first}"
     rename = f"mv {one}/{first}/old {one}/{first}/new"
     pool.shell(

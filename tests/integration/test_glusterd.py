@@ -25,12 +25,12 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 @pytest.fixture(scope="module")
 def sums() -> dict[str, str]:
-    """Of every file that was written, by name."""
+    """The checksum of every written file, by name."""
     return {}
 
 
 def read(pool: Pool) -> dict[str, str]:
-    """Fails with what the shell and the client's log say if a file cannot be read."""
+    """Returns the checksums. Fails with the shell's error and the client's log if a file is unreadable."""
     try:
         lines = pool.shell(1, SUMS).splitlines()
     except subprocess.CalledProcessError as error:
@@ -130,7 +130,7 @@ def test_a_power_cut_and_return_heals_without_a_command(pool: Pool, sums: dict[s
     assert changes(pool, (1, 2, 3, 4)) == before
 
 
-def test_teardown_lets_all_members_go_and_moves_nothing(pool: Pool) -> None:
+def test_teardown_releases_all_members_and_moves_nothing(pool: Pool) -> None:
     before = sorted(bricks(pool))
     pool.kubectl("delete", "configmap", "gluster-plan")
     pool.kubectl("delete", "configmap", *(f"gluster-member-{n}" for n in (1, 2, 3, 4)), "--wait=false")

@@ -1,6 +1,6 @@
-"""A glusterd hears of a newer volume from a peer while it still carries out the same change.
+"""A glusterd learns of a newer volume version from a peer while it is still committing the same change.
 
-On 11.1-6 it loops for ever and keeps the volume locked in the whole pool. Fails without
+On 11.1-6 it loops forever and keeps the volume locked in the whole pool. The test fails without
 sidecar/patches/glusterd-import-volumes.patch.
 """
 
@@ -37,7 +37,7 @@ HEARD = "Version of volume data differ"
 STATUS = "gluster --mode=script volume status || true"
 
 
-def test_a_change_that_is_heard_of_twice_is_made_once(tmp_path: Path) -> None:
+def test_a_change_that_arrives_twice_is_applied_once(tmp_path: Path) -> None:
     with bare(tmp_path, 1, 2) as pool:
         become_peers(pool, 1, 2)
         bricks = [f"{host(node)}:/data/brick" for node in (1, 2)]

@@ -1,4 +1,4 @@
-"""glusterd leaves the file of a peer alone that has not changed: glusterd-unchanged-peers.patch."""
+"""glusterd does not rewrite the file of an unchanged peer: glusterd-unchanged-peers.patch."""
 
 from __future__ import annotations
 

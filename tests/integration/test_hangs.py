@@ -1,6 +1,6 @@
-"""What hangs instead of dying: brick, disk, glusterd, heal daemon. Each test ends with everything well.
+"""A brick, a disk, glusterd or a heal daemon hangs instead of dying. Each test ends with a healthy pool.
 
-Issue 13, cases 3 and 4: before, each of them stood as long as it lasted, and all was said to be well.
+Issue 13, cases 3 and 4: nothing ended these hangs, and the pool was reported healthy.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def process(pool: Pool, name: str) -> str:
 
 
 def writes(pool: Pool) -> subprocess.Popen[bytes]:
-    """A client on node 1 that writes one file; it may wait for long."""
+    """Starts a write to one file through node 1's client. It may block for a long time."""
     return subprocess.Popen(
         ["nsenter", *pool.into(1), "sh", "-c", f"{MOUNT} echo x > /run/t/f1"], stdin=subprocess.DEVNULL
     )
@@ -105,7 +105,7 @@ def test_a_heal_daemon_that_hangs_is_ended_and_started_again(pool: Pool, unharme
 
 
 def test_a_heal_daemon_that_glusterd_has_forgotten_is_ended(pool: Pool, unharmed: None) -> None:
-    """Each new one found its socket taken and ended, so that nothing was healed: `make chaos` showed it."""
+    """Each new heal daemon found its socket in use and exited, so nothing healed. `make chaos` found this."""
     all_well(pool)
     old = pool.shell(NODE, f"cat {HEALER}; rm {HEALER}").strip()
     lives = f"p=$(cat {HEALER} 2>/dev/null) && test $p != {old} && kill -0 $p && echo lives || true"

@@ -1,4 +1,4 @@
-"""A leader in the middle of a slow command, under a real Lease; and one replica set beside a sick one."""
+"""A leader runs a slow command under a real Lease, and one replica set heals while another is degraded."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Locks of applications hold while one copy after the other is away and comes back.
+"""Application locks stay held while each copy in turn goes down and comes back.
 
-A brick forgets the locks of a client that it loses, and on 11.1-6 nobody tells it of them again. The tests
-fail without sidecar/patches/afr-held-locks.patch, the last without fuse-interrupted-locks.patch.
+A brick drops the locks of a disconnected client, and 11.1-6 does not restore them. The tests fail without
+sidecar/patches/afr-held-locks.patch; the last one fails without fuse-interrupted-locks.patch.
 """
 
 from __future__ import annotations
@@ -46,9 +46,9 @@ WAITS = "import fcntl; fcntl.lockf(open('/m/waits', 'r+'), fcntl.LOCK_EX)"
 
 @dataclass
 class Application:
-    """A process on a machine that takes and gives up locks as it is told; its end gives up all.
+    """A process on a machine that takes and releases locks on command. Its exit releases all of them.
 
-    `name`: of a file, and `:` with a word where it opens it more than once.
+    `name` is a file name. Add `:` and a tag to open the same file more than once.
     """
 
     process: subprocess.Popen[str]
@@ -59,14 +59,14 @@ class Application:
         self.process.stdin.flush()
 
     def hears(self, seconds: float = PATIENCE) -> bool | None:
-        """Whether it got what it asked for; None: it still waits."""
+        """Returns whether the request succeeded, or None if it is still blocked."""
         assert self.process.stdout
         if not select.select([self.process.stdout], [], [], seconds)[0]:
             return None
         return {"yes": True, "no": False}[self.process.stdout.readline().strip()]
 
     def asks(self, kind: str, name: str, *, length: int = 0, start: int = 0) -> bool | None:
-        """By `fcntl`: for LOCK_EX, LOCK_SH or LOCK_UN, without waiting."""
+        """Requests LOCK_EX, LOCK_SH or LOCK_UN through `fcntl`, without blocking."""
         self.begins("lockf", name, kind, length, start)
         return self.hears()
 
@@ -107,7 +107,7 @@ def connected(pool: Pool, count: int) -> None:
 
 
 def returned(pool: Pool, client: int) -> int:
-    """How often a brick was given the locks of that client again."""
+    """Returns how often the client has restored its locks on a brick."""
     return int(pool.shell(client, "grep -c 'locks of applications again' /var/log/glusterfs/m.log || true"))
 
 
@@ -117,7 +117,7 @@ def leaves(pool: Pool, node: int) -> None:
 
 
 def comes_back(pool: Pool, *, locks_of: int | None = HOLDER) -> None:
-    """All copies serve again, and have the locks of that client."""
+    """Starts the bricks, and waits until all serve and have the locks of the client `locks_of`."""
     before = returned(pool, locks_of) if locks_of else 0
     pool.gluster(1, "volume", "start", "data", "force")
     connected(pool, 2)
@@ -151,7 +151,7 @@ def test_a_lock_of_a_file_that_was_opened_while_a_copy_was_away(pool: Pool) -> N
         comes_back(pool)
 
 
-def test_what_was_given_up_while_a_copy_was_away_is_free(pool: Pool) -> None:
+def test_locks_released_while_a_copy_was_down_are_free(pool: Pool) -> None:
     with application(pool, HOLDER) as holder, application(pool, OTHER) as other:
         with application(pool, HOLDER) as short:
             assert short.asks("LOCK_EX", "ended")
@@ -170,8 +170,8 @@ def test_what_was_given_up_while_a_copy_was_away_is_free(pool: Pool) -> None:
 
 
 @pytest.mark.parametrize("way", ["close", "unlock"])
-def test_what_another_open_file_gives_up_is_free(pool: Pool, way: str) -> None:
-    """POSIX: a process that closes any of them has no lock on that file any more."""
+def test_a_lock_released_through_another_descriptor_is_free(pool: Pool, way: str) -> None:
+    """POSIX: a process that closes any descriptor of a file loses all its locks on that file."""
     with application(pool, HOLDER) as holder, application(pool, OTHER) as other:
         assert holder.asks("LOCK_EX", f"{way}:a")
         leaves(pool, 1)
@@ -187,7 +187,7 @@ def test_what_another_open_file_gives_up_is_free(pool: Pool, way: str) -> None:
 
 
 def test_two_machines_that_both_make_a_shared_lock_exclusive_do_not_block_each_other(pool: Pool) -> None:
-    """Who waits for that has no lock meanwhile, so none may be taken again for it."""
+    """A process holds no lock while it waits for the upgrade, so none may be restored for it."""
     with application(pool, HOLDER) as holder, application(pool, OTHER) as other:
         for one in (holder, other):
             one.begins("flock", "both", "LOCK_SH")
@@ -203,8 +203,8 @@ def test_two_machines_that_both_make_a_shared_lock_exclusive_do_not_block_each_o
         assert holder.hears()
 
 
-def test_a_mount_outlives_many_that_wait_and_are_killed_at_once(pool: Pool) -> None:
-    """It hung for ever after the second or third time."""
+def test_a_mount_survives_when_many_lock_waiters_are_killed_at_once(pool: Pool) -> None:
+    """Without the patch, the mount hung forever after the second or third round."""
     with application(pool, OTHER) as other:
         assert other.asks("LOCK_EX", "waits")
         for _ in range(4):

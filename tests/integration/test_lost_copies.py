@@ -1,6 +1,6 @@
-"""A client that has lost both copies of a set does not write to the first that is back and alone.
+"""A client that has lost both copies of a set does not write while only the first is back.
 
-That one may lack the latest changes, and what is written to it then is a split-brain. The first test fails on
+That copy may lack the latest changes, so a write to it would cause a split-brain. The first test fails on
 11.1-6 without sidecar/patches/afr-lost-copies.patch.
 """
 
@@ -35,7 +35,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def connected(pool: Pool) -> int:
-    """How many copies the client reaches, by its log: the files below the mount that say so need a copy."""
+    """Counts the client's connected copies from its log, because `.meta` is unreadable without a copy."""
     log = pool.shell(CLIENT, "cat /var/log/glusterfs/m.log")
     last = {copy: event for copy, event in re.findall(CONNECTION, log)}
     return sum(event == "Connected" for event in last.values())
@@ -48,7 +48,7 @@ def loses(pool: Pool, copy: int, *, left: int) -> None:
 
 @contextmanager
 def first_copy_alone(pool: Pool) -> Iterator[None]:
-    """The bricks are started, and the client finds no way to the second until this ends."""
+    """Starts the bricks, but blocks the client's route to the second one until the block ends."""
     run("ip", "-n", f"{pool.name}-{CLIENT}", "route", "add", *ROUTE_TO_SECOND)
     try:
         pool.gluster(1, "volume", "start", "data", "force")

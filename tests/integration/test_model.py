@@ -1,4 +1,4 @@
-"""The simulation's pool is kept honest: short histories on it and on real glusterd, seen to agree."""
+"""Validates the simulated pool: short histories must give the same results on it and on real glusterd."""
 
 from __future__ import annotations
 

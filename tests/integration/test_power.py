@@ -1,6 +1,6 @@
-"""All copies lose power, and with it what was not synced: see docs/failures.md, "When power goes".
+"""All copies lose power, and with it their unsynced data: see docs/failures.md, "When power goes".
 
-That of one copy: `test_unclean.py`.
+`test_unclean.py` covers a power cut of one copy.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.lab]
 COPIES = (1, 2)
 CLIENT = 3
 VOLUMES = ("acknowledged", "synced")
-"""Each has the options of that durability."""
+"""Each volume has the options of the durability that it is named after."""
 FILES = 8
 RENAMES = f"""
 import os
@@ -37,12 +37,12 @@ os.fsync(folder)
 """
 
 KINDS = ("dirty", "xattrop")
-"""AFR's marks: each has an index on the brick, with a file of its own name that all entries are links to."""
+"""AFR's marks. Each has an index on the brick, whose entries link to a base file named after the mark."""
 
 
 @pytest.fixture(scope="module", params=["ext4", "xfs"])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    """Two volumes of two copies, and a client's machine whose power stays."""
+    """Two volumes of two copies, and a client machine that keeps its power."""
     folder = tmp_path_factory.mktemp(request.param)
     with bare(folder, *COPIES, CLIENT, file_system=request.param) as pool:
         become_peers(pool, *COPIES)
@@ -54,7 +54,7 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 def back(pool: Pool, *nodes: int) -> None:
-    """Gives them their power back, and waits until their bricks serve the client."""
+    """Powers the nodes on, and waits until their bricks serve the client."""
     power_on(pool, *nodes)
     place = "/m/*/.meta/graphs/active/*-client-*/private"
     bricks = len(COPIES) * len(VOLUMES)
@@ -65,13 +65,13 @@ def back(pool: Pool, *nodes: int) -> None:
 
 
 def nameless(handles: Path, gfid: str) -> bool:
-    """A file that was deleted: seen to keep its handle and its mark on one copy, where no heal finds it."""
+    """Detects a deleted file that kept its handle and mark on one copy, where no heal finds it."""
     handle = handles / gfid[:2] / gfid[2:4] / gfid
     return handle.is_file() and handle.stat().st_nlink == 1
 
 
 def await_heals(pool: Pool) -> None:
-    """Until no copy has a mark. For a volume that nobody changes."""
+    """Waits until no copy has a mark. The volume must be idle."""
 
     def healed() -> bool:
         bricks = [pool.files(node) / "data/acknowledged/.glusterfs" for node in COPIES]
@@ -82,7 +82,7 @@ def await_heals(pool: Pool) -> None:
             for mark in (brick / "indices" / k).iterdir()
         ]
         left = [mark for brick, mark in marks if not mark.startswith(KINDS) and not nameless(brick, mark)]
-        if left:  # the heal daemons look by themselves every ten minutes only
+        if left:  # on their own, the heal daemons crawl only every ten minutes
             with contextlib.suppress(subprocess.CalledProcessError):
                 pool.gluster(2, "volume", "heal", "acknowledged")
         return not left
@@ -95,7 +95,8 @@ def test_all_copies_lose_power(pool: Pool) -> None:
     covered were undone; without `state.renew_volume_files` no brick started on xfs; without the options of
     "acknowledged" the last changes were undone, and one copy had what the other had not."""
     names = " ".join(f"old{number}" for number in range(FILES))
-    pool.shell(CLIENT, f"cd /m/synced && touch {names} gone && sync .")  # without a name, of all disks here
+    # a bare `sync` flushes all host disks
+    pool.shell(CLIENT, f"cd /m/synced && touch {names} gone && sync .")
     with writer(pool, CLIENT, "/m/acknowledged/0", 0) as writes:
         writes.go_on()
         pool.inside(CLIENT, "python3", "-c", RENAMES)

@@ -1,4 +1,4 @@
-"""What one client writes, another reads: by every profile, on real daemons."""
+"""One client reads what another writes, with every profile, on real daemons."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[bench.Pool]:
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_every_change_is_seen_by_other_clients(pool: bench.Pool, profile: str) -> None:
-    """How soon is printed by `make bench`; what is cached for ever here is a wrong file in a pod."""
+    """An entry that stays cached forever is a wrong file in a pod. `make bench` prints the delays."""
     pool.create(profile, {**COMMON, **PROFILES[profile]})
     with pool.mounted(profile, "here") as here, pool.mounted(profile, "there") as there:
         longest = pool.files(Path(staleness.__file__), here, there, "3")

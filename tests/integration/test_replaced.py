@@ -1,6 +1,6 @@
-"""Two copies and a spare: a node is cut off, takes writes alone, is replaced, and comes back.
+"""Two copies and a spare: a node is cut off, accepts writes alone, is replaced, and comes back.
 
-Issue 13, cases 17 and 18. The tests go on with what the one before has left.
+Issue 13, cases 17 and 18. Each test continues from the state that the previous one left.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ table inet test {
   chain out { type filter hook output priority 0; tcp sport 24007 oifname eth0 drop; }
 }
 end"""
-"""Its glusterd cannot be told of a newer volume, and so it cannot tell its clients."""
+"""Keeps the node's glusterd, and thus its clients, from learning of a newer volume version."""
 
 
 @pytest.fixture(scope="module")
@@ -36,13 +36,13 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def connections(pool: Pool) -> int:
-    """Of the client on the node that is cut off."""
+    """Counts the brick connections of the client on the node that is cut off."""
     return pool.shell(CUT, "cat /run/t/.meta/graphs/active/*-client-*/private").count("connected = 1")
 
 
-def test_what_only_a_replaced_brick_has_is_named_and_the_copies_stay_alike(pool: Pool) -> None:
-    """Without protocol-replaced-bricks.patch its client and its heal daemon change the copy that stayed and
-    not the spare's, and leave no mark."""
+def test_stranded_writes_are_reported_and_the_copies_stay_identical(pool: Pool) -> None:
+    """Without protocol-replaced-bricks.patch, the old node's client and heal daemon change the remaining copy
+    but not the spare's, and leave no mark."""
     all_well(pool)
     pool.shell(CUT, "mkdir /run/t && mount -t glusterfs localhost:/data /run/t")
     wait_for("its client has both copies", lambda: connections(pool) == 2)

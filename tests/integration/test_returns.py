@@ -1,7 +1,7 @@
-"""A copy was away and is back, and names change before it is healed: both copies end alike.
+"""A copy comes back, and names change before it is healed. Both copies must end up identical.
 
-The heal daemons are off until then, so that the moment between return and heal lasts. Each test fails on
-11.1-6 without the patch that it names (sidecar/patches).
+The heal daemons stay off meanwhile, to extend the window between return and heal. Each test fails on 11.1-6
+without the patch that it names (sidecar/patches).
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with bare(tmp_path_factory.mktemp("returns"), *COPIES, CLIENT) as pool:
         become_peers(pool, *COPIES)
         start_volume(pool, *COPIES)
-        # The kernel asks for a name again after a second only; here it never does.
+        # The kernel normally caches a name for a second. Here it keeps it for the whole test.
         mount = f"mount -t glusterfs -o entry-timeout=600 {host(STAYS)}:/data /m"
         pool.shell(CLIENT, f"mkdir -p /m && {mount}")
         connected(pool, 2)
@@ -58,7 +58,7 @@ def unhealed(pool: Pool, away: str) -> Iterator[None]:
 
 @contextmanager
 def no_heals(pool: Pool) -> Iterator[None]:
-    """All is healed after it."""
+    """Turns the heal daemons off for the block, and heals everything afterwards."""
     pool.gluster(STAYS, "volume", "set", "data", "cluster.self-heal-daemon", "off")
     yield
     pool.gluster(STAYS, "volume", "set", "data", "cluster.self-heal-daemon", "on")
@@ -66,7 +66,7 @@ def no_heals(pool: Pool) -> Iterator[None]:
 
 
 def heal(pool: Pool) -> None:
-    """Until no copy blames another."""
+    """Heals until no copy blames another."""
 
     def healed() -> bool:
         marks = [pool.shell(node, "ls /data/brick/.glusterfs/indices/xattrop").split() for node in COPIES]
@@ -106,8 +106,8 @@ def test_a_rename_takes_the_same_file_on_both_copies(pool: Pool) -> None:
 
 
 def test_a_file_without_a_name_leaves_no_mark(pool: Pool) -> None:
-    """Power went when its name was removed and its handle was not: posix-nameless-files.patch. Without it the
-    entry was to be healed for ever."""
+    """Power failed after the name was removed but before the handle was: posix-nameless-files.patch. Without
+    it the heal stayed pending forever."""
     pool.shell(CLIENT, "echo deleted > /m/nameless")
     gfid = str(UUID(bytes=os.getxattr(pool.files(LEAVES) / "data/brick/nameless", "trusted.gfid")))
     handle = f"/data/brick/.glusterfs/{gfid[:2]}/{gfid[2:4]}/{gfid}"
@@ -130,8 +130,8 @@ def test_two_removed_links_of_a_file_stay_removed(pool: Pool) -> None:
 
 
 def test_the_times_of_a_folder_are_no_split_brain(pool: Pool) -> None:
-    """Each copy took one while it was alone, and the latest counts: afr-folder-times.patch. Without it the
-    folder was in split-brain, and `make chaos` showed it with the root of the volume."""
+    """Each copy got a timestamp while it was alone, and the latest wins: afr-folder-times.patch. Without it
+    the folder was in split-brain; `make chaos` hit this on the volume's root."""
     pool.shell(CLIENT, "mkdir /m/timed")
     with unhealed(pool, "touch -d @2000000000 timed"):
         accuse(pool, LEAVES, "/data/brick/timed", STAYS, "000000000000000100000000")

@@ -1,7 +1,7 @@
-"""Of three copies two lose power together before the third, which was away, has been healed.
+"""Two of three copies lose power together before the third, which was down, has been healed.
 
-Issue 13, case 6: one name had different files on the copies, reads failed for ever, and nothing was said.
-`POWER_CUTS` says how often.
+Issue 13, case 6: one name had different files on the copies, reads failed forever, and nothing reported it.
+`POWER_CUTS` sets the number of cuts.
 """
 
 from __future__ import annotations
@@ -34,13 +34,13 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 @pytest.mark.parametrize("third", ["boots", "runs"])
-def test_all_copies_end_alike_and_whole(pool: Pool, third: str) -> None:
+def test_all_copies_end_identical_and_in_sync(pool: Pool, third: str) -> None:
     """The third copy lost power and boots during the second cut; or it was cut off, and runs."""
     for number in range(1, CUTS + 1):
         all_well(pool)
         with writer(pool, CLIENT, f"/m/{third}{number}", number) as writes:
             writes.go_on()
-            for node in COPIES:  # all are about to lose power within seconds, and what was not synced with it
+            for node in COPIES:  # all lose power, and unsynced data, within seconds
                 pool.shell(node, "sync -f /data")
             before = starts(pool, *COPIES)
             leave, be_back = (pool.cut_power, pool.power_on) if third == "boots" else (pool.cut, pool.mend)

@@ -28,7 +28,7 @@ ALONE = (
     "mkdir -p /run/o; mount -t glusterfs localhost:/data /run/o;"
     " echo x > /run/o/away; rm /run/o/away; umount /run/o"
 )
-"""Writes while node 1, whose client the others tests use, is away."""
+"""Writes while node 1, whose client the other tests use, is down."""
 KILL = "kill -9 $(pidof glusterfsd) 2>/dev/null && echo killed || true"
 RENAMED = "echo new > /run/o/d/n && mv /run/o/d/n /run/o/d/a && cat /run/o/d/a || true"
 GROWN = {"arbiter": "2 x (2 + 1) = 6", "copies": "2 x 3 = 6"}
@@ -50,7 +50,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory, kind: str) -> Iterator[Pool]:
         yield pool
 
 
-def test_a_set_is_formed_of_its_kind(pool: Pool, kind: str) -> None:
+def test_a_set_has_the_configured_layout(pool: Pool, kind: str) -> None:
     assert KINDS[kind] in pool.gluster(1, "volume", "info", "data")
     sizes = [int(pool.shell(node, "du -s --apparent-size /data/brick/f1").split()[0]) for node in (1, 2, 3)]
     assert [size > 0 for size in sizes] == [True, True, kind == "copies"]
@@ -71,8 +71,8 @@ def test_a_lost_disk_is_filled_again(pool: Pool, unharmed: None, kind: str, node
 
 
 def test_a_restarted_copy_is_ready_while_another_is_away(pool: Pool, unharmed: None) -> None:
-    """A majority of its set can tell what it lacks: nothing. After a power cut it would lack something until
-    the other is back: GlusterFS 11.1 heals only while all copies of a set are up."""
+    """A majority of the set confirms that the copy is in sync. After a power cut it would stay out of sync
+    until the other is back: GlusterFS 11.1 heals only while all copies of a set are up."""
     all_well(pool)
     pool.power_off(3)
     pool.announce(3, ready=False)
@@ -90,13 +90,11 @@ def test_a_restarted_copy_is_ready_while_another_is_away(pool: Pool, unharmed: N
     all_well(pool)
 
 
-def test_a_lost_disk_is_filled_though_nobody_remembers_that_the_others_are_whole(
-    pool: Pool, unharmed: None
-) -> None:
-    """Issue 13, case 1: "bricks 2 and 3 may lack writes", for ever. They have quorum and blame only 1."""
+def test_a_lost_disk_is_healed_after_the_other_copies_restart(pool: Pool, unharmed: None) -> None:
+    """Issue 13, case 1: "bricks 2 and 3 may lack writes" never cleared. They have quorum and blame only 1."""
     all_well(pool)
     before = bricks(pool)[1][0]
-    gone = (before, False)  # also while nobody can tell of the bricks, and the status names none
+    gone = (before, False)  # the default while the status does not list the brick
     pool.power_off(1)
     pool.announce(1, ready=False)
     pool.lose_disk(1)

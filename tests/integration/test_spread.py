@@ -1,4 +1,4 @@
-"""Data is spread once the clients know where to, and when every node has done its share of it."""
+"""A rebalance starts once the clients know the new bricks, and ends when every node has done its share."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ NODES = (1, 2, 3, 4)
 
 
 @pytest.mark.thorough
-def test_a_node_whose_glusterd_is_started_anew_midway_does_its_share_all_the_same(tmp_path: Path) -> None:
-    """Its glusterd has forgotten it, and the aggregate of all nodes says "completed" without it."""
+def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path) -> None:
+    """The restarted glusterd forgets the rebalance, and the aggregate status is "completed" without it."""
     with running(tmp_path, *NODES) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)
@@ -45,8 +45,8 @@ def test_a_node_whose_glusterd_is_started_anew_midway_does_its_share_all_the_sam
 
 
 def test_data_is_not_moved_before_a_client_knows_of_the_new_bricks(tmp_path: Path) -> None:
-    """For it, what has moved there does not exist: a third of the files was missed for a while (seen on the
-    lab, where the pod whose glusterd it asked had just been replaced). Here the client itself is held."""
+    """Such a client cannot see moved files. In the lab it missed a third of them for a while, just after the
+    pod of its volfile server was replaced. This test pauses the client itself."""
     with running(tmp_path, *NODES) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)
@@ -73,7 +73,7 @@ HOLD = (
 )
 
 
-def test_who_shrinks_is_told_which_file_is_locked_and_it_goes_on_after_that(tmp_path: Path) -> None:
+def test_a_shrink_reports_a_locked_file_and_resumes_after_the_unlock(tmp_path: Path) -> None:
     with running(tmp_path, *NODES) as pool:
         pool.want(*NODES)
         pool.settled(*NODES)

@@ -41,7 +41,7 @@ while ready := found.select(2):  # a packet that is dropped is answered by nobod
     if not found.get_map():
         break
 """
-"""Prints which ports of an address take a connection."""
+"""Prints which ports of an address accept a connection."""
 
 TALK = """
 import socket, struct, sys
@@ -51,7 +51,7 @@ with socket.create_connection((sys.argv[1], int(sys.argv[2])), 30) as one:
     one.sendall(bytes.fromhex(sys.argv[3]))
     print("answered" if one.recv(1) else "closed")
 """
-"""Connects, and asks once it is told to."""
+"""Connects, and sends a request after it reads a line of input."""
 
 
 ANSWER = """
@@ -69,7 +69,7 @@ with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as one:
     one.sendto(b"name?", (sys.argv[1], 53))
     print(one.recv(99).decode())
 """
-"""As names are looked up."""
+"""Sends a UDP query to port 53, as a DNS lookup does."""
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +92,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def add_pod(pool: Pool, node: int) -> None:
-    """A network namespace behind a machine, which forwards for it and gives what it sends its own address."""
+    """Creates a network namespace behind a machine, which forwards and masquerades its traffic."""
     machine, pod, gateway = f"{pool.name}-{node}", f"{pool.name}-pod{node}", f"10.78.{node}.1"
     run("ip", "netns", "add", pod)
     run("ip", "-n", machine, "link", "add", "pod", "type", "veth", "peer", "name", "eth0", "netns", pod)
@@ -105,7 +105,7 @@ def add_pod(pool: Pool, node: int) -> None:
 
 
 def ports(pool: Pool) -> set[int]:
-    """All on which somebody listens on machine 1."""
+    """Returns all listening TCP ports of machine 1."""
     lines = pool.shell(1, "cat /proc/net/tcp /proc/net/tcp6").splitlines()
     words = [line.split() for line in lines if "local_address" not in line]
     return {int(local.rpartition(":")[2], 16) for _, local, _, state, *_ in words if state == "0A"}
@@ -133,8 +133,8 @@ def test_only_machines_reach_what_listens(pool: Pool) -> None:
     assert reached(pool, "hub") == set()
 
 
-def test_a_machine_gets_answers_of_name_servers_that_are_no_machines(pool: Pool) -> None:
-    """Without them glusterd hung for as long as a dead node's name was to be looked up."""
+def test_dns_replies_from_outside_pass_the_filter(pool: Pool) -> None:
+    """Without DNS replies, glusterd hung while it resolved the name of a dead node."""
     command = ["ip", "netns", "exec", f"{pool.name}-hub", sys.executable, "-c", ANSWER]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
         assert server.stdout
@@ -145,7 +145,7 @@ def test_a_machine_gets_answers_of_name_servers_that_are_no_machines(pool: Pool)
             server.kill()
 
 
-def test_a_pod_that_looks_like_its_machine_is_stopped_there(pool: Pool) -> None:
+def test_a_masqueraded_pod_is_blocked_on_its_own_machine(pool: Pool) -> None:
     assert reaches(pool, "pod2"), "machine 1 cannot tell it from machine 2"
     rules = for_pods(pods_table_name("default"), parse(MACHINES), [])
     pool.shell(2, f"nft '{rules}'")
@@ -153,7 +153,7 @@ def test_a_pod_that_looks_like_its_machine_is_stopped_there(pool: Pool) -> None:
     assert reaches(pool, "2")
 
 
-def test_machines_come_and_go_and_keep_what_is_open(pool: Pool) -> None:
+def test_a_removed_machine_keeps_only_its_open_connections(pool: Pool) -> None:
     pool.shell(1, listed(*MACHINES, HUB))
     wait_for("the new one is let in", partial(reaches, pool, "hub"))
     call = (_LAST_FRAGMENT | len(_CALL)).to_bytes(4) + _CALL

@@ -1,4 +1,4 @@
-"""Members that the pool does not know, does not take, or cannot tell right from wrong of."""
+"""Members that the pool does not know, rejects, or disagrees with."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         yield pool
 
 
-def test_one_that_was_detached_while_it_was_away_is_let_in_again(pool: Pool, unharmed: None) -> None:
+def test_a_node_detached_while_down_rejoins(pool: Pool, unharmed: None) -> None:
     wait_for("the spare is a peer", lambda: state(pool, 5) == "peer")
     pool.power_off(5)
     pool.announce(5, ready=False)
@@ -56,9 +56,7 @@ def test_one_that_was_detached_while_it_was_away_is_let_in_again(pool: Pool, unh
     assert pool.gluster(5, "volume", "info", "data").count(":/data/brick") == 4
 
 
-def test_two_that_lost_their_disks_at_once_find_back_though_they_found_each_other(
-    pool: Pool, unharmed: None
-) -> None:
+def test_two_blank_nodes_rejoin_after_peering_with_each_other(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     for node in (2, 4):
         pool.power_off(node)
@@ -66,7 +64,7 @@ def test_two_that_lost_their_disks_at_once_find_back_though_they_found_each_othe
     wait_for("both are seen down", lambda: {bricks(pool)[2][1], bricks(pool)[4][1]} == {False})
     for node in (2, 4):
         replaced(pool, node, off=False)
-    # Their sidecars are held as soon as glusterd has its UUID, so that the two meet first.
+    # Pause their sidecars as soon as glusterd has its UUID, so that the two peer with each other first.
     for node in (2, 4):
         wait_for("glusterd answers", lambda node=node: answers(pool, node))  # type: ignore[misc]
         pool.signal(node, "sidecar", signal.SIGSTOP)
@@ -74,14 +72,14 @@ def test_two_that_lost_their_disks_at_once_find_back_though_they_found_each_othe
         pool.shell(2, f"gluster --mode=script peer probe {HOST.format(4)} || true")
     for node in (2, 4):
         pool.signal(node, "sidecar", signal.SIGCONT)
-    # The next folder but one, if a first try was refused halfway.
+    # Accept any number: a folder is skipped if the first attempt failed halfway.
     anew = "/data/brick-"
     wait_for("both have a new brick", lambda: all(anew in bricks(pool)[n][0] for n in (2, 4)))
     all_well(pool)
 
 
-def test_the_last_copy_stays_one_though_its_machine_is_started_anew(pool: Pool, unharmed: None) -> None:
-    """Nobody is left who could tell what it lacks; the last report of the one that was lost clears it."""
+def test_the_last_copy_stays_trusted_after_a_reboot(pool: Pool, unharmed: None) -> None:
+    """The copy has no partner left to ask. The lost copy's last report shows that it is in sync."""
     all_well(pool)
     pool.signal(5, "sidecar", signal.SIGSTOP)
     keep_waiting(pool, 5)
@@ -101,13 +99,13 @@ def test_the_last_copy_stays_one_though_its_machine_is_started_anew(pool: Pool, 
 
 
 def keep_waiting(pool: Pool, node: int) -> None:
-    """The actor changes nothing as long as that node's sidecar does not say that its glusterd is another."""
+    """Blocks all changes by the leader until this node's sidecar reports a restart of its glusterd."""
     asked = {str(key): "by a test" for key in (MemberKey.START_ASKED, MemberKey.START_GRANTED)}
     patch = json.dumps({"data": asked})
     pool.kubectl("patch", "configmap", member_name(node), "--type=merge", "-p", patch)
 
 
-def test_an_actor_that_is_cut_from_kubernetes_is_followed_by_the_next(pool: Pool, unharmed: None) -> None:
+def test_a_leader_cut_off_from_kubernetes_is_replaced(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     wait_for("node 1 acts", lambda: pool.data("gluster-status").get("actor") == "1")
     netns = f"{pool.name}-1"
@@ -124,8 +122,8 @@ def test_an_actor_that_is_cut_from_kubernetes_is_followed_by_the_next(pool: Pool
     wait_for("node 1 acts again", lambda: pool.data("gluster-status").get("actor") == "1")
 
 
-def test_two_that_asked_each_other_at_once_are_let_in(pool: Pool, unharmed: None) -> None:
-    """A disk was lost, and both glusterd asked in the same moment: they stayed so for ever."""
+def test_two_nodes_that_probed_each_other_at_once_rejoin(pool: Pool, unharmed: None) -> None:
+    """After a disk was lost, two glusterd probed each other at the same moment and were stuck forever."""
     all_well(pool)
     for one, other in ((3, 4), (4, 3)):
         asked = f"sed -i s/state=3/state=5/ $(grep -l {HOST.format(other)} /data/glusterd/peers/*)"
@@ -137,12 +135,12 @@ def test_two_that_asked_each_other_at_once_are_let_in(pool: Pool, unharmed: None
 
 
 def in_cluster(pool: Pool, node: int) -> list[str]:
-    """Hosts of the peers that its glusterd has in the cluster."""
+    """Returns the hosts that the node's glusterd lists as "Peer in Cluster"."""
     told = pool.shell(node, "gluster --mode=script peer status || true").split("\n\n")
     return [peer.split()[1] for peer in told if "State: Peer in Cluster" in peer]
 
 
-def test_split_brain_is_said_and_left_to_a_person(pool: Pool, unharmed: None) -> None:
+def test_split_brain_is_reported_and_needs_an_operator(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     holders = (1, 2) if "f1" in pool.shell(1, f"ls {bricks(pool)[1][0]}").split() else (3, 4)
     for node, accused in (holders, holders[::-1]):
@@ -161,14 +159,14 @@ def test_split_brain_is_said_and_left_to_a_person(pool: Pool, unharmed: None) ->
 
 
 def end_glusterd(pool: Pool, node: int) -> None:
-    """For good, until the machine has power again."""
+    """Stops glusterd until the machine's next boot."""
     pool.signal(node, "daemon", signal.SIGTERM)
     wait_for("glusterd has ended", lambda: pool.shell(node, "pidof glusterd || true") == "")
 
 
-def test_a_configuration_that_one_glusterd_has_alone_gives_way(pool: Pool, unharmed: None) -> None:
-    """It has an option that the others do not, at the same number: as after a command that it alone carried
-    out, and one of theirs without it. While its sidecar hangs, nothing is done without it."""
+def test_a_diverged_glusterd_adopts_the_pools_configuration(pool: Pool, unharmed: None) -> None:
+    """One glusterd has an extra option at the same volume version, as if it and the others had each run a
+    command separately. The leader changes nothing while that node's sidecar hangs."""
     all_well(pool)
     end_glusterd(pool, 4)
     pool.shell(4, "echo user.note=another >> /data/glusterd/vols/data/info; sync")
@@ -193,10 +191,8 @@ def test_a_configuration_that_one_glusterd_has_alone_gives_way(pool: Pool, unhar
     all_well(pool)
 
 
-def test_a_disk_that_a_newer_glusterd_had_is_said_and_nothing_is_done_to_it(
-    pool: Pool, unharmed: None
-) -> None:
-    """An image that was taken back: glusterd of 11.1 refuses a disk that works at a later version."""
+def test_a_disk_from_a_newer_glusterd_is_reported_and_left_unchanged(pool: Pool, unharmed: None) -> None:
+    """After an image rollback, glusterd 11.1 refuses a disk that has a later op-version."""
     all_well(pool)
     info = "/data/glusterd/glusterd.info"
     right = pool.shell(3, f"cat {info}")
@@ -220,12 +216,12 @@ HARM = {
     "a-peer-is-unknown": "rm $peer",
     "the-volumes-file-is-cut-off": "head -c 300 vols/data/info > x; mv x vols/data/info",
 }
-"""With each of these glusterd 11.1 does not start any more; `test_glusterd_files` has the others."""
+"""Damage that keeps glusterd 11.1 from starting. `test_glusterd_files` covers the other kinds."""
 
 
 @pytest.mark.parametrize("harm", HARM.values(), ids=HARM)
 def test_a_power_cut_that_leaves_glusterds_files_half_written(pool: Pool, unharmed: None, harm: str) -> None:
-    """Also what a glusterd leaves that ends before it was told of all its peers, as the first of them."""
+    """A glusterd that exits before it has learned all its peers also leaves the first kind of damage."""
     all_well(pool)
     end_glusterd(pool, 3)
     pool.shell(3, f"cd /data/glusterd && peer=$(grep -l {HOST.format(1)} peers/*) && {harm}; sync")
@@ -241,8 +237,8 @@ def test_a_power_cut_that_leaves_glusterds_files_half_written(pool: Pool, unharm
     wait_for("nothing is in trouble", lambda: trouble(pool) == "")
 
 
-def test_a_full_disk_is_said_and_nothing_is_lost(pool: Pool, unharmed: None) -> None:
-    """What its brick does not take the other copy has; with room again it heals."""
+def test_a_full_disk_is_reported_and_nothing_is_lost(pool: Pool, unharmed: None) -> None:
+    """The other copy has the writes that the full brick rejects. They heal once there is space."""
     all_well(pool)
     assert not writes(pool)
     fill_up(pool, 3)
@@ -256,8 +252,8 @@ def test_a_full_disk_is_said_and_nothing_is_lost(pool: Pool, unharmed: None) -> 
     pool.shell(1, MOUNT + "rm /run/t/more*")
 
 
-def test_a_glusterd_that_does_not_keep_a_peer_meets_it_again(pool: Pool, unharmed: None) -> None:
-    """It keeps none that it cannot write down. Where that was the leader, it refused its commands."""
+def test_a_glusterd_that_dropped_a_peer_gets_it_back(pool: Pool, unharmed: None) -> None:
+    """glusterd drops a peer that it cannot store. If that was the leader, glusterd refused its commands."""
     all_well(pool)
     pool.want(*NODES, grace=3600)
     wait_for("the spare has left the pool", lambda: not pool.data("gluster-member-5"))
@@ -283,7 +279,7 @@ def fill_up(pool: Pool, node: int) -> None:
 
 
 def writes(pool: Pool) -> str:
-    """What is said against growing files of all sets by 4 MB. (New ones would go where there is room.)"""
+    """Appends 4 MB to files of all sets and returns any errors. (New files would go where there is space.)"""
     write = "head -c 100000 /dev/urandom >> /run/t/more$i"
     return pool.shell(1, f"exec 2>&1; {MOUNT} for i in $(seq 40); do {write}; done; true")
 
@@ -292,8 +288,8 @@ def heals(pool: Pool, node: int) -> int:
     return int(pool.data(f"gluster-member-{node}").get("heals") or 0)
 
 
-def test_a_replacement_that_fails_halfway_is_done_anew(pool: Pool, unharmed: None) -> None:
-    """What the new brick lacks is noted by a mount on its node; it is in the volume also when that fails."""
+def test_a_replacement_that_fails_halfway_is_retried(pool: Pool, unharmed: None) -> None:
+    """A mount on the new brick's node marks it for healing. The brick joins the volume even if that fails."""
     all_well(pool)
     program = pool.shell(4, "command -v glusterfs").strip()
     pool.shell(4, f"mv {program} {program}.away")

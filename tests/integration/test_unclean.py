@@ -1,6 +1,6 @@
-"""Copies lose power under a writer, and with it what was not synced; their sidecars see to the rest (law 12).
+"""Copies lose power and unsynced data while a client writes. The sidecars get them back in sync (law 12).
 
-`POWER_CUTS` says how often, on each file system.
+`POWER_CUTS` sets the number of cuts on each file system.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ CUTS = int(os.environ.get("POWER_CUTS", "2"))
 
 @pytest.fixture(params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    """Two copies with the options that are the default, and a client on a machine whose power stays."""
+    """Two copies with the default options, and a client on a machine that keeps its power."""
     folder = tmp_path_factory.mktemp(request.param)
     with running(folder, *COPIES, CLIENT, file_system=request.param) as pool:
         pool.want(*COPIES, spares=(CLIENT,), grace=3600)
@@ -34,7 +34,7 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 def test_nothing_that_was_acknowledged_is_lost_and_nothing_deleted_comes_back(pool: Pool) -> None:
-    """Synced or not. Without the marks of `daemon.marking` the copies differ, and all is said to be well."""
+    """This includes unsynced writes. Without `daemon.marking`, the copies differ but are reported healthy."""
     written = dict[int, Tree]()
     for number in range(1, CUTS + 1):
         lost = COPIES[number % 2]
@@ -72,7 +72,7 @@ def test_copies_that_lose_power_together_end_alike(pool: Pool) -> None:
         for folder in range(1, number + 1):
             one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
             assert one == other, f"folder {folder}"
-    # A mark that no heal takes back would keep whoever starts later from being in sync.
+    # A mark that no heal clears would keep a brick that restarts later out of sync.
     before = starts(pool, *COPIES)
     pool.shell(1, "kill -9 $(pidof glusterfsd)")
     await_copies(pool, before, 1)

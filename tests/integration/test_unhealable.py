@@ -1,5 +1,4 @@
-"""What no sidecar can mend is named: a file that takes no heal, and a disk without inodes (issue 13, case
-16)."""
+"""Sidecars report what they cannot repair: an unhealable file, a disk without inodes (issue 13, case 16)."""
 
 from __future__ import annotations
 
@@ -24,7 +23,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         yield pool
 
 
-def test_a_file_that_no_heal_can_mend_is_named(pool: Pool) -> None:
+def test_an_unhealable_file_is_reported(pool: Pool) -> None:
     pool.shell(2, "chattr +i /data/brick/f1")
     pool.shell(1, f"{MOUNT} echo more >> /run/t/f1")
     wait_for("it is named", lambda: "/f1 has waited for minutes to be healed by node 1" in trouble(pool))
@@ -33,7 +32,7 @@ def test_a_file_that_no_heal_can_mend_is_named(pool: Pool) -> None:
     wait_for("nothing is in trouble", lambda: trouble(pool) == "")
 
 
-def test_a_disk_without_inodes_is_named(pool: Pool) -> None:
+def test_a_disk_without_inodes_is_reported(pool: Pool) -> None:
     pool.shell(2, "mkdir /data/empty && cd /data/empty && seq $(stat -f -c %d .) | xargs touch || true")
     wait_for("it is named", lambda: "the disk of node 2 has no inodes left" in trouble(pool))
     pool.shell(2, "rm -r /data/empty")

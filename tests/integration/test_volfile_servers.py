@@ -1,4 +1,4 @@
-"""A mounted client follows the volume whatever becomes of the servers that it was told of."""
+"""A mounted client follows changes of the volume, whatever happens to its volfile servers."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ def bricks(name: str) -> list[str]:
 
 
 def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool: Pool) -> None:
-    """It stayed with that server for ever, and half of the files were not there for it ("No such file"), from
-    the next growth on: seen on 11.1-6 without sidecar/patches/client-all-servers.patch."""
+    """On 11.1-6 without sidecar/patches/client-all-servers.patch, the client retried that server forever.
+    After the next growth it got "No such file" for half of the files."""
     servers = " ".join(f"--volfile-server={host(node)}" for node in (1, 2, 3))
     pool.shell(1, f"mkdir -p /m; glusterfs {servers} --volfile-id=/data --log-file={LOG} /m")
     wait_for("it is mounted", lambda: "data-client-1" in graph(pool))
     pool.power_off(3)
-    # Each glusterd that ends moves it to the next.
+    # Each time its glusterd exits, the client moves on to the next server.
     wait_for("it asks the server that has gone", lambda: asks_the_last(pool))
     wait_for("both are in the pool again", lambda: both_know_each_other(pool))
     pool.gluster(1, "volume", "add-brick", "data", *bricks("more"), "force")

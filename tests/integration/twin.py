@@ -1,7 +1,7 @@
-"""The simulation's pool and a real one, given the same commands; what is seen of both must agree.
+"""Gives the same commands to the simulated pool and to a real one. The observations of both must agree.
 
-No sidecar and no Kubernetes: `execute.Executor` gives the planner's actions to the real glusterd, and
-`simulation.pool` does to its model what it believes that glusterd does.
+There is no sidecar and no Kubernetes: `execute.Executor` applies the planner's actions to the real glusterd,
+and `simulation.pool` applies them to its model of glusterd.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from tests.simulation.pool import GlusterPool, Node, Refused, node_of
 
 @dataclass(frozen=True)
 class Seen:
-    """What a sidecar would decide on."""
+    """The observed state on which a sidecar would base its decisions."""
 
     peers: frozenset[tuple[str, bool, bool]]
     """Name, connected, in the cluster."""
@@ -37,7 +37,7 @@ class Seen:
     rebalance: TaskState | None
     removal: TaskState | None
     heals: tuple[tuple[str, bool], ...]
-    """By brick that answers: whether entries wait on it."""
+    """For each brick that responds, whether it has pending heals."""
 
 
 def seen(peers: dict[str, Peer], volume: Volume | None) -> Seen:
@@ -55,7 +55,7 @@ def seen(peers: dict[str, Peer], volume: Volume | None) -> Seen:
 
 
 def may_be_asked(volume: Volume) -> bool:
-    """For its heals: files that move meanwhile are counted too."""
+    """Returns whether heal counts are meaningful. While data moves, they include the moving files."""
     return not (volume.removal or (volume.rebalance and volume.rebalance.state is TaskState.RUNNING))
 
 
@@ -65,7 +65,7 @@ class Twin:
     model: GlusterPool = field(default_factory=GlusterPool)
     files: int = 0
     known: dict[int, dict[str, str]] = field(default_factory=dict)
-    """What the object of a node would say of its glusterd."""
+    """The glusterd identity that each node's member object would hold."""
 
     def add(self, *numbers: int) -> None:
         for number in numbers:
@@ -77,17 +77,18 @@ class Twin:
             uuid = parse.own_uuid(gluster.ask("pool", "list"))
             self.known[number] = {"uuid": uuid, "opVersion": version}
 
-    # -- the same thing to both
+    # -- actions on both pools
 
     def does(self, number: int, step: do.Action) -> str:
-        """Whether both took the command: `taken`, `refused`; raises AssertionError if they differ.
+        """Applies the action to both pools and returns `taken` or `refused`. Raises AssertionError if they
+        differ.
 
-        What the model takes glusterd may refuse for a while, as until a peer is let in all the way, or has
-        noticed that another is back; the sidecar asks again, and so does this.
+        glusterd may briefly refuse what the model accepts, for example until a peer has fully joined or has
+        noticed that another is back. The sidecar retries, and so does this method.
         """
         try:
             self.model.apply(self.node(number), step)
-            while self.model.follow_orders(self.node(number)):  # the real one is waited for, too
+            while self.model.follow_orders(self.node(number)):  # the test waits for the real one too
                 pass
             model, why = "taken", ""
         except Refused as error:
@@ -106,7 +107,7 @@ class Twin:
         return model
 
     def _tell(self, number: int, step: do.Action) -> str:
-        """Why glusterd refused it; empty if it did not."""
+        """Applies the action to glusterd. Returns the error, or an empty string."""
         try:
             if isinstance(step, do.RestartGlusterd):
                 self._restart(number)
@@ -135,7 +136,7 @@ class Twin:
         power_on(self.real, number)
 
     def cut(self, number: int) -> None:
-        """From all others; it stays on."""
+        """Disconnects the node from all others. It keeps running."""
         self.node(number).side = number
         self.real.cut(number)
 
@@ -144,7 +145,7 @@ class Twin:
         self.real.mend(number)
 
     def lose_disk(self, number: int) -> None:
-        """Of a node that is off; it gets back who it is, as by its sidecar."""
+        """Blanks the disk of a node that is off, and restores its identity as its sidecar would."""
         self.model.lose_disk(self.node(number))
         self.real.lose_disk(number)
         etc = self.real.folder / f"n{number}/upper/etc"
@@ -152,7 +153,7 @@ class Twin:
         (etc / Path(KNOWN_FILE).name).write_text(json.dumps(self.known[number]))
 
     def write(self, count: int) -> None:
-        """So many files, by a client beside node 1's bricks that every set takes some of."""
+        """Writes `count` files through a client on node 1. Every set gets some of them."""
         for index in range(count):
             assert self.model.write(index, 0), "the model does not take a write"
         names = " ".join(f"w{self.files + n}" for n in range(count))
@@ -160,7 +161,8 @@ class Twin:
         self.files += count
 
     def agree(self, number: int = 1) -> Seen:
-        """Waits until what is seen from the node is the same; raises AssertionError with both."""
+        """Waits until both pools look the same from the node. Raises AssertionError with both
+        observations."""
         self.settle_model()
         modelled = self.modelled(number)
         last: list[object] = []
@@ -182,13 +184,13 @@ class Twin:
         assert self.files == 0 or self.real.shell(1, MOUNT + read) == ""
 
     def settle_model(self) -> None:
-        """Daemons of glusterd work at once here: what is compared is where they come to."""
+        """Finishes the model's heals and tasks at once, because only final states are compared."""
         while self.model.heal(1000):
             pass
         self.model.move(1000)
         self.model.end_tasks()
 
-    # -- what is seen of each
+    # -- observations of each pool
 
     def node(self, number: int) -> Node:
         return self.model.nodes[number]

@@ -1,4 +1,4 @@
-"""A program that changes names, modes and contents through a mounted volume, and what it was told of each."""
+"""Runs a program that changes names, modes and contents on a mounted volume, and collects its results."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.integration import changes
 from tests.integration.pool import Pool
 
 MANY = 60
-"""Changes before a cut and after it."""
+"""The number of changes before a cut, and again after it."""
 
 Tree = dict[str, changes.Entry]
 
@@ -25,17 +25,17 @@ class Writer:
 
     process: subprocess.Popen[str]
     there: Tree = field(default_factory=dict)
-    """What was acknowledged, once it has ended."""
+    """The acknowledged state of the folder. `end` sets it."""
     asked: tuple[str, ...] = ()
-    """What it was changing when it failed."""
+    """The paths that the writer was changing when it failed."""
 
     def go_on(self) -> None:
-        """Until it has made `MANY` more changes."""
+        """Waits for `MANY` more changes."""
         for _ in range(MANY):
             assert self._output.readline().strip().isdigit(), "it goes on"
 
     def end(self) -> None:
-        """Also waits for one that hangs to fail."""
+        """Stops the writer and reads its results. If it hangs, waits for it to fail."""
         assert self.process.stdin
         self.process.stdin.close()
         said = json.loads(self._output.read().splitlines()[-1])
@@ -50,7 +50,7 @@ class Writer:
 
 @contextmanager
 def writer(pool: Pool, node: int, folder: str, seed: int) -> Iterator[Writer]:
-    """On a machine that has the volume mounted; in a folder of its own, which must not be there yet."""
+    """Runs a writer in `folder`, which must not exist yet. The node must have the volume mounted."""
     pool.shell(node, f"mkdir {folder}")
     program = Path(changes.__file__).read_text()
     command = ["nsenter", *pool.into(node), "python3", "-c", program, folder, str(seed)]
@@ -62,7 +62,7 @@ def writer(pool: Pool, node: int, folder: str, seed: int) -> Iterator[Writer]:
 
 
 def copy_of(pool: Pool, node: int, folder: str) -> Tree:
-    """As `Writer.there`, of what a brick has."""
+    """Returns the contents of a folder on a brick, in the format of `Writer.there`."""
     root = pool.files(node) / "data" / folder
     return {
         str(path.relative_to(root)): (

@@ -1,5 +1,4 @@
-"""An image in a docker archive, read without anything that runs images: its settings, and its files as a
-container sees them."""
+"""Reads an image from a docker archive without a runtime: its settings, and the files a container sees."""
 
 from __future__ import annotations
 
@@ -10,10 +9,10 @@ from pathlib import Path
 from typing import IO, Any, Final
 
 WHITEOUT: Final = ".wh."
-"""Begins the name of an entry that removes what the layers below have by the rest of it."""
+"""The prefix of an entry that deletes the named path from lower layers."""
 OPAQUE: Final = ".wh..wh..opq"
 MERGED: Final = ("bin", "sbin", "lib", "lib64")
-"""Links to the folders of the same names in /usr, where dpkg may know a file by."""
+"""Symlinks to the same-named folders in /usr. dpkg may list a file under the symlink's path."""
 
 
 class Image:

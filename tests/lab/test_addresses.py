@@ -1,4 +1,4 @@
-"""Names and addresses: stable, apart from each other, and never in a cloud's own range."""
+"""Names and addresses are stable, do not overlap, and avoid the range that clouds reserve."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def test_an_id_is_stable_short_and_differs_with_the_folder(one: str, other: str)
     assert (one == other) == (identity == addresses.lab_id(other))
 
 
-def test_machines_and_their_pods_have_room_of_their_own() -> None:
+def test_node_addresses_and_pod_ranges_do_not_overlap() -> None:
     numbers = range(1, addresses.MAX_NODES + 1)
     nodes = [ipaddress.IPv4Address(addresses.node_address(n)) for n in numbers]
     pods = [ipaddress.IPv4Network(addresses.pod_range(n)) for n in numbers]
@@ -32,7 +32,7 @@ def test_machines_and_their_pods_have_room_of_their_own() -> None:
 
 
 @given(st.integers(0, 2**24 - 1))
-def test_links_are_pairs_of_one_block_outside_the_clouds_own(number: int) -> None:
+def test_links_are_pairs_in_one_subnet_outside_the_cloud_metadata_range(number: int) -> None:
     for link in islice(addresses.link_candidates(f"gl{number:06x}"), 50):
         block = ipaddress.IPv4Network(f"{link.machine}/30", strict=False)
         assert [str(host) for host in block.hosts()] == [link.machine, link.hub]

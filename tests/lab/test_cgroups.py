@@ -1,4 +1,4 @@
-"""Which trees of control groups a machine has, read from its mounts."""
+"""The host's cgroup hierarchies are detected from its mounts."""
 
 from __future__ import annotations
 
@@ -24,5 +24,5 @@ def test_hybrid_machines_have_a_tree_for_each_controller() -> None:
     ]
 
 
-def test_pure_machines_have_one() -> None:
+def test_pure_v2_hosts_have_one_hierarchy() -> None:
     assert hierarchies(PURE) == [Hierarchy(Path("/sys/fs/cgroup"), "")]

@@ -20,7 +20,7 @@ SIDECAR = Path(__file__).resolve().parents[2] / "sidecar"
 DOCKERFILE = (SIDECAR / "Dockerfile").read_text()
 TESTED = dict(line.split() for line in (SIDECAR / "image/tested-packages.txt").read_text().splitlines())
 UNWANTED = re.compile(
-    # Of the build, of the compiler's, identities, and of the machine that built it.
+    # Build leftovers, compiler files, identities, and settings of the build host.
     r"var/lib/apt/lists/.+|var/cache/apt/.+|var/cache/ldconfig/.+|var/log/.+|tmp/.+|var/tmp/.+"
     r"|usr/include/.+|.+\.[ao]|.+\.la|(src|out|patches)/.*"
     r"|usr/bin/(.*-)?(gcc|g\+\+|cc|c\+\+|ld|as|make|patch|bison|flex|git|dpkg-buildpackage)"
@@ -39,7 +39,7 @@ def image() -> Iterator[Image]:
 
 
 def upstream(version: str) -> str:
-    """Without Debian's revision, which counts its security updates."""
+    """Strips the Debian revision, which changes with security updates."""
     return version.rpartition("-")[0] or version
 
 
@@ -55,7 +55,7 @@ def test_the_dockerfile_has_the_version_of_the_package() -> None:
 
 
 @pytest.mark.lab
-def test_no_program_makes_its_user_root(image: Image) -> None:
+def test_no_file_is_setuid_or_setgid(image: Image) -> None:
     assert [name for name, entry in image.files() if entry.mode & 0o6000] == []
 
 
@@ -106,9 +106,9 @@ def test_the_bill_of_materials_has_every_package(image: Image) -> None:
 
 
 @pytest.mark.lab
-@pytest.mark.thorough  # what Debian publishes tomorrow must not fail the test of a change of today
+@pytest.mark.thorough  # a new Debian package must not fail the tests of an unrelated change
 def test_the_packages_are_of_the_versions_that_were_tested(image: Image) -> None:
-    """To be written down anew when Debian has a newer one and all tests pass with it."""
+    """Update tested-packages.txt when Debian has a newer version and all tests pass with it."""
     bill = json.loads(image.read("usr/share/gluster-stack/image.cdx.json"))
     built = {component["name"]: component.get("version", "") for component in bill["components"]}
     newer = {

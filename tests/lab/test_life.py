@@ -120,10 +120,8 @@ def test_a_killed_start_is_cleaned(lab: Lab, moment: str) -> None:
     assert not lab.paths.state.exists()
 
 
-def test_what_a_killed_command_was_just_starting_is_ended_too(
-    lab: Lab, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Between fork and exec it has no mark yet, so it may turn up when all others are ended."""
+def test_down_also_kills_a_process_that_appears_late(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A process has no marker between fork and exec, so it may appear after all others are killed."""
     late: list[subprocess.Popen[bytes]] = []
     remove = cgroups.remove
 

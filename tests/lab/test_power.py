@@ -1,4 +1,4 @@
-"""What a power cut takes from a disk, on a real file system; no cluster is needed."""
+"""A power cut loses unsynced data on a real file system. These tests need no cluster."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ MOUNTED = (
 
 @dataclass
 class Machine:
-    """What `faults` asks of a node: a process with mounts of its own."""
+    """The minimal node that `faults` needs: a process with its own mounts."""
 
     paths: Paths
     pid: int
@@ -39,7 +39,7 @@ class Machine:
 
 @contextmanager
 def machine(paths: Paths, disk: Path, point: Path) -> Iterator[tuple[Node, Path]]:
-    """One that has the disk mounted, and the way there; its power is off at the end."""
+    """Yields a machine with the disk mounted, and a host path to the mount. Powers it off afterwards."""
     script = MOUNTED.format(disk=disk, point=point)
     process = subprocess.Popen(["unshare", "--mount", "sh", "-ec", script], stdout=subprocess.PIPE)
     try:
@@ -53,7 +53,7 @@ def machine(paths: Paths, disk: Path, point: Path) -> Iterator[tuple[Node, Path]
 
 
 @pytest.mark.parametrize("kind", ["ext4", "xfs"])
-def test_a_power_cut_takes_what_was_not_synced(tmp_path: Path, kind: str) -> None:
+def test_a_power_cut_loses_unsynced_writes(tmp_path: Path, kind: str) -> None:
     paths = Paths.of(tmp_path / "state")
     disk = paths.disks / "project/zone/one.img"
     disk.parent.mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Processes are told by pid and start time; a pid that was given to another process is left alone."""
+"""Processes are identified by pid and start time, so a reused pid is left alone."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_a_process_is_started_found_and_ended(registry: Registry) -> None:
     assert process.of_lab(registry.lab_id, frozenset()) == []
 
 
-def test_what_becomes_the_program_has_no_child_that_would_outlive_it(registry: Registry) -> None:
+def test_the_launcher_script_never_forks(registry: Registry) -> None:
     started = registry.start("sleeper", ["sleep", "60"])
     root = Path(f"/proc/{started.pid}")
     wait_for("it became the program", lambda: (root / "comm").read_text() == "sleep\n", 60)
@@ -39,7 +39,7 @@ def test_what_becomes_the_program_has_no_child_that_would_outlive_it(registry: R
     process.kill(started)
 
 
-def test_a_pid_of_another_life_is_not_touched(registry: Registry) -> None:
+def test_a_reused_pid_is_not_signalled(registry: Registry) -> None:
     started = registry.start("sleeper", ["sleep", "60"])
     earlier = Process(started.pid, started.started - 1)
     assert not process.alive(earlier)
@@ -71,7 +71,7 @@ def test_interrupts_are_not_ignored_by_what_is_started(registry: Registry) -> No
     wait_for("it ends", lambda: registry.get("sleeper") is None, 60)
 
 
-def test_the_last_words_name_the_log(registry: Registry) -> None:
+def test_the_last_log_line_comes_with_the_log_path(registry: Registry) -> None:
     started = registry.start("speaker", ["sh", "-c", "echo first; echo no such thing >&2; exec sleep 60"])
     wait_for("it spoke", lambda: "no such thing" in registry.last_words("speaker"), 60)
     assert str(registry.log("speaker")) in registry.last_words("speaker")

@@ -1,4 +1,4 @@
-"""Settings come from the environment, wrong ones are named together, and the record keeps them."""
+"""Settings are read from the environment and stored in the record. Invalid ones are reported together."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_zones_are_given_in_turn() -> None:
     assert [settings.zone(n) for n in (1, 2, 3)] == ["a-b1-c", "a-b1-d", "a-b1-c"]
 
 
-def test_all_that_is_wrong_is_said_at_once() -> None:
+def test_all_invalid_settings_are_reported_together() -> None:
     with pytest.raises(LabError, match=r"LAB_NODES=zero .*; LAB_NODE_GRACE=1 "):
         Settings.from_environment({"LAB_NODES": "zero", "LAB_NODE_GRACE": "1"})
 
@@ -33,7 +33,7 @@ def test_a_record_is_read_as_it_was_written(tmp_path: Path) -> None:
     assert Record.read(tmp_path / "none.json") is None
 
 
-def test_a_broken_record_says_the_way_out(tmp_path: Path) -> None:
+def test_a_corrupt_record_suggests_make_down(tmp_path: Path) -> None:
     (tmp_path / "lab.json").write_text("{}")
     with pytest.raises(LabError, match="make down"):
         Record.read(tmp_path / "lab.json")

@@ -1,4 +1,4 @@
-"""`lab/bootstrap`: right is silent and fast; wrong is one line. Making .venv itself takes a network."""
+"""`lab/bootstrap` succeeds quietly and fast, or fails in one line. Creating .venv would need a network."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def tree(tmp_path: Path) -> Path:
 
 
 def environment(tree: Path, pins: str, folder: Path | None = None) -> None:
-    """A .venv that says it has these pins, made in `folder`."""
+    """Creates a fake .venv that reports these pins and appears to have been created in `folder`."""
     bin = tree / ".venv/bin"
     bin.mkdir(parents=True)
     (bin / "pip").write_text(f"#!{folder or tree}/.venv/bin/python\n")
@@ -33,7 +33,7 @@ def environment(tree: Path, pins: str, folder: Path | None = None) -> None:
 
 
 def bootstrap(tree: Path) -> subprocess.CompletedProcess[str]:
-    # Without a Python or an apt on the PATH, anything but the quick ways fails at once.
+    # Without Python or apt on the PATH, everything except the fast paths fails immediately.
     path = tree / "path"
     path.mkdir(exist_ok=True)
     for name in ("sh", "dirname", "date", "cat", "sha256sum", "cut", "mktemp", "rm", "flock", "head", "grep"):
@@ -51,11 +51,11 @@ def test_an_environment_that_has_all_pins_is_taken_as_it_is(tree: Path) -> None:
     for _ in range(2):
         done = bootstrap(tree)
         assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
-        (tree / ".venv/bin/pip").unlink(missing_ok=True)  # the second time the note is enough
+        (tree / ".venv/bin/pip").unlink(missing_ok=True)  # the second run needs only the stamp file
 
 
 @pytest.mark.parametrize("pins", ["one==2", "two==1", "onee==1"])
-def test_one_with_other_pins_is_made_anew(tree: Path, pins: str) -> None:
+def test_a_venv_with_other_pins_is_recreated(tree: Path, pins: str) -> None:
     environment(tree, pins)
     done = bootstrap(tree)
     assert done.returncode == 1
@@ -64,7 +64,7 @@ def test_one_with_other_pins_is_made_anew(tree: Path, pins: str) -> None:
     )
 
 
-def test_one_that_was_moved_is_made_anew(tree: Path) -> None:
+def test_a_moved_venv_is_recreated(tree: Path) -> None:
     environment(tree, "one==1", folder=Path("/elsewhere"))
     assert bootstrap(tree).returncode == 1
 

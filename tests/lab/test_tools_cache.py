@@ -1,4 +1,4 @@
-"""Folders of the cache are whole or not there, made once, and do not pile up."""
+"""Cache folders are created atomically and only once, and do not pile up."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_a_name_does_not_change_with_compiled_python(tmp_path: Path) -> None:
     assert cache.digest(tmp_path) == before
 
 
-def test_texts_do_not_run_into_each_other() -> None:
+def test_the_digest_depends_on_pin_boundaries() -> None:
     assert cache.digest("ab", "c") != cache.digest("a", "bc")
 
 
@@ -55,7 +55,7 @@ def test_it_is_made_once() -> None:
     assert made[0] != target
 
 
-def test_what_was_interrupted_is_not_there_and_is_begun_anew() -> None:
+def test_an_interrupted_build_is_discarded_and_restarted() -> None:
     target = cache.folder("kind", "pin")
 
     def interrupted(draft: Path) -> None:

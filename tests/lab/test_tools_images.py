@@ -1,4 +1,4 @@
-"""The image's base from any machine's sources, and containerd roots that share their files."""
+"""The base image builds from any host's package sources, and containerd roots share their files."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def test_apt_settings_are_mounted_for_a_build_and_say_nothing_of_indexes(
     assert "IndexTargets" not in (tmp_path / "apt.conf.d/50build").read_text()
 
 
-def test_the_dockerfile_stands_on_what_the_lab_can_make() -> None:
+def test_the_lab_can_build_the_base_image_of_the_dockerfile() -> None:
     buildah.check_base(CHECKOUT / "sidecar/Dockerfile")
 
 
@@ -56,8 +56,9 @@ def test_another_base_is_an_error_that_names_it(tmp_path: Path) -> None:
         buildah.check_base(tmp_path / "Dockerfile")
 
 
-def test_a_store_of_another_cache_works_in_another_place(tmp_path: Path) -> None:
-    """In one place, both would note their mounts in one file, and who is done first would remove it."""
+def test_stores_of_different_caches_have_different_runroots(tmp_path: Path) -> None:
+    """With a shared runroot, both would record mounts in one file, and the first to finish would remove
+    it."""
     commands = [buildah.Store(tmp_path / cache / "buildah-of-one-content").buildah("build") for cache in "ab"]
     assert len({words[words.index("--runroot") + 1] for words in commands}) == 2
 

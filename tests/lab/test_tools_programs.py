@@ -1,4 +1,4 @@
-"""Where programs come from: Debian, a Go toolchain, Pulumi's three ways; and that pins agree."""
+"""Tests how the lab obtains Debian packages, Go and Pulumi, and that pinned versions agree."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_apt_is_not_called_where_nothing_is_missing(monkeypatch: pytest.MonkeyPa
     apt.ensure(pytest.fail)
 
 
-def test_the_packages_are_named_where_apt_is_not(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_packages_are_listed_if_apt_cannot_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(apt, "missing", lambda: ["runc", "kmod"])
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     with pytest.raises(LabError, match="runc kmod"):
@@ -107,7 +107,7 @@ def test_go_mod_files_ask_for_no_newer_toolchain_than_is_looked_for() -> None:
         assert (int(asked[1]), int(asked[2])) <= go.NEEDED
 
 
-def test_versions_that_are_told_are_those_of_the_modules() -> None:
+def test_reported_versions_match_the_go_modules() -> None:
     kube = (programs.KUBE.source / "go.mod").read_text()
     assert f"k8s.io/kubernetes {programs.KUBERNETES}\n" in kube
     csi = (programs.CSI.source / "go.mod").read_text()

@@ -1,4 +1,4 @@
-"""What runs for minutes is seen to run, can be stopped, and fails in one line."""
+"""Long commands show progress, can be interrupted, and report failure in one line."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def test_the_output_comes_back_with_standard_error() -> None:
     assert said == []
 
 
-def test_where_nobody_sees_a_line_change_one_is_said_now_and_then(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_is_printed_periodically_without_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(progress, "TICK", 0.05)
     monkeypatch.setattr(progress, "QUIET_TICK", 0.1)
     said = list[str]()
@@ -48,7 +48,7 @@ def test_a_failure_shows_the_end_of_the_log_and_keeps_it_from_the_next_try() -> 
     assert "1\n" in log.read_text()
 
 
-def test_a_failure_without_a_word_gives_the_status() -> None:
+def test_a_failure_without_output_reports_the_exit_status() -> None:
     with pytest.raises(LabError, match="failed after 0 s: status 3"):
         watch(["sh", "-c", "exit 3"], Progress("it", print), log="it")
 
@@ -92,7 +92,7 @@ def gone(pid: int) -> bool:
         try:
             os.kill(pid, 0)
             if ") Z" in Path(f"/proc/{pid}/stat").read_text():
-                return True  # its new parent has not looked yet
+                return True  # its new parent has not reaped it yet
         except (ProcessLookupError, FileNotFoundError):
             return True
         time.sleep(0.02)

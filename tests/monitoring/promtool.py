@@ -17,14 +17,14 @@ Series = Mapping[str, str]
 
 
 def run(folder: Path, *words: str) -> str:
-    """What it says; empty if all is well."""
+    """Returns promtool's output if it fails, otherwise an empty string."""
     program = promtool.ensure(lambda line: print(line, file=sys.stderr))
     done = subprocess.run([program, *words], cwd=folder, capture_output=True, text=True)
     return "" if done.returncode == 0 else done.stdout + done.stderr
 
 
 def check_alerts(folder: Path, tests: Iterable[Mapping[str, Any]], namespace: str = "") -> str:
-    """`tests` in promtool's form. JSON is YAML."""
+    """Runs `tests`, which are in promtool's format. The files are JSON, which is valid YAML."""
     (folder / "rules.yaml").write_text(json.dumps({"groups": [rules.group(namespace)]}))
     suite = {"rule_files": ["rules.yaml"], "evaluation_interval": "5m", "tests": [*tests]}
     (folder / "tests.yaml").write_text(json.dumps(suite))

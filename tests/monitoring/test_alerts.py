@@ -1,4 +1,4 @@
-"""Each alert fires for its reason, by the real promtool."""
+"""Checks with the real promtool that each alert fires for its cause."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Case(NamedTuple):
 
 
 def case(alert: str, *series: tuple[str, str], fires: bool = True, **labels: str) -> Case:
-    """`series`: name and labels without those of the scrape, and values."""
+    """Each of `series` is a name with labels, and its values. This function adds the scrape labels."""
     scraped = {
         name.replace("}", ',namespace="default",pod="p"}')
         if "}" in name
@@ -74,7 +74,7 @@ CASES: Final = (
         gluster_node="2",
     ),
     case(
-        "GlusterCopyOutOfSync",  # the critical one speaks
+        "GlusterCopyOutOfSync",  # the critical alert fires instead
         *SETS,
         ('gluster_set_copies_in_sync{set="1"}', always(1)),
         ('gluster_brick_in_sync{set="1",gluster_node="2"}', always(0)),
@@ -198,7 +198,7 @@ def shrink(world: World) -> None:
 def test_no_alert_fires_while_a_planned_change_goes_well(
     change: Callable[[World], None], tmp_path: Path
 ) -> None:
-    """The planner carries it out, and its gauges are what promtool gets."""
+    """The planner carries out the change, and promtool gets the resulting gauges."""
     world = formed(1, 2, 3, 4)
     timeline = Timeline(world)
     timeline.run(5)

@@ -1,4 +1,4 @@
-"""The dashboard is one by Grafana's own models, and Prometheus takes its queries."""
+"""The dashboard is valid by Grafana's own models, and Prometheus accepts its queries."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def queries() -> dict[str, str]:
 
 
 def test_grafana_knows_every_key() -> None:
-    """Its models drop what they do not know."""
+    """Grafana's models drop unknown keys."""
     register_default_plugins()
     made = dashboard()
     known = json.loads(json.dumps(Dashboard.from_json(made), cls=JSONEncoder))

@@ -16,11 +16,11 @@ from gluster_sidecar.world.disk import Usage
 from tests.sidecar.world import World
 
 START_MINUTES: Final = 3
-"""From the end of a node's pod until its next one answers."""
+"""The time from the deletion of a node's pod until its replacement responds."""
 HEAL_MINUTES: Final = 10
-"""From then until its brick is in sync."""
+"""The time from then until its brick is in sync."""
 MOVE_MINUTES: Final = 240
-"""That a rebalance or the removal of bricks takes."""
+"""The duration of a rebalance or a brick removal."""
 DISK: Final = Usage(1 << 36, 9 << 36, 1000, 9000)
 
 
@@ -29,11 +29,11 @@ class Timeline:
     world: World
     minute: int = 0
     seen: dict[str, dict[int, float]] = field(default_factory=dict)
-    """Of each series, by minute."""
+    """The values of each series, by minute."""
     _back: dict[int, int] = field(default_factory=dict)
-    """When the new pod of a node answers."""
+    """The minute at which each node's new pod responds."""
     _task: tuple[str, int] = "", 0
-    """The data that moves, and since when."""
+    """The ID of the task that is moving data, and the minute at which it started."""
 
     def run(self, minutes: int) -> None:
         for _ in range(minutes):
@@ -69,7 +69,7 @@ class Timeline:
         self._move_data()
 
     def _others(self, node: int) -> list[Brick]:
-        """Of the node's replica set."""
+        """Returns the other bricks of the node's replica set."""
         sets = self.world.volume.sets if self.world.volume else ()
         (its,) = (one for one in sets if node in {brick.node for brick in one})
         return [brick for brick in its if brick.node != node]
@@ -105,7 +105,7 @@ class Timeline:
                 self.seen.setdefault(key, {})[self.minute] = value
 
     def series(self) -> dict[str, str]:
-        """In promtool's notation. What a scrape does not have any more is stale."""
+        """Returns the series in promtool's notation. A series that vanishes from a scrape becomes stale."""
         return {
             key: " ".join(
                 f"{values[m]:g}" if m in values else "stale" if m - 1 in values else "_"

@@ -1,7 +1,7 @@
-"""`make mutants`: each mistake of the original put into the code, and the test that must then fail.
+"""`make mutants`: injects each mistake of the original into the code, and checks that its test fails.
 
-A mutant is a copy of the product and its tests with one text replaced; the file at hand is never touched.
-Prints a line for each and ends with 1 if a test passed all the same, or if the text is no longer there.
+A mutant is a copy of the product and its tests with one text replaced; the checkout is never changed. Prints
+a line for each mutant. Exits with 1 if a test still passes or if the text no longer exists.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def survives(one: Mutant, folder: Path) -> str:
 
 
 def main(rows: list[str]) -> int:
-    """`rows`: only those, by the beginning of their names."""
+    """Runs the mutants whose row starts with one of `rows`, or all if `rows` is empty."""
     chosen = [m for m in ALL if not rows or any(m.row.startswith(row) for row in rows)]
     failed = 0
     with tempfile.TemporaryDirectory(prefix="mutants-") as name:

@@ -47,7 +47,7 @@ BOUNDS: Final = (
         "contract",
         "MOST_NODES - len(found)",
         "MOST_NODES * 99",
-        "test_bounds.py::test_a_range_that_is_none_is_set_aside",
+        "test_bounds.py::test_an_invalid_range_is_ignored_and_reported",
     ),
     mutant(
         "bounds: a changed object is not parsed again",

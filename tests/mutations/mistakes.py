@@ -41,7 +41,7 @@ MISTAKES: Final = (
         "world/kubernetes",
         'f"Bearer {self._token_file.read_text().strip()}"',
         'self.__dict__.setdefault("kept", f"Bearer {self._token_file.read_text().strip()}")',
-        "test_kubernetes.py::test_a_token_that_was_replaced_is_read_anew",
+        "test_kubernetes.py::test_a_rotated_token_is_read_again",
     ),
     mutant(
         "6",
@@ -69,7 +69,7 @@ MISTAKES: Final = (
         "planner",
         "    know_the_pool,\n    guard.hold_data,\n",
         "    guard.hold_data,\n",
-        "test_planner.py::test_a_blank_pool_is_not_built_anew_over_nodes_that_remember_one",
+        "test_planner.py::test_a_blank_node_does_not_recreate_a_pool_that_others_remember",
     ),
     mutant(
         "10",
@@ -133,7 +133,7 @@ MISTAKES: Final = (
         "planner",
         "    if bricks == notes.balanced:\n        return\n",
         "    if bricks == notes.balanced or bricks == notes.rebalance_bricks:\n        return\n",
-        "test_planner.py::test_a_rebalance_that_never_started_is_started_by_the_next_actor",
+        "test_planner.py::test_the_next_leader_starts_a_rebalance_that_never_started",
     ),
     mutant(
         "19",

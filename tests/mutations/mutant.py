@@ -13,22 +13,22 @@ SIDECAR: Final = "sidecar/gluster_sidecar"
 @dataclass(frozen=True)
 class Mutant:
     row: str
-    """Of `MISTAKES.md`, or the law that it breaks."""
+    """The row of `MISTAKES.md`, or the law that the mutant breaks."""
     file: str
     was: str
-    """Stands in the file, or in the package, exactly once."""
+    """The text to replace. It occurs exactly once in the file or package."""
     becomes: str
     test: str
-    """As pytest names it, below `tests/`."""
+    """The pytest node ID, relative to `tests/`."""
 
 
 def mutant(row: str, module: str, was: str, becomes: str, test: str) -> Mutant:
-    """Of a module of the sidecar, or of whichever module of a package of it has the text."""
+    """Returns a mutant of a sidecar module. For a package, it changes the module that contains the text."""
     return Mutant(row, f"{SIDECAR}/{module}", was, becomes, f"sidecar/{test}")
 
 
 def file_of(one: Mutant, folder: Path) -> Path | str:
-    """The file that has the mutant's text; else why there is none."""
+    """Returns the file that contains the mutant's text, or an error message."""
     place = folder / one.file
     files = [place] if place.is_file() else sorted(place.glob("*.py")) or [place.with_suffix(".py")]
     counts = {file: file.read_text().count(one.was) for file in files}

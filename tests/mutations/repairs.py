@@ -19,7 +19,7 @@ REPAIRS: Final = (
         "planner",
         "cluster.own.away_seen.get(node, cluster.notes.away.get(node))",
         "cluster.notes.away.get(node)",
-        "test_replaced.py::test_the_grace_is_counted_on_the_clock_of_who_decides",
+        "test_replaced.py::test_the_grace_period_runs_on_the_leaders_clock",
     ),
     mutant(
         "repairs: no room beside an old brick",

@@ -1,4 +1,4 @@
-"""What is made from the code is as the code is, and leads where it says."""
+"""Generated pages match the code, and links resolve."""
 
 from __future__ import annotations
 
@@ -71,6 +71,6 @@ def test_pages_that_the_product_names_exist() -> None:
 
 
 def _anchors(text: str) -> set[str]:
-    """As Markdown viewers make them of headings."""
+    """Returns the anchors that Markdown viewers derive from the headings."""
     heads = re.findall(r"^#+ (.+)$", text, re.M)
     return {re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") for head in heads}

@@ -1,4 +1,4 @@
-"""The table of docs/security.md of what listens where. Whether it is true, tests/e2e/test_life.py shows."""
+"""The table of ports in docs/security.md. tests/e2e/test_life.py checks it against a running cluster."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A real Chromium, driven by its own protocol through a pipe. It needs no package beside the browser."""
+"""A real Chromium, driven by the DevTools protocol through a pipe. It needs no package but the browser."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from typing import Any
 from lab.waiting import wait_for
 
 PROGRAM = os.environ.get("CHROMIUM") or shutil.which("chromium") or ""
-"""Empty where there is none."""
+"""The browser's path, or empty if none is installed."""
 SWITCHES = (
     *("--headless", "--no-sandbox", "--disable-gpu", "--disable-breakpad", "--no-first-run"),
     "--remote-debugging-pipe",
@@ -29,13 +29,13 @@ class Chromium:
 
     profile: Path
     said: list[str] = field(default_factory=list)
-    """What the last page complained of: errors, refused addresses."""
+    """The log of the last page: errors and blocked addresses."""
     _heard: bytes = b""
     _count: int = 0
     _session: str = ""
 
     def __enter__(self) -> Chromium:
-        # It reads from 3 and writes to 4.
+        # Chromium reads from file descriptor 3 and writes to 4.
         script = 'exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null'
         command = ("sh", "-c", script, PROGRAM, *SWITCHES, f"--user-data-dir={self.profile}")
         pipe, null = subprocess.PIPE, subprocess.DEVNULL
@@ -90,13 +90,13 @@ class Chromium:
         size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600}
         self.ask("Emulation.setDeviceMetricsOverride", **size)
         self.ask("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
-        self.ask("Page.navigate", url="about:blank")  # the page before may miss its server
+        self.ask("Page.navigate", url="about:blank")  # the previous page's server may be gone
         self.said.clear()
         self.ask("Page.navigate", url=address)
         wait_for("it is loaded", lambda: self.run("document.readyState") == "complete", ANSWER_SECONDS)
 
     def run(self, script: str) -> Any:
-        """What the last expression of the script is."""
+        """Returns the value of the script's last expression."""
         answer = self.ask("Runtime.evaluate", expression=script, returnByValue=True)
         if "exceptionDetails" in answer:
             raise RuntimeError(json.dumps(answer["exceptionDetails"]))
@@ -107,7 +107,7 @@ class Chromium:
             self.ask("Input.dispatchKeyEvent", type=kind, key=key, code=key, windowsVirtualKeyCode=code)
 
     def picture(self, file: Path) -> None:
-        """Of the whole page."""
+        """Saves a screenshot of the whole page."""
         size = self.ask("Page.getLayoutMetrics")["cssContentSize"]
         clip = {"x": 0, "y": 0, "width": size["width"], "height": size["height"], "scale": 1}
         answer = self.ask("Page.captureScreenshot", format="png", clip=clip, captureBeyondViewport=True)

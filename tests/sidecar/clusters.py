@@ -1,4 +1,4 @@
-"""Pictures of clusters, in every state a planner may be shown: drawn by Hypothesis, or named one by one."""
+"""Hypothesis strategies and helpers for every cluster state that the planner may observe."""
 
 from __future__ import annotations
 
@@ -129,7 +129,7 @@ def volumes(draw: st.DrawFn, nodes: list[int], replica: int) -> Volume:
 
 @st.composite
 def clusters(draw: st.DrawFn) -> tuple[Cluster, Settings]:
-    """Any picture at all, also such as no history leads to."""
+    """Draws an arbitrary observation, including states that no history leads to."""
     replica = draw(st.sampled_from((2, 2, 3)))
     nodes = list(range(1, draw(st.integers(replica, 2 * replica + 1)) + 1))
     me = draw(st.sampled_from(nodes))
@@ -183,12 +183,12 @@ def clusters(draw: st.DrawFn) -> tuple[Cluster, Settings]:
 
 
 def leading(cluster: Cluster) -> Cluster:
-    """The same as server1 would see it if it were the one that looks and held the lease."""
+    """Returns the same observation with server1 as the observer and lease holder."""
     return replace(cluster, holds_lease=True, me=cluster.server1 or cluster.me)
 
 
 def once_noted(cluster: Cluster, settings: Settings) -> Cluster:
-    """What the actor sees once it has written down what it saw."""
+    """Returns the leader's observation after it has recorded the bricks' health."""
     step = next(iter(planner.plan(cluster, settings).steps), None)
     if not isinstance(step, do.NoteHealth):
         return cluster
@@ -196,7 +196,7 @@ def once_noted(cluster: Cluster, settings: Settings) -> Cluster:
 
 
 def shuffled(cluster: Cluster) -> Cluster:
-    """The same picture in another order."""
+    """Returns the same observation with its collections in reverse order."""
     pool = cluster.pool
     return replace(
         cluster,

@@ -1,6 +1,6 @@
-"""The real loop of one sidecar in a large pool that is well, without Kubernetes and glusterd around it.
+"""The real loop of one sidecar in a large healthy pool, without Kubernetes or glusterd.
 
-Objects are as the sidecars write them. glusterd's answers are the recorded ones, repeated for each node.
+The objects match what sidecars write. glusterd's answers are recordings, repeated for each node.
 """
 
 from __future__ import annotations
@@ -126,7 +126,7 @@ class Stored:
 
 
 def _pod(node: int) -> Object:
-    """Also what is read of its controller and its claim."""
+    """Returns the node's pod, which also stands in for its controller and claim."""
     return {
         "metadata": {
             "name": f"gluster-{node}",
@@ -145,7 +145,7 @@ def _pod(node: int) -> Object:
 
 @contextmanager
 def large_pool(folder: Path, count: int, me: int) -> Iterator[tuple[Loop, Stored]]:
-    """Of `count` nodes in pairs, after the first cycles of node `me`. Node 1 leads."""
+    """Yields node `me` after its first cycles in a pool of `count` nodes in pairs. Node 1 leads."""
     nodes, settings, run = range(1, count + 1), Settings(), folder / "gluster-sidecar"
     run.mkdir()
     (run / "bricks").write_text(f"{process(me)} /data/brick")

@@ -1,4 +1,4 @@
-"""The laws of design.md section 5 as a judgement over one decision, written from the laws, not the rules."""
+"""Checks one decision against the laws of design.md section 5. Written from the laws, not from the rules."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from gluster_sidecar.model import Brick, Cluster, TaskState, Volume
 
 
 def holds(cluster: Cluster, decision: planner.Decision) -> str:
-    """The law that the decision breaks, as words; empty if none."""
+    """Describes how the decision breaks a law. Returns "" if it breaks none."""
     deeds = [step for step in decision.steps if not isinstance(step, do.Wait)]
     if deeds and not (cluster.holds_lease and cluster.server1 == cluster.me):
         return "acts without being the actor"
@@ -21,7 +21,7 @@ def holds(cluster: Cluster, decision: planner.Decision) -> str:
         if broken := _broken(cluster, volume, whole, step):
             return f"{step}: {broken}"
         if isinstance(step, do.ReplaceBrick):
-            whole.discard(step.old)  # what follows in the same plan has one copy less to rely on
+            whole.discard(step.old)  # later steps of this decision have one copy fewer to rely on
     return ""
 
 
@@ -75,7 +75,7 @@ def _replacement(cluster: Cluster, volume: Volume | None, whole: set[str], old: 
     unproven = cluster.notes.unproven
     lost = {b for b in one if b.id in unproven or ((m := cluster.holder(b)) and b.id in m.lost)}
     if len(left := set(one) - lost) == 1 and left <= set(others) and _is_taken(cluster, *left):
-        others = list(left)  # an operator has given up what the rest had
+        others = list(left)  # an operator has discarded the other copies
     if not all(b.online is True and b.id not in unproven for b in others):
         return "another copy is not up, or not known to have been put into the volume to the end"
     if not _evident(cluster, volume, old, [b.id for b in others]):
@@ -108,7 +108,7 @@ def _is_taken(cluster: Cluster, brick: Brick) -> bool:
 
 
 def _evident(cluster: Cluster, volume: Volume, old: str, others: list[str]) -> bool:
-    """Nobody who could have taken a write without one of the others blames it."""
+    """Whether each of `others` is cleared by every brick that could have taken a write without it."""
     by_brick = {member.brick: member for member in cluster.members.values() if member.brick}
     if volume.replica == 2:
         gone = by_brick.get(old)
@@ -126,7 +126,7 @@ def _evident(cluster: Cluster, volume: Volume, old: str, others: list[str]) -> b
 
 
 def _stays(cluster: Cluster, gone: Brick, new: str, *, leaves: bool) -> str:
-    """A brick that is down for a moment is nobody's to replace."""
+    """Returns why the brick must stay, or "". A brick that is only briefly down must not be replaced."""
     member = cluster.members.get(gone.node or 0)
     if new.split(":")[0] == gone.host:
         empty = gone.id in cluster.notes.unproven or (member and gone.id in member.lost)

@@ -1,4 +1,4 @@
-"""What an actor notes, without Kubernetes: the same as `Executor` writes and `documents.notes` reads."""
+"""The leader's notes without Kubernetes, as `Executor` writes them and `documents.notes` reads them."""
 
 from __future__ import annotations
 

@@ -42,16 +42,16 @@ def stamp(at: datetime) -> str:
 
 @dataclass
 class Written:
-    """Mutable, so that a test may say what went wrong."""
+    """Builds the objects of a `World`. It is mutable, so that a test can add faults."""
 
     world: World
     behind: dict[int, int | None] = field(default_factory=dict)
-    """Entries that the bricks of nodes lack, where it is not 0."""
+    """By node, the number of entries that its brick lacks. The default is 0."""
     services: dict[int, Service] = field(default_factory=dict)
     away: set[int] = field(default_factory=set)
     """Nodes whose machines have died."""
     events: list[tuple[int, str, str]] = field(default_factory=list)
-    """Seconds ago, about which object, what."""
+    """The age in seconds, object name and message of each Event."""
     changes: dict[str, dict[str, str]] = field(default_factory=dict)
     """Data that somebody else wrote, by ConfigMap."""
 

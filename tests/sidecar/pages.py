@@ -1,4 +1,4 @@
-"""Boards of states that a cluster can be in, for tests of the page."""
+"""Builds a `Board` for each cluster state, for the tests of the page."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def of_view(view: View) -> Board:
 
 
 def hours(view: View) -> Iterator[Sample]:
-    """A copy came back two hours ago, and another node leads since an hour ago; in between is a gap."""
+    """Yields a history with a gap: a copy returned two hours ago, and the leader changed an hour ago."""
     copies = sum(len(one.copies) for one in view.sets) or 4
     for minutes in range(1, 300):
         if not 100 < minutes < 110:
@@ -41,7 +41,7 @@ def hours(view: View) -> Iterator[Sample]:
 
 
 def thousand_nodes() -> View:
-    """A healthy cluster's sets again and again, and a few that have lost a machine."""
+    """Returns a view of 500 sets, all healthy except three that have lost a machine."""
     whole, down = states.view(states.healthy).sets[0], states.view(states.machine_dead).sets[0]
     sets = []
     for number in range(1, 501):

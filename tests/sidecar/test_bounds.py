@@ -62,7 +62,7 @@ def test_the_examples_of_short_lists_hold() -> None:
 
 
 @pytest.mark.parametrize("ranges", ["1-9999999999", "5-1", "1-", "1-9000,1-9000"])
-def test_a_range_that_is_none_is_set_aside(ranges: str) -> None:
+def test_an_invalid_range_is_ignored_and_reported(ranges: str) -> None:
     notes, (wrong,) = documents.notes({"data": {"whole": f"gluster-[{ranges}].ns:/brick"}})
     assert not notes.whole
     assert wrong.endswith("no list of bricks")

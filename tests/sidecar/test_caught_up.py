@@ -1,4 +1,4 @@
-"""What a node knows of its own brick: has it caught up since it was started, is it lost."""
+"""How a node knows whether its brick has been in sync since it started, and whether it is lost."""
 
 from __future__ import annotations
 
@@ -29,15 +29,15 @@ def seen(process: str = PROCESS, *, glusterd: bool = True) -> Cluster:
     return replace(cluster, own=own, pool=running)
 
 
-def test_a_brick_has_caught_up_still_when_its_glusterd_was_started_anew() -> None:
-    """Who asked again could be the last of its set and get no answer."""
+def test_a_brick_stays_in_sync_across_a_glusterd_restart() -> None:
+    """If it had to ask again, the last brick of a set would get no answer."""
     node = node_that_has_caught_up()
     assert node.behind(seen(glusterd=False)) is None
     assert node.behind(seen()) == 0
     assert node.caught_up == PROCESS
 
 
-def test_what_the_others_report_of_it_as_it_runs_wins_over_what_it_knew() -> None:
+def test_reports_about_a_running_brick_override_its_own_state() -> None:
     """A brick that clients did not reach for a while lacks writes, though it ran all the time."""
     node, cluster = node_that_has_caught_up(), seen()
     for blamed, behind in ((True, 1), (False, 0)):
@@ -48,7 +48,7 @@ def test_what_the_others_report_of_it_as_it_runs_wins_over_what_it_knew() -> Non
 
 @pytest.mark.parametrize("process", ["", "99.5000"], ids=["it ended", "it is another"])
 @pytest.mark.parametrize("glusterd", [True, False], ids=["answers", "is away"])
-def test_a_brick_that_was_started_anew_has_not_caught_up(process: str, glusterd: bool) -> None:
+def test_a_restarted_brick_is_not_known_to_be_in_sync(process: str, glusterd: bool) -> None:
     node = node_that_has_caught_up()
     assert node.behind(seen(process, glusterd=glusterd)) is None
     assert node.caught_up == ""
@@ -75,7 +75,7 @@ def test_each_start_of_a_brick_is_another_process(tmp_path: Path) -> None:
 def test_a_brick_whose_folder_is_not_on_the_disk_is_lost(
     monkeypatch: pytest.MonkeyPatch, there: bool | None, lost: bool, glusterd: bool
 ) -> None:
-    """Also while glusterd is let in again, and does not know the volume yet: then by what is noted."""
+    """While glusterd rejoins and does not know the volume yet, the node uses the leader's notes."""
     monkeypatch.setattr(disk, "is_there", lambda path: there if path == "/data/brick" else True)
     noted = replace(seen(glusterd=glusterd), notes=Notes(whole=frozenset({brick(NODE), brick(4)})))
     assert observe._lost(noted) == (frozenset({brick(NODE)}) if lost else frozenset())

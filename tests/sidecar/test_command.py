@@ -1,4 +1,4 @@
-"""`kubectl gluster`: what it makes of objects that make no sense, and how it ends."""
+"""`kubectl gluster`: how it handles malformed objects, and how it exits."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def changed(name: str, change: Callable[[Object], object]) -> View:
 
 
 def damaged(draw: st.DataObject, value: Any) -> Any:
-    """With something in it replaced by nonsense."""
+    """Returns `value` with one part replaced by arbitrary data."""
     if draw.draw(st.sampled_from((True, False, False, False))) or not value:
         return draw.draw(nonsense)
     if isinstance(value, dict):
@@ -165,7 +165,7 @@ def test_it_needs_nothing_but_python() -> None:
 
 @pytest.fixture
 def kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A program of that name that answers from files; one that is not there is forbidden."""
+    """Installs a fake `kubectl` that answers from files. A missing file stands for a forbidden request."""
     program = tmp_path / "kubectl"
     program.write_text(
         f"""#!/bin/sh
@@ -222,7 +222,7 @@ def test_it_reads_again_at_a_change_and_leaves_no_watch(kubectl: Path) -> None:
 
 def test_ctrl_c_ends_status_w_with_the_code_of_what_it_showed(kubectl: Path) -> None:
     publish(kubectl)
-    # Whoever runs this in the background of a shell has SIGINT ignored.
+    # A background job of a shell starts with SIGINT ignored.
     code = (
         "import signal, sys; signal.signal(signal.SIGINT, signal.default_int_handler);"
         "from gluster_sidecar.cli.__main__ import main; sys.exit(main(['status', '-w']))"
@@ -237,7 +237,7 @@ def test_ctrl_c_ends_status_w_with_the_code_of_what_it_showed(kubectl: Path) -> 
     assert (shows.returncode, errors) == (0, b"")
 
 
-def test_what_kubectl_says_ends_the_command_with_2(kubectl: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_kubectl_error_gives_exit_code_2(kubectl: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["status", "-n", "storage", "-o", "json"]) == 2
     found = json.loads(capsys.readouterr().out)
     assert found["level"] == "unknown"
@@ -259,7 +259,7 @@ def test_explain_and_can_i_ask_the_last_observation(
 
 
 def publish(folder: Path) -> None:
-    """What a leader of the healthy cluster writes."""
+    """Stores the objects that the leader of the healthy cluster writes."""
     renewed = stamp(datetime.now(UTC))  # noqa: TID251
     store(folder, replace(HEALTHY, lease={"spec": {"holderIdentity": "gluster-1-x", "renewTime": renewed}}))
     world = states.cluster().world
@@ -296,7 +296,7 @@ def test_a_bundle_has_no_secrets_and_replays(
 
 
 class Leases:
-    """Of a leader whose clock is an hour behind, and which renews its lease, or is dead."""
+    """Serves the lease of a leader whose clock is an hour behind. The leader either renews it or is dead."""
 
     namespace = NAMESPACE
 

@@ -1,6 +1,6 @@
-"""Two configurations of the volume in one pool: the right one stays, and no operator is needed.
+"""Two configurations of the volume in one pool: the right one wins without an operator.
 
-`tests/integration/test_strays.py` shows what glusterd makes of it.
+`tests/integration/test_strays.py` shows how the real glusterd behaves.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ MINUTE = timedelta(minutes=1)
 
 
 def seen(me: int, against: Collection[int], nodes: int = 4, lasts: timedelta = MINUTE) -> Cluster:
-    """As node `me` has it, whose glusterd rejects those."""
+    """Returns the observation of node `me`, whose glusterd rejects the nodes in `against`."""
     cluster = formed(*range(1, nodes + 1)).cluster(me)
     assert cluster.pool
     peers = {
@@ -52,7 +52,7 @@ def test_one_against_all_others_gives_way(me: int) -> None:
 
 
 def test_a_leader_whose_configuration_is_older_changes_nothing() -> None:
-    """Its change would get a number above that of all others, and they would take it."""
+    """Its change would get the highest version number, and the other nodes would adopt it."""
     wanted = seen(1, {2, 3, 4})
     decision = planner.plan(replace(wanted, holds_lease=True), Settings())
     assert "older configuration" in decision.waits_for
@@ -73,13 +73,13 @@ def test_of_two_the_leader_stays_as_it_is_and_the_other_gives_it_time() -> None:
 
 
 def test_of_two_the_one_with_a_brick_that_was_replaced_gives_way_though_it_leads() -> None:
-    """It would bring a copy back that lacks what was written without it."""
+    """Otherwise it would bring back a copy that lacks the later writes."""
     cluster = seen(1, {2}, 2)
     assert gives_way(replace(cluster, notes=replace(cluster.notes, replaced=frozenset({brick(1)}))))
 
 
-def test_who_has_no_volume_to_tell_of_is_not_against_anybody() -> None:
-    """Two of three lost their disks: they are rejected until they ask to be let in."""
+def test_a_peer_without_a_volume_does_not_count_as_disagreeing() -> None:
+    """Two of three nodes lost their disks. They are rejected until they ask to rejoin."""
     cluster = seen(1, {2, 3}, 3)
     blank = {node: replace(cluster.members[node], state=MemberState.WAITING) for node in (2, 3)}
     assert not gives_way(replace(cluster, members={**cluster.members, **blank}))
@@ -98,7 +98,7 @@ def test_it_is_not_tried_all_the_time() -> None:
 
 
 def test_a_peer_that_was_forgotten_is_met_again() -> None:
-    """Seen on 11.1: the disk was full when glusterd was told of it."""
+    """Seen on 11.1: the disk was full when glusterd learned of the peer."""
     cluster = seen(3, ())
     assert cluster.pool
     peers = {name: peer for name, peer in cluster.pool.peers.items() if name != host(1)}
@@ -110,7 +110,7 @@ def test_a_peer_that_was_forgotten_is_met_again() -> None:
     assert not planner.plan_own(cluster, Settings()).steps
 
 
-def test_its_number_is_one_less_and_nothing_else_changes(tmp_path: Path) -> None:
+def test_yielding_only_lowers_the_volume_version_by_one(tmp_path: Path) -> None:
     file = glusterd_of_four(tmp_path) / INFO
     for before, after in (("10", "9"), ("", "")):
         text = file.read_text() + (f"version={before}\nuser.version=10\n" if before else "")

@@ -1,4 +1,4 @@
-"""Which connections to GlusterFS are not encrypted, by the kernel's tables."""
+"""Finding unencrypted connections to GlusterFS in the kernel's tables."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def tables(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_all_that_is_there_when_it_begins_is_plain(tables: Path) -> None:
+def test_connections_that_exist_at_the_start_count_as_plain(tables: Path) -> None:
     connections.note_all(tables / "plain")
     assert {file.name for file in (tables / "plain").iterdir()} == {"10.0.0.7:49151", "10.0.0.8:49150"}
 

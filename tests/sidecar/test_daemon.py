@@ -1,4 +1,4 @@
-"""What must hold of a disk before glusterd starts on it (law 6)."""
+"""The checks that a disk must pass before glusterd starts on it (law 6)."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def test_another_nodes_disk_is_not_touched(tmp_path: Path) -> None:
 
 
 def test_a_read_only_disk_is_refused_before_glusterd_falls_over_it(tmp_path: Path) -> None:
-    """glusterd 11.1 ends with a segmentation fault on one, again and again."""
+    """On a read-only disk, glusterd 11.1 keeps crashing with a segmentation fault."""
     frozen = mounted(tmp_path).replace(" rw", " ro")
     assert frozen != mounted(tmp_path)
     with pytest.raises(DiskError, match="read-only"):
@@ -119,7 +119,7 @@ def test_a_blank_disk_waits_for_the_sidecar_and_takes_the_old_uuid(tmp_path: Pat
     assert waiter.is_alive()
     draft = start.with_suffix(".new")
     draft.write_text(json.dumps({"uuid": "old", "opVersion": "110000"}))
-    draft.rename(start)  # whole at once, as the sidecar does
+    draft.rename(start)  # atomically, as the sidecar does
     waiter.join(10)
     assert not waiter.is_alive()
     assert (tmp_path / "glusterd.info").read_text() == "UUID=old\noperating-version=110000\n"
@@ -156,9 +156,7 @@ def supervised(
         thread.join()
 
 
-def test_a_glusterd_that_ends_as_soon_as_it_is_started_is_said(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_glusterd_crash_loop_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     glusterd_that(f"echo x >> {tmp_path}/starts; exit 7", tmp_path, monkeypatch)
     note, starts = tmp_path / "problem", tmp_path / "starts"
     supervised(note, lambda: starts.exists() and len(starts.read_text().split()) > glusterd.IN_VAIN_STARTS)
@@ -168,7 +166,7 @@ def test_a_glusterd_that_ends_as_soon_as_it_is_started_is_said(
 def test_what_a_glusterd_cannot_start_with_is_mended_before_it_is_started_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Not before the first start: what it can start with is nobody's to mend."""
+    """The repair follows a failed start: state that glusterd can start with stays untouched."""
     starts, mended = tmp_path / "starts", tmp_path / "mended"
     glusterd_that(f"echo x >> {starts}; test -e {mended} || exit 1; exec sleep 60", tmp_path, monkeypatch)
     seen: list[int] = []
@@ -182,7 +180,7 @@ def test_what_a_glusterd_cannot_start_with_is_mended_before_it_is_started_again(
     assert seen == [1]
 
 
-def test_a_glusterd_that_was_killed_once_is_no_problem_and_one_that_runs_again_ends_it(
+def test_one_glusterd_crash_is_not_reported_and_recovery_clears_a_report(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     note, starts = tmp_path / "problem", tmp_path / "starts"

@@ -1,4 +1,4 @@
-"""The leader takes the pool's lock when nobody is just being let in."""
+"""The leader waits for joining peers before it takes the pool's lock."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ JOINING, JOINED = "4", "3"
 
 @dataclass
 class Joining:
-    """A glusterd that lets a peer in, which is done after so many looks."""
+    """A glusterd with a peer that finishes joining after `looks` queries."""
 
     looks: int
     asked: list[str] = field(default_factory=list)
@@ -39,7 +39,7 @@ class Joining:
 
 @pytest.fixture
 def cluster() -> Cluster:
-    """Node 3 is being let in."""
+    """A cluster that node 3 is joining."""
     found = formed(1, 2).cluster(1)
     assert found.pool
     peer = Peer(host(3), "3", connected=True, in_cluster=False)

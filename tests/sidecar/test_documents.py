@@ -1,4 +1,4 @@
-"""What anybody may have written into our objects, and that it stops nobody."""
+"""Malformed data in our objects stops no sidecar."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ class Silent(Cli):
         super().__init__("/nowhere/gluster")
 
 
-def test_a_look_at_objects_that_do_not_parse_goes_on_with_the_others() -> None:
+def test_an_observation_skips_malformed_objects() -> None:
     maps = [
         config_map(PLAN_NAME, {"nodes": "x"}, Kind.PLAN),
         config_map("theirs", {}),
@@ -111,7 +111,7 @@ def test_under_a_plan_that_cannot_be_read_repairs_go_on_and_nothing_is_settled()
 
 
 def test_under_a_plan_that_cannot_be_read_or_is_gone_options_stay_as_they_were_set() -> None:
-    """What it asks for is not known: its options would have been reset, and those of ours set over them."""
+    """The wanted options are unknown. The leader would otherwise reset them and apply our defaults."""
     world = formed(1, 2)
     world.options = {"performance.nl-cache": "on", "network.ping-timeout": "30"}
     world.want(1, 2)

@@ -1,4 +1,4 @@
-"""How a cluster comes to have encrypted connections only, and back."""
+"""How a cluster switches encryption on and off."""
 
 from __future__ import annotations
 
@@ -21,7 +21,8 @@ from tests.sidecar.world import World
 
 
 def running(*, encrypted: bool) -> World:
-    """Four nodes with a volume; `encrypted`: from the beginning. The plan asks for the opposite."""
+    """Returns four nodes with a volume. `encrypted` is their initial state; the plan asks for the
+    opposite."""
     world = World(encrypted=encrypted)
     world.add_nodes(1, 2, 3, 4)
     world.want(1, 2, 3, 4)
@@ -136,7 +137,7 @@ def test_it_ends_by_the_same_stages() -> None:
     assert is_settled(world)
 
 
-def test_a_node_that_stays_away_holds_nobody() -> None:
+def test_a_node_that_stays_down_does_not_block_encryption() -> None:
     world = running(encrypted=False)
     world.stages = {3: None}
     world.down = world.away = {3}
@@ -164,8 +165,8 @@ def test_a_note_that_is_lost_ends_no_encryption() -> None:
     assert own_stage(world.cluster(1)) is None, "node 1 was off while the others ended it"
 
 
-def test_what_a_node_said_long_ago_is_no_note_that_was_lost() -> None:
-    """Node 4 was off while encryption was ended, and is still off when it is wanted again."""
+def test_a_stale_node_report_does_not_restore_the_encryption_stage() -> None:
+    """Node 4 was down while encryption was disabled, and is still down when it is enabled again."""
     world = running(encrypted=False)
     world.plain = {1: frozenset({"10.0.0.9"})}
     world.stages = {4: Stage.REQUIRED}

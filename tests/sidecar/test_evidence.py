@@ -1,4 +1,4 @@
-"""What bricks report of each other, and what may be done on it (law 3)."""
+"""What bricks report about each other, and which actions those reports allow (law 3)."""
 
 from __future__ import annotations
 
@@ -63,11 +63,11 @@ def test_a_scan_names_whom_the_entries_of_the_index_blame(tmp_path: Path) -> Non
 def test_the_handle_of_a_symbolic_link_is_not_followed_and_that_of_a_directory_is(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """By a link of its user's a brick would else clear another of what it lacks."""
+    """Otherwise a user's symbolic link could make a brick clear another one that lacks writes."""
     mark = "trusted.afr.data-client-1"
     found = {
         ("link", False): {"trusted.gfid": b"x", mark: MARKED},
-        ("link", True): {},  # whatever it leads to
+        ("link", True): {},  # the link's target
         ("folder", False): {},
         ("folder", True): {"trusted.gfid": b"x", mark: MARKED, "trusted.afr.dirty": MARKED},
         ("file", False): {"trusted.gfid": b"x", mark: CLEAR},
@@ -100,7 +100,7 @@ def test_a_scan_that_cannot_be_ended_is_not_known(tmp_path: Path) -> None:
 def test_an_entry_that_a_dead_client_left_dirty_blames_anybody(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seconds: int, mark: bytes, blamed: bool
 ) -> None:
-    """Nobody is left to say which copies have its last write; `heal info` counts it, too."""
+    """No client is left to record which copies have its last write. `heal info` counts it, too."""
     indexed(tmp_path)
     dirty, handle = tmp_path / evidence.DIRTY_INDEX, tmp_path / ".glusterfs/aa/11/aa11"
     dirty.mkdir()
@@ -115,7 +115,7 @@ def test_an_entry_that_a_dead_client_left_dirty_blames_anybody(
 
 
 def test_what_blames_anybody_blames_each_other_brick(clock: Callable[[float], None]) -> None:
-    """But those that it has cleared as they run: they were up when that client died."""
+    """The exception is a brick whose current process it has cleared: it was up when the client died."""
     cluster = seen()
     found = Blames().of(cluster, told(11, evidence.ANYBODY), names)
     assert found == {brick(n): Blame(process(n), blamed=True) for n in (2, 3)}
@@ -133,7 +133,7 @@ def test_a_brick_that_never_ran_blames_nobody(tmp_path: Path) -> None:
 
 
 def test_what_the_daemon_tells_is_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Of a brick that cannot be scanned nothing is told; the time is when the scan began."""
+    """The report omits a brick that cannot be scanned. Its time is the start of the scan."""
     found = {"/data/brick": Scan(frozenset({"data-client-1"})), "/data/a brick": Scan(), "/broken": None}
     times = iter((5.0, 6.0))
     monkeypatch.setattr(evidence, "scan", found.get)
@@ -181,7 +181,8 @@ def test_entries_that_blame_others_for_long_are_named(
 
 
 def test_an_entry_is_named_by_its_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """As seen on 11.1: a directory's handle is a link by way of its parent's, a file's an ordinary link."""
+    """Seen on 11.1: a directory's handle is a symlink through its parent's handle, a file's is a hard
+    link."""
     handles = tmp_path / ".glusterfs"
     for folder in ("00/00", "dd/11", "ff/22", "ee/33"):
         (handles / folder).mkdir(parents=True)
@@ -202,7 +203,7 @@ def test_an_entry_is_named_by_its_path(tmp_path: Path, monkeypatch: pytest.Monke
 
 
 @pytest.mark.parametrize(("minutes", "told"), [(4, False), (5, True)])
-def test_entries_that_no_heal_mends_are_told_with_their_paths(minutes: int, told: bool) -> None:
+def test_unhealable_entries_are_reported_with_their_paths(minutes: int, told: bool) -> None:
     cluster = formed(1, 2, 3, 4).cluster(1)
     since = cluster.at - timedelta(minutes=minutes)
     member = replace(cluster.members[2], unhealed=("/a file",))
@@ -374,7 +375,7 @@ def test_of_a_brick_that_does_not_run_the_last_report_stands(lost: frozenset[str
     assert MemberKey.BLAMES not in said
 
 
-# -- what may be done on it
+# -- what the reports allow
 
 
 def replaces(world: World) -> bool:
@@ -401,7 +402,7 @@ def test_of_three_a_majority_that_blames_nobody_in_it_is_enough() -> None:
     assert replaces(world)
 
 
-def test_also_for_a_machine_that_stays_away() -> None:
+def test_a_clear_majority_allows_replacing_a_machine_that_stays_down() -> None:
     world = formed(1, 2, 3, replication=3, spares=(4,))
     silence(world, 3)
     world.decide()
@@ -412,7 +413,7 @@ def test_also_for_a_machine_that_stays_away() -> None:
 
 
 def test_of_three_one_that_nobody_blames_is_enough() -> None:
-    """The other one lost its power, too. It is healed from that one once the set has all its bricks."""
+    """The blamed copy also lost power. It heals from the unblamed one once the set has all its bricks."""
     world = three_with_a_lost_disk_and_no_memory()
     world.blames[2] = {brick(3): Blame(process(3), blamed=True)}
     assert replaces(world)
@@ -460,14 +461,14 @@ def without_quorum(world: World) -> None:
     [blame_each_other, of_an_earlier_start, silent, down, unproven, without_quorum],
     ids=lambda f: f.__name__,
 )
-def test_of_three_it_is_not_enough(change: Callable[[World], None]) -> None:
+def test_three_copies_without_enough_evidence_get_no_replacement(change: Callable[[World], None]) -> None:
     world = three_with_a_lost_disk_and_no_memory()
     change(world)
     assert not replaces(world)
 
 
 def two_of_which_one_was_restarted_before_the_other_was_lost() -> World:
-    """Whom it could ask is gone; only its last report is left."""
+    """The brick that could clear the restarted one is gone. Only its last report is left."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     world.caught_up[3] = ""
@@ -488,7 +489,7 @@ def test_of_two_the_last_report_blames_the_other() -> None:
 
 
 def test_of_two_the_last_report_of_one_that_is_away_clears_nobody() -> None:
-    """It may have taken writes alone after it, and can still bring them back."""
+    """The absent brick may have taken writes alone after that report, and can still bring them back."""
     world = formed(1, 2, 3, 4, spares=(5,))
     silence(world, 4)
     world.decide()
@@ -501,8 +502,8 @@ def test_of_two_the_last_report_of_one_that_is_away_clears_nobody() -> None:
     assert replaces(world), "what keeps it is the survivor"
 
 
-def test_a_brick_that_was_to_be_made_clears_nobody_of_it() -> None:
-    """The last report of a lost disk is of the brick that was there, not of its successor."""
+def test_a_report_about_another_brick_of_the_node_does_not_clear_the_survivor() -> None:
+    """The last report of a lost disk applies only to the brick that it names, not to another on that node."""
     world = two_of_which_one_was_restarted_before_the_other_was_lost()
     world.blames[4] = {f"{host(3)}:/data/brick-2": Blame("73.0", blamed=False)}
     assert not replaces(world)
@@ -529,7 +530,7 @@ def test_a_copy_in_doubt_is_told_with_the_command_that_decides() -> None:
     assert told_of(world) == ""
 
 
-def test_an_operators_word_is_enough_and_is_used_once() -> None:
+def test_an_override_allows_the_replacement_and_is_used_once() -> None:
     world = one_copy_in_doubt()
     world.overrides[3] = f"{brick(3)} {process(3)}"
     steps = world.decide().steps
@@ -539,14 +540,14 @@ def test_an_operators_word_is_enough_and_is_used_once() -> None:
 
 
 @pytest.mark.parametrize("word", [f"{brick(3)} 73.0", f"{brick(1)} {process(1)}", brick(3)])
-def test_an_operators_word_about_another_copy_is_told_and_not_used(word: str) -> None:
+def test_an_override_for_another_copy_is_reported_and_ignored(word: str) -> None:
     world = one_copy_in_doubt()
     world.overrides[3] = word
     assert not replaces(world)
     assert f"says '{word}', but its copy is {brick(3)} {process(3)}" in told_of(world)
 
 
-def test_a_copy_that_is_known_to_be_right_is_nobodys_to_judge() -> None:
+def test_a_copy_known_to_be_in_sync_needs_no_operator() -> None:
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     assert told_of(world) == ""

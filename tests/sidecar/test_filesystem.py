@@ -1,4 +1,4 @@
-"""A file system is asked by one process at a time, and one that hangs by no second one."""
+"""Only one process at a time queries a file system, even if it hangs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lab.waiting import wait_for
 
 
 class Hung:
-    """A file system that hangs: `stat` notes its process and sleeps, and no signal ends it."""
+    """A hung file system: a fake `stat` records its process ID and sleeps, and the timeout cannot kill it."""
 
     def __init__(self, folder: Path) -> None:
         self._note = folder / "asked"
@@ -31,7 +31,7 @@ class Hung:
         return [int(line) for line in self._note.read_text().split()] if self._note.exists() else []
 
     def answers(self) -> None:
-        """Whoever waits is gone, as a killed process whose request is answered."""
+        """Ends the waiting processes, just as a killed process exits once its request is answered."""
         for process in self.askers():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(process, signal.SIGKILL)
@@ -46,11 +46,11 @@ def hung(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Hung]:
         patch.setattr(programs, "END_SECONDS", 0.01)
         yield made
     made.answers()
-    gc.collect()  # the handles go with their warning, and not while another test runs
+    gc.collect()  # emit the ResourceWarnings now, not during another test
 
 
 def has_asked(hung: Hung, lock: Path) -> None:
-    """Asks until the process that hangs has begun."""
+    """Queries until the hanging process has started."""
 
     def asked() -> bool:
         with pytest.raises(Silent):
@@ -92,7 +92,7 @@ def test_one_that_hangs_is_asked_by_one_process_only(tmp_path: Path, hung: Hung)
 def test_checks_of_the_sample_app_do_not_pile_up(
     tmp_path: Path, hung: Hung, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Each is a process of its own, which knows nothing of those before."""
+    """Each check is a separate process that knows nothing about earlier checks."""
     folder = tmp_path / "mnt"
     folder.mkdir()
     monkeypatch.setattr(sample_app, "MOUNT", folder / "volume")
@@ -112,7 +112,7 @@ def test_a_check_of_a_volume_that_answers_is_well(tmp_path: Path, monkeypatch: p
 
 
 def test_the_sample_app_reads_the_end_of_its_file_and_begins_it_again(tmp_path: Path) -> None:
-    """It does so each second, for as long as it runs."""
+    """The app writes and reads every second, for as long as it runs."""
     file = tmp_path / "log"
     sample_app.append(file, "one\n")
     sample_app.append(file, "two\n")

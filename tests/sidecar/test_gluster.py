@@ -1,4 +1,5 @@
-"""The gluster CLI by a program in its place: what it is asked, and what its answers become."""
+"""The wrapper of the gluster CLI, against a fake program: the arguments it passes and how it reads
+answers."""
 
 from __future__ import annotations
 
@@ -22,7 +23,7 @@ def answer(code: int, why: str = "") -> str:
 
 
 def test_no_command_asks_a_question_or_waits_for_ever(tmp_path: Path) -> None:
-    """Mistake 12: the CLI of today asks before it makes two copies, and nobody answers."""
+    """Mistake 12: the current CLI prompts before it creates a volume with two copies, and nobody answers."""
     cli(tmp_path, answer(0)).change("volume", "create", "data")
     assert (tmp_path / "asked").read_text().split() == [
         *("--mode=script", "--timeout=120", "--xml", "volume", "create", "data")
@@ -30,7 +31,7 @@ def test_no_command_asks_a_question_or_waits_for_ever(tmp_path: Path) -> None:
 
 
 def test_a_refusal_is_an_error_in_glusters_own_words(tmp_path: Path) -> None:
-    """Mistakes 9 and 10: refusals were swallowed by their text."""
+    """Mistakes 9 and 10: the original ignored errors based on their text."""
     busy = "Another transaction is in progress for data. Please try again after some time."
     for script in (answer(-1, busy), answer(-1, busy) + "; exit 1", f"echo '{busy}' >&2; exit 1"):
         with pytest.raises(ActionError, match="Another transaction is in progress"):
@@ -40,13 +41,13 @@ def test_a_refusal_is_an_error_in_glusters_own_words(tmp_path: Path) -> None:
             cli(tmp_path, answer(-1, known)).change("volume", "create", "data")
 
 
-def test_an_answer_that_is_none_is_an_error(tmp_path: Path) -> None:
+def test_an_answer_without_xml_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(ActionError, match="no XML"):
         cli(tmp_path, "echo Error : Request timed out").ask("volume", "status", "data")
 
 
 def test_a_heal_that_was_launched_is_no_error(tmp_path: Path) -> None:
-    """GlusterFS has no XML for it. Each one was told as a step that failed: `make chaos` showed it."""
+    """This command has no XML output, so every heal was reported as a failed step (found by `make chaos`)."""
     said = "Launching heal operation to perform index self heal on volume data has been"
     cli(tmp_path, f"echo '{said} successful'").change("volume", "heal", "data")
     with pytest.raises(ActionError, match="unsuccessful"):

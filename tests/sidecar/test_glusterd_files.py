@@ -1,4 +1,4 @@
-"""What glusterd cannot start with is set aside, and nothing else is touched."""
+"""Files that keep glusterd from starting are set aside, and nothing else is touched."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def brick(node: int) -> str:
 
 
 def glusterd_of_four(state: Path) -> Path:
-    """As glusterd 11.1 of node 1 leaves it, in short."""
+    """Writes an abridged state directory of glusterd 11.1 on node 1."""
     for folder in ("peers", "vols/data/bricks"):
         (state / folder).mkdir(parents=True)
     (state / "glusterd.info").write_text("UUID=uuid-1\noperating-version=110000\n")
@@ -50,7 +50,7 @@ def test_what_can_be_read_stays(tmp_path: Path) -> None:
 
 
 def test_two_that_asked_each_other_to_be_let_in_are_peers(tmp_path: Path) -> None:
-    """`tests/integration/test_strays.py` shows what glusterd makes of it."""
+    """`tests/integration/test_strays.py` shows how the real glusterd behaves."""
     before = files(glusterd_of_four(tmp_path))
     for node, state in ((2, 5), (3, 4)):
         file = tmp_path / peer(node)
@@ -81,7 +81,7 @@ def test_half_a_peer_and_the_volume_that_needs_it_are_set_aside(
 
 
 def test_a_volume_on_a_host_that_is_no_peer_is_set_aside(tmp_path: Path) -> None:
-    """glusterd ended after it was told of the volume and before it was told of all peers."""
+    """glusterd stopped after it learned of the volume and before it learned of all peers."""
     state = glusterd_of_four(tmp_path)
     (state / peer(3)).unlink()
     assert set_aside_unreadable(state, OWN) == ["vols/data"]
@@ -110,7 +110,7 @@ def test_a_volume_that_cannot_be_read_is_set_aside(tmp_path: Path, harm: Callabl
     assert all((state / peer(node)).exists() for node in (2, 3, 4))
 
 
-def test_without_a_peer_who_tells_it_again_all_stays_for_a_person(tmp_path: Path) -> None:
+def test_without_a_readable_peer_the_state_is_left_for_an_operator(tmp_path: Path) -> None:
     state = glusterd_of_four(tmp_path)
     for node in (2, 3, 4):
         (state / peer(node)).write_text("")
@@ -129,7 +129,7 @@ def test_the_last_of_a_name_is_kept(tmp_path: Path) -> None:
 
 
 def test_glusterd_writes_its_volume_files_again(tmp_path: Path) -> None:
-    """It does where its note of the version that they are for is missing."""
+    """glusterd regenerates them if `glusterd.upgrade`, which records their version, is missing."""
     state = glusterd_of_four(tmp_path)
     before = files(state)
     renew_volume_files(state)

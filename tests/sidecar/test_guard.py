@@ -1,4 +1,4 @@
-"""What is read of guards and disks, and when a node's objects may go."""
+"""How the sidecar reads guards and disks, and when a node's objects may be deleted."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ def test_a_walk_that_cannot_be_read_is_not_known(text: str) -> None:
 
 
 def test_a_claim_that_waits_for_a_volume_of_an_earlier_claim_gets_it() -> None:
-    """A shrink was interrupted when the claim had gone and the volume not, and was taken back."""
+    """A shrink was interrupted after it deleted the claim but not the volume, and was then reverted."""
     world = formed(1, 2, 3, 4)
     world.claims[3] = replace(world.claims[3], released=True)
     assert world.decide().steps == (do.FreeVolume(3),)
@@ -112,7 +112,7 @@ def test_a_claim_that_waits_for_a_volume_of_an_earlier_claim_gets_it() -> None:
     assert not observer._bound(*pending).released
 
 
-# --- when it is guarded, and when it may go
+# --- when a node is guarded, and when it is released
 
 
 def test_every_node_that_holds_a_brick_is_guarded_again_should_its_guard_be_missing() -> None:
@@ -157,7 +157,7 @@ def test_a_node_goes_when_its_walk_found_nothing_or_its_copies_are_in_sync() -> 
 
 
 def test_a_node_that_handed_its_brick_over_stays_until_the_new_copy_is_in_sync() -> None:
-    """It was released at once, and its disk was the second copy of two."""
+    """Regression: the node was released at once, although its disk held one of only two copies."""
     world = formed(1, 2)
     world.add_nodes(3)
     world.spares = {3}
@@ -203,8 +203,8 @@ def settled(world: World) -> str:
 
 
 def test_up_waits_for_bricks_of_nodes_that_have_no_member_any_more() -> None:
-    """A destroy that was interrupted when all members had gone, then an `up` with fewer nodes: `settled` held
-    in the first look, and nothing refused the deletion of the others."""
+    """Regression: a destroy was interrupted after all members were deleted, then `up` ran with fewer nodes.
+    The first observation reported `settled`, and nothing blocked the deletion of the other nodes."""
     world = formed(1, 2, 3, 4)
     destroyed_up_to_its_members(world, 1, 2, 3, 4)
     world.living, world.terminating = {1, 2}, set()
@@ -246,7 +246,7 @@ def test_a_guarded_node_without_a_member_and_without_a_brick_is_walked_and_let_g
 
 
 def test_a_walk_under_another_plan_is_no_proof() -> None:
-    """Nodes 3 and 4 left once, came back, got another brick, and leave again without having said a word."""
+    """Nodes 3 and 4 left once, came back, got another brick, and leave again without a new report."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     member = world.cluster(1).members[3]
@@ -271,19 +271,19 @@ def test_a_folder_with_files_keeps_a_node_though_no_guard_names_it() -> None:
     )
 
 
-def test_what_was_moved_off_is_walked_whoever_noted_meanwhile_that_it_was_replaced() -> None:
+def test_a_drained_brick_is_walked_despite_a_late_note_that_it_was_replaced() -> None:
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     (start,) = world.decide().steps
     assert isinstance(start, do.StartRemoval)
     world.apply(start)
-    world.apply(do.NoteReplaced(frozenset({brick(3)})))  # of a leader before, late
+    world.apply(do.NoteReplaced(frozenset({brick(3)})))  # a late write by an earlier leader
     world.left = {3: {"/data/brick": (5, ("needed",))}, 4: {"/data/brick": (5, ("needed",))}}
     world.run()
     assert world.terminating == {3, 4}
 
 
-def test_a_member_that_pulumi_does_not_know_goes_and_keeps_no_destroy() -> None:
+def test_an_untracked_member_is_deleted_and_does_not_block_a_destroy() -> None:
     world = formed(1, 2)
     world.living.add(3)  # its controller and claim were deleted again
     assert do.ForgetMember(3) in world.decide().steps
@@ -295,7 +295,7 @@ def test_a_member_that_pulumi_does_not_know_goes_and_keeps_no_destroy() -> None:
     assert not replace(world.cluster(1), claims=None).torn_down, "whether it has any is not known"
 
 
-def test_who_made_a_member_for_a_node_that_leaves_and_died_is_followed_by_one_who_deletes_it() -> None:
+def test_the_next_leader_deletes_a_member_recreated_for_a_leaving_node() -> None:
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     cluster = world.cluster(1)
@@ -304,8 +304,9 @@ def test_who_made_a_member_for_a_node_that_leaves_and_died_is_followed_by_one_wh
     assert do.RemakeMember(3, leaves=True) in again.steps
 
 
-def test_of_a_teardown_whoever_is_left_sees_to_the_end() -> None:
-    """One member after the other, the last one's machine is dead: nobody acted, and the guards stayed."""
+def test_any_remaining_node_finishes_a_teardown() -> None:
+    """Regression: members went one by one and the last one's machine was dead. No node led, so the guards
+    stayed."""
     world = formed(1, 2)
     world.pods[2] = replace(world.pods[2], running=False, ready=False)
     world.down = world.away = {2}
@@ -325,7 +326,7 @@ def test_a_missing_guard_does_not_wait_for_the_state_of_the_bricks() -> None:
     assert held == {1, 2}
 
 
-def test_a_guard_that_cannot_be_written_keeps_no_other_from_being_written_and_nothing_else() -> None:
+def test_a_failed_guard_write_blocks_no_other_step() -> None:
     world = formed(1, 2, 3, 4)
     world.controllers[2] = Guarded()
     world.controllers[3] = Guarded()

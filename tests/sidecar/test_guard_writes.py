@@ -1,4 +1,4 @@
-"""How guards are written and taken off, on objects that others change meanwhile."""
+"""How guards are set and removed on objects that others change concurrently."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ KINDS = ("persistentvolumeclaims", "replicationcontrollers")
 
 
 class Server(Api):
-    """Lists, merge patches and deletions, with the versions of objects."""
+    """A fake API server with lists, merge patches, deletions and resource versions."""
 
     def __init__(self) -> None:
         self.objects: dict[str, Object] = {}
@@ -56,7 +56,7 @@ class Server(Api):
         return self.objects.pop(path)
 
     def held(self, node: int) -> list[str]:
-        """What claim and controller say."""
+        """Returns the guard annotations of the node's claim and controller."""
         metas = [self.objects[path]["metadata"] for path in paths(node)]
         return [meta.get("annotations", {}).get(BRICKS_ANNOTATION, "") for meta in metas]
 
@@ -87,13 +87,13 @@ def test_a_claim_that_is_going_leaves_no_controller_unguarded(server: Server, ex
     assert server.held(2)[1] == "/data/brick"
 
 
-def test_a_guard_only_grows_whatever_an_old_look_knew(server: Server, executor: Executor) -> None:
+def test_a_stale_observation_cannot_shrink_a_guard(server: Server, executor: Executor) -> None:
     executor.apply(do.HoldData(3, frozenset({"/data/brick"})))
     executor.apply(do.HoldData(3, frozenset({"/data/brick-2"})))
     assert server.held(3) == ["/data/brick /data/brick-2"] * 2
 
 
-def test_a_right_that_is_missing_is_told_as_a_step_that_failed(server: Server, executor: Executor) -> None:
+def test_a_missing_permission_is_reported_as_a_failed_step(server: Server, executor: Executor) -> None:
     def forbid(method: str, path: str) -> None:
         raise ApiError("patch is forbidden", 403)
 
@@ -103,7 +103,7 @@ def test_a_right_that_is_missing_is_told_as_a_step_that_failed(server: Server, e
 
 
 def test_a_late_release_does_not_take_off_a_newer_guard(server: Server, executor: Executor) -> None:
-    """A leader stands still between its look and its write; the plan names the node again meanwhile."""
+    """A leader stalls between its observation and its write. Meanwhile the plan names the node again."""
     executor.apply(do.HoldData(3, frozenset({"/data/brick"})))
     writes = 0
 

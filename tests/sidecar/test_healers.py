@@ -1,4 +1,4 @@
-"""Which heal daemons are ended: what glusterd has forgotten, and what heals nothing though entries wait."""
+"""A heal daemon is stopped if glusterd has lost track of it, or if it heals nothing while entries wait."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def granted(cluster: Cluster) -> Cluster:
     return replace(cluster, members={**cluster.members, NODE: leave})
 
 
-def test_a_stuck_one_is_replaced_by_leave_if_all_copies_can_be_reached() -> None:
+def test_a_stuck_heal_daemon_restarts_with_permission_if_all_copies_are_up() -> None:
     stuck = seen(Service(healer=True, healer_stuck=True))
     assert not own.start_asked(stuck), "it may have just begun"
     long = replace(stuck, own=replace(stuck.own, unwell_since=stuck.at - timedelta(minutes=5)))

@@ -1,4 +1,4 @@
-"""The leader knows what waits to be healed without a walk through all of it in its loop."""
+"""The leader learns about pending heals without scanning all entries in its loop."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ CLEAR = Path(__file__).with_name("recorded") / "glusterfs-11.1/heal-summary.xml"
 
 @dataclass
 class Slow:
-    """A glusterd whose answers take as long as they must."""
+    """A glusterd that blocks until the test lets it answer."""
 
     answers: threading.Event = field(default_factory=threading.Event)
     asked: int = 0
@@ -40,7 +40,8 @@ class Slow:
 
 
 def seen(*blamed: int, unknown: int = 0) -> tuple[Cluster, Volume]:
-    """Two copies: those that are blamed by the other, and one of which the other has not reported yet."""
+    """Returns an observation of two copies. The other copy blames each node in `blamed`, and has not yet
+    reported on node `unknown`."""
     world = formed(1, 2)
     for one, other in ((1, 2), (2, 1)):
         blame = Blame(process(other), blamed=other in blamed)
@@ -82,7 +83,7 @@ def test_entries_in_split_brain_are_counted_beside_the_loop_and_not_all_the_time
     wait_for("they are counted again", lambda: slow.asked == 2, 10)
 
 
-def test_that_nothing_waits_glusterd_must_confirm(slow: Any) -> None:
+def test_glusterd_must_confirm_that_no_heals_are_pending(slow: Any) -> None:
     """What the copies report is seconds old."""
     slow.answers.set()
     found = Heals(slow).added_to(*seen())
@@ -99,7 +100,7 @@ def test_what_a_copy_has_not_reported_yet_is_not_known(slow: Any) -> None:
 
 
 def answered(heals: Heals, slow: Slow) -> None:
-    """Lets glusterd answer the question that was asked, and no later one."""
+    """Lets glusterd answer the pending query, but no later one."""
     slow.answers.set()
     heals._worker.join()
     slow.answers.clear()

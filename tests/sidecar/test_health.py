@@ -1,4 +1,4 @@
-"""The port of the probes, called by people who do not behave."""
+"""The probe endpoint, with misbehaving clients."""
 
 from __future__ import annotations
 
@@ -34,7 +34,8 @@ def answers(server: ThreadingHTTPServer) -> bool:
 def test_idle_connections_cost_a_bounded_number_of_threads_and_probes_get_through(
     server: ThreadingHTTPServer,
 ) -> None:
-    """300 of them kept 300 threads; then, with a limit, nobody else was answered while they stayed."""
+    """Regression: 300 idle connections held 300 threads. With a plain limit, they blocked all other
+    clients."""
     before = threading.active_count()
     callers = [socket.create_connection(("127.0.0.1", server.server_port)) for _ in range(300)]
     try:
@@ -45,7 +46,7 @@ def test_idle_connections_cost_a_bounded_number_of_threads_and_probes_get_throug
             caller.close()
 
 
-def test_what_was_found_long_ago_says_nothing_of_now() -> None:
+def test_stale_readiness_fails_the_probe() -> None:
     """A cycle that hangs left its pod Ready for as long as it hung."""
     health_ = Health(readiness=Readiness(True, "serves"))
     assert health_.answer("/readyz") == (200, "serves\n")

@@ -1,4 +1,4 @@
-"""What a sidecar does about parts of its node that do not serve, as its daemon tells it (law 11)."""
+"""How a sidecar handles the parts of its node that the daemon reports as not serving (law 11)."""
 
 from __future__ import annotations
 

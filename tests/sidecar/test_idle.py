@@ -1,4 +1,4 @@
-"""When there is nothing to look at."""
+"""When a sidecar may idle and skip observations."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def test_a_pool_that_is_well_lets_its_sidecars_rest() -> None:
 
 
 def ill(cluster: Cluster) -> list[Cluster]:
-    """Each with one thing that is not well, or not known."""
+    """Returns variants of the cluster, each with one unhealthy or unknown part."""
     pool = cluster.pool
     assert pool
     assert pool.volume
@@ -95,7 +95,7 @@ def ill(cluster: Cluster) -> list[Cluster]:
 
 
 @pytest.mark.parametrize("index", range(len(ill(well()))))
-def test_one_thing_that_is_not_well_or_not_known_keeps_them_looking(index: int) -> None:
+def test_any_unhealthy_or_unknown_part_prevents_idling(index: int) -> None:
     cluster = ill(well())[index]
     leaving = {n: replace(m, terminating=n > 2) for n, m in cluster.members.items()}
     if cluster.plan and cluster.plan.nodes == frozenset({1, 2}):
@@ -110,7 +110,7 @@ class NoObjects:
 
 @dataclass
 class Values(NoObjects):
-    """What a loop sees, and how often it looked."""
+    """A fake observer that returns fixed values and counts the observations."""
 
     cluster: Cluster
     change: int = 0
@@ -118,7 +118,7 @@ class Values(NoObjects):
     looks: int = 0
     usage: disk.Usage | None = None
     written: list[dict[str, str]] = field(default_factory=list)
-    """Into the object of this node."""
+    """The data written to this node's membership object."""
 
     @property
     def identity(self) -> Identity:
@@ -146,7 +146,7 @@ class Site:
     now: float = 0
 
     def looks(self) -> int:
-        """How often the next cycle looks."""
+        """Runs one cycle and returns the number of observations that it made."""
         before = self.values.looks
         self.loop.cycle()
         return self.values.looks - before
@@ -177,7 +177,7 @@ def site(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Callable[[int], Sit
 
 
 @pytest.mark.parametrize(("me", "seconds"), [(1, idle.LOOK_SECONDS), (3, idle.BYSTANDER_SECONDS)])
-def test_a_sidecar_rests_until_something_changes_or_its_look_is_old(
+def test_a_sidecar_idles_until_a_change_or_until_its_observation_is_old(
     site: Callable[[int], Site], me: int, seconds: int
 ) -> None:
     one = site(me)
@@ -208,7 +208,7 @@ def test_in_a_large_pool_a_sidecar_that_does_not_lead_collects_what_others_repor
         assert one.looks() == 1
 
 
-def test_the_one_that_acts_keeps_the_lease_while_it_rests(site: Callable[[int], Site]) -> None:
+def test_an_idle_leader_keeps_the_lease(site: Callable[[int], Site]) -> None:
     one = site(1)
     for _ in range(10):
         one.now += RENEW_SECONDS
@@ -243,7 +243,7 @@ def test_a_leader_looks_for_troubles_once_in_a_cycle(
 def test_the_usage_of_the_disk_is_told_as_it_was_observed(
     site: Callable[[int], Site], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It was read again, once for the metrics and once for the membership object."""
+    """Regression: the usage was read again, once for the metrics and once for the membership object."""
     one = site(1)
     one.values.usage, one.values.change = disk.Usage(1000, 2000, 30, 40), 1
     monkeypatch.setattr(os, "statvfs", lambda _: pytest.fail("it is read again"))
@@ -292,8 +292,8 @@ def document(kind: Kind, **data: str) -> dict[str, Any]:
     return {"metadata": meta, "data": data}
 
 
-def test_numbers_for_people_wake_nobody_and_what_rules_read_does() -> None:
-    """While the volume was written, each sidecar asked glusterd up to 230 times a minute."""
+def test_telemetry_wakes_no_sidecar_but_rule_inputs_do() -> None:
+    """Regression: under write load, each sidecar queried glusterd up to 230 times a minute."""
     seen = idle.coordination(document(Kind.MEMBER, usedBytes="1", joined="true"))
     assert idle.coordination(document(Kind.MEMBER, usedBytes="2", why="x", joined="true")) == seen
     assert idle.coordination(document(Kind.MEMBER, usedBytes="1", joined="no")) != seen
@@ -317,7 +317,7 @@ def test_what_is_asked_of_an_object_is_no_telemetry(key: str) -> None:
     ids=["member", "status"],
 )
 def test_telemetry_decides_nothing_but_whether_there_is_room(kind: Kind, telemetry: frozenset[str]) -> None:
-    """Whoever makes a rule read one of these must take it out of them."""
+    """If a rule starts to read one of these keys, remove the key from the telemetry set."""
     sized = {MemberKey.USED, MemberKey.FREE, MemberKey.INODES_USED, MemberKey.INODES_FREE}
     node = {MemberKey.NODE: "1"} if kind is Kind.MEMBER else {}
     name = "gluster-member-1" if kind is Kind.MEMBER else "gluster-status"
@@ -338,10 +338,10 @@ def test_a_disk_that_gets_full_ends_a_rest() -> None:
     assert not disk.Usage(0, 0).full
 
 
-def test_while_the_volume_is_written_a_sidecar_tells_how_full_its_disk_is_and_does_not_look(
+def test_a_sidecar_reports_disk_usage_without_a_new_observation(
     site: Callable[[int], Site],
 ) -> None:
-    """Each percent was a look with commands to glusterd: a few a minute on each node."""
+    """Regression: each percent caused an observation with glusterd commands, a few a minute on each node."""
     one = site(3)
     for percent in range(50):
         one.values.usage = disk.Usage(percent << 30, 100 - percent << 30, 1000, 9000)
@@ -353,7 +353,7 @@ def test_while_the_volume_is_written_a_sidecar_tells_how_full_its_disk_is_and_do
 
 
 def test_a_disk_is_full_when_either_is_used_up() -> None:
-    """700,000 empty files used up the inodes of a brick; writers got ENOSPC, and nothing was told."""
+    """700,000 empty files used up the inodes of a brick. Writers got ENOSPC, and nothing was reported."""
     assert not disk.is_full(98, 2)
     assert disk.is_full(100, 1)
     assert not disk.is_full(None, 1)

@@ -1,5 +1,5 @@
-"""Who gets which certificate, and how one authority takes the place of another. Certificates are words here;
-the real ones are in `tests/integration/test_encryption.py`."""
+"""How certificates are issued and how the authority is rotated. Certificates are plain strings here;
+`tests/integration/test_encryption.py` uses real ones."""
 
 from __future__ import annotations
 

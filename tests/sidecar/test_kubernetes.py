@@ -1,4 +1,4 @@
-"""The API by a real HTTP server: tokens, conflicts, refusals."""
+"""The API client against a real HTTP server: tokens, conflicts, refusals."""
 
 from __future__ import annotations
 
@@ -59,8 +59,8 @@ def api(server: Server, tmp_path: Path) -> Api:
     return Api(f"http://127.0.0.1:{server.server_port}", token_file=tmp_path / "token", context=None)
 
 
-def test_a_token_that_was_replaced_is_read_anew(server: Server, api: Api, tmp_path: Path) -> None:
-    """Mistake 5: read once at start, it was refused with 401 for ever."""
+def test_a_rotated_token_is_read_again(server: Server, api: Api, tmp_path: Path) -> None:
+    """Mistake 5: the original read the token once at startup, and got 401 forever after a rotation."""
     assert api.get("/x")["message"]
     server.token = "second"
     with pytest.raises(ApiError) as caught:

@@ -1,4 +1,4 @@
-"""The lease: one holder, handed over at once, taken over late."""
+"""The lease has one holder. Another takes it at once after a release, and otherwise only after it expires."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_a_free_lease_goes_to_the_first_and_to_nobody_else() -> None:
         assert not b.held(1)
 
 
-def test_who_does_not_renew_loses_it_before_anybody_can_take_it() -> None:
+def test_an_unrenewed_lease_expires_for_its_holder_before_a_takeover() -> None:
     a, b = pair(OneLease())
     assert a.contend(0)
     assert not b.contend(1)
@@ -111,7 +111,8 @@ def test_released_it_is_taken_at_once() -> None:
 
 
 def test_while_a_step_takes_long_nobody_else_takes_it() -> None:
-    """The loop itself was who renewed it: after fifteen seconds of a command another one acted beside it."""
+    """Regression: only the loop renewed the lease, so a command of over 15 seconds allowed a second
+    leader."""
     now, may, api, stop = [0.0], [True], OneLease(), threading.Event()
     a, b = pair(api)
     assert a.contend(0)
@@ -133,7 +134,7 @@ def test_while_a_step_takes_long_nobody_else_takes_it() -> None:
     stop.set()
 
 
-def test_a_lease_that_is_not_held_is_not_taken_by_who_only_keeps_it() -> None:
+def test_renewal_does_not_acquire_a_lease() -> None:
     api = OneLease()
     a, _ = pair(api)
     assert not a.renew(0)
@@ -145,7 +146,7 @@ def test_a_lease_that_is_not_held_is_not_taken_by_who_only_keeps_it() -> None:
 
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
-def test_that_nobody_renews_it_any_more_is_noticed() -> None:
+def test_a_dead_renewal_thread_is_detected() -> None:
     def fails() -> bool:
         raise ValueError("nobody thought of that")
 

@@ -1,4 +1,4 @@
-"""Logs grow for years, and nobody but us bounds them."""
+"""Log rotation. Logs grow for years, and nothing else limits their size."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_a_log_that_is_too_long_begins_again_and_its_end_is_kept(tmp_path: Path)
     assert sorted(p.name for p in tmp_path.rglob("*.*")) == ["cli.log", "data-brick.log", "data-brick.log.1"]
 
 
-def test_however_much_is_said_twice_as_much_is_kept_at_most(tmp_path: Path) -> None:
+def test_a_log_keeps_at_most_twice_its_limit(tmp_path: Path) -> None:
     file = tmp_path / "glustershd.log"
     for _ in range(20):
         with file.open("ab") as writer:

@@ -21,7 +21,7 @@ def only(node: int, *, arbiter: bool = False) -> World:
 
 
 def taken(world: World, node: int) -> list[str]:
-    """What is replaced first once that copy is taken as right."""
+    """Takes the node's copy as right, and returns the bricks that are replaced first."""
     world.overrides[node] = f"{brick(node)} {process(node)}"
     world.decide()
     return replaced(world.cluster(1))

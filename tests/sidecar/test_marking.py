@@ -58,7 +58,7 @@ def test_a_note_that_a_cut_destroyed_says_that_anything_may_be_missing(disk: Pat
     assert Durable(disk, "life2").unclean() == Unclean("life2", 0)
 
 
-def test_another_life_begins_where_memory_was_lost(tmp_path: Path) -> None:
+def test_the_life_id_changes_when_its_file_is_lost(tmp_path: Path) -> None:
     file = tmp_path / "run/life"
     first = life(file)
     assert life(file) == first
@@ -86,7 +86,7 @@ def test_only_what_was_changed_of_late_is_marked(disk: Path, monkeypatch: pytest
 
 
 def await_marked(marker: marking.Marker) -> None:
-    """Lets it run until it says that it has marked something."""
+    """Runs the marker until it reports that it has marked something."""
     stop = threading.Event()
     thread = threading.Thread(target=marker.run, args=(stop,))
     thread.start()
@@ -104,8 +104,8 @@ MARKS = {
     Standing.BEHIND: [("", marking.FOLDER, OWN)],
     Standing.UNKNOWN: [("", marking.DIRTY_FOLDER), ("", marking.NAMES, OTHER), ("/file", marking.FILE)],
 }
-"""Calls of `blame` (three words), `make_dirty` (two) and `clear_dirty` (one). The file blames the other
-copy."""
+"""The expected calls of `blame` (three arguments), `make_dirty` (two) and `clear_dirty` (one). The file
+blames the other copy."""
 
 
 @pytest.mark.parametrize("standing", Standing)
@@ -142,7 +142,7 @@ def test_the_last_brick_of_each_set_is_an_arbiter(tmp_path: Path, number: int, e
 
 
 def test_a_copy_whose_place_another_has_taken_lacks_nothing(disk: Path) -> None:
-    """It was away, and waits for leave to start (its node waited for ten minutes)."""
+    """The replaced copy was down and needs permission to start. Its node used to wait ten minutes for it."""
     bricks = disk / "glusterd/vols/data/bricks"
     bricks.mkdir(parents=True)
     (bricks / "gluster-3").write_text("hostname=gluster-3\npath=/data/brick\nbrick-id=data-client-2\n")
@@ -157,7 +157,7 @@ def test_a_copy_whose_place_another_has_taken_lacks_nothing(disk: Path) -> None:
 def test_what_was_being_created_when_power_went_is_removed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Not what holds anything: a cut cannot leave that without a GFID, so somebody put it there."""
+    """Non-empty entries stay: a power cut cannot leave them without a GFID, so somebody put them there."""
     for name in ("made/full", "half/inner", "empty"):
         (tmp_path / "brick" / name).mkdir(parents=True)
     for name, text in {"half-file": "", "by hand": "x", "made/half": "", "made/file": ""}.items():
@@ -178,7 +178,7 @@ def test_what_was_there_long_before_is_not_looked_at(tmp_path: Path) -> None:
 
 
 def test_marks_of_before_the_cut_are_withdrawn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Also of an entry that was marked long before, and whose heal the cut has undone: the index has it."""
+    """This includes an entry that was marked long before and whose heal the cut undid: the index lists it."""
     brick, old = tmp_path / "brick", "aabb0000-0000-0000-0000-000000000000"
     handle, late = Path(handle_of(str(brick), old)), brick / "late"
     for file in (handle, late, brick / INDEX / old, brick / INDEX / "xattrop-1"):

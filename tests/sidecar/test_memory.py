@@ -1,4 +1,4 @@
-"""What one look cannot tell."""
+"""The state that a sidecar keeps between observations."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from gluster_sidecar.tries import FILES_LEFT, REFUSED, Tries
 from tests.sidecar.world import START, World
 
 
-def test_what_lasts_is_told_once_and_what_passes_is_not() -> None:
+def test_a_lasting_problem_is_reported_once_and_a_brief_one_never() -> None:
     told = Lasting(seconds=30)
     assert told.news(["a", "b"], 0) == []
     assert told.news(["a"], 29) == []
@@ -101,7 +101,7 @@ def test_entries_that_nobody_heals_are_healed_again_and_again_with_pauses() -> N
     world, memory, launched = formed(), Memory(), []
     world.heals, world.words = 2, {1: 2}
     for second in range(0, 150, 5):
-        world.decide()  # writes down who is whole no more
+        world.decide()  # records which bricks are no longer in sync
         steps = planner.plan(memory.added_to(world.cluster(1)), Settings()).steps
         if do.LaunchHeal("data") in steps:
             launched.append(second)

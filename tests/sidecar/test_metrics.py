@@ -1,4 +1,4 @@
-"""What /metrics and the status say of a look."""
+"""What /metrics and the status report about an observation."""
 
 from __future__ import annotations
 
@@ -171,7 +171,7 @@ def test_every_sample_has_its_help_its_type_and_its_labels() -> None:
         exposition.text({("gluster_node_ready",): 1})
 
 
-def test_they_are_served_until_they_say_nothing_of_now() -> None:
+def test_stale_gauges_are_not_served() -> None:
     tally = Tally({("gluster_sidecar_cycles_total", "done"): 7})
     told = Health(gauges={("gluster_node_ready", "1"): 1}, tally=tally)
     server = health.serve(told, 0, look_seconds=0.1)
@@ -192,7 +192,7 @@ def test_they_are_served_until_they_say_nothing_of_now() -> None:
     assert "gluster_node_ready" not in late
 
 
-def test_what_waits_for_a_person_is_said_with_the_way_out() -> None:
+def test_problems_that_need_an_operator_are_reported_with_a_remedy() -> None:
     cluster = formed(1, 2, 3, 4).cluster(1)
     assert trouble.troubles(cluster) == []
     assert cluster.pool
@@ -232,8 +232,8 @@ def test_a_rejected_peer_and_split_brain_stop_what_could_cost_a_copy() -> None:
     assert "in split-brain" in planner.plan(split, Settings()).waits_for
 
 
-def test_growth_waits_for_a_person_too_while_entries_are_in_split_brain() -> None:
-    """Data cannot be spread over new bricks with files of which no copy is right: it was begun for ever."""
+def test_growth_waits_while_entries_are_in_split_brain() -> None:
+    """A rebalance cannot move files in split-brain, so the leader used to restart it forever."""
     world = formed(1, 2)
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)

@@ -1,4 +1,4 @@
-"""A copy that is kept up by a watch, and is believed only while it is."""
+"""A cache that a watch keeps current, and that is trusted only while the watch works."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ def thing(name: str, version: int, **more: object) -> Object:
 
 
 class Script(Api):
-    """What the API server says, one answer after the other: of a list its objects, of a watch its events. An
-    exception is raised in the place of an answer or an event."""
+    """An API server with queued answers: objects for a list, events for a watch. It raises a queued exception
+    in place of an answer or event."""
 
     def __init__(self) -> None:
         self.lists: queue.Queue[list[Object] | BaseException] = queue.Queue()
@@ -98,7 +98,7 @@ class Long(Api):
 
 
 def test_a_long_list_comes_in_parts_and_of_each_object_little_is_kept() -> None:
-    """Of 1,000 Nodes at once each sidecar kept 71 MB."""
+    """Regression: listing 1,000 Nodes at once left each sidecar holding 71 MB."""
     api = Long([thing(str(number), 1, status="long") for number in range(2 * PAGE + 1)])
     mirror = Mirror(
         api, "/many", {"labelSelector": "x"}, lambda: None, keep=lambda item: {"metadata": item["metadata"]}
@@ -127,7 +127,7 @@ def test_a_version_that_is_too_old_has_all_listed_again(script: Script, mirror: 
     ],
     ids=["stream", "odd object", "no handles", "no memory"],
 )
-def test_whatever_breaks_it_nobody_believes_it_until_it_is_listed_again(
+def test_a_broken_mirror_is_distrusted_until_it_is_listed_again(
     script: Script, mirror: Mirror, broken: Object | BaseException
 ) -> None:
     script.lists.put([thing("a", 1)])
@@ -141,7 +141,7 @@ def test_whatever_breaks_it_nobody_believes_it_until_it_is_listed_again(
 def test_where_nothing_happens_it_is_listed_again_and_believed_meanwhile(
     script: Script, mirror: Mirror
 ) -> None:
-    """On a quiet cluster every cycle failed for a moment, each minute and a half."""
+    """Regression: on a quiet cluster, cycles failed briefly every 90 seconds."""
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
     script.events.put(Silence("nothing for so long"))
@@ -168,7 +168,7 @@ def test_a_copy_whose_thread_has_ended_is_not_believed(script: Script, mirror: M
 def test_after_an_error_event_each_pause_has_another_length(
     script: Script, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """All sidecars get it at the same moment."""
+    """All sidecars get the error at the same moment."""
     mirror, pauses = Mirror(script, "/things", {}, lambda: None, retry_seconds=2), list[float]()
     monkeypatch.setattr(mirror._stop, "wait", pauses.append)
     monkeypatch.setattr(mirror._stop, "is_set", lambda: len(pauses) == 3)

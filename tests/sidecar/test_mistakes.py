@@ -23,7 +23,8 @@ def formed(*nodes: int) -> World:
 
 
 def test_another_replication_changes_no_volume_that_exists() -> None:
-    """Mistake 19: `add-brick ... replica 3` made a pair and whatever third brick there was a set of three."""
+    """Mistake 19: `add-brick ... replica 3` turned a pair and an arbitrary third brick into a set of
+    three."""
     world = formed(1, 2)
     world.settings = Settings(replication=3)
     world.add_nodes(3, 4, 5)
@@ -44,7 +45,7 @@ def test_nobody_probes_itself() -> None:
 
 
 def test_a_dead_node_without_a_spare_keeps_nobody_from_being_invited() -> None:
-    """Mistake 26: one dead peer ended every cycle before the rest of it."""
+    """Mistake 26: one dead peer aborted every cycle early."""
     world = formed(1, 2)
     world.down, world.away = {2}, {2}
     world.pods[2] = replace(world.pods[2], ready=False)
@@ -54,7 +55,7 @@ def test_a_dead_node_without_a_spare_keeps_nobody_from_being_invited() -> None:
 
 
 def test_a_peer_that_is_gone_and_comes_back_takes_no_command() -> None:
-    """Mistake 25: a passing disconnect had glusterd stopped and its files rewritten on a healthy node."""
+    """Mistake 25: after a brief disconnect, the original stopped a healthy glusterd and rewrote its files."""
     world = formed(1, 2)
     world.down, world.away = {2}, {2}
     world.pods[2] = replace(world.pods[2], ready=False)
@@ -85,7 +86,7 @@ def test_a_peer_is_well_only_if_connected_and_in_the_cluster(connected: bool, in
 
 
 def test_every_name_of_a_cluster_may_be_another() -> None:
-    """Mistakes 10 and 25: the volume's name was written into the code, and taken for the brick's."""
+    """Mistakes 10 and 25: the volume's name was hard-coded, and confused with the brick's name."""
     world = World(
         Settings(
             pod_labels={"app": "x"},

@@ -1,4 +1,4 @@
-"""What one actor writes down is what the next one reads."""
+"""The next leader reads the notes that the previous one wrote."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SOME, OTHER = frozenset({brick(1), brick(2)}), frozenset({brick(3)})
 
 
 class Status:
-    """The status object, as a merge leaves it."""
+    """A fake status object that accepts merge patches."""
 
     def __init__(self) -> None:
         self.data: dict[str, str] = {}

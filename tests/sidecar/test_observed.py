@@ -23,7 +23,7 @@ from tests.sidecar.world import World
 
 
 class Written:
-    """Takes what is published."""
+    """Records what the leader publishes."""
 
     def __init__(self) -> None:
         self.sizes = list[int]()

@@ -1,4 +1,4 @@
-"""Events on their way: while the API is away, when something happens again and again, when there are many."""
+"""Event delivery when the API is down, when an event repeats, and when there are many."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Bench:
         self.box = Outbox(self.server, "kn1", quiet, clock=lambda: self.now)
 
     def run(self, seconds: float) -> list[Object]:
-        """What is posted in that time."""
+        """Advances the clock and returns the Events posted in that time."""
         before, end = len(self.server.taken), self.now + seconds
         while (wait := self.box.send()) is not None and self.now + wait <= end:
             self.now += wait
@@ -64,7 +64,7 @@ def test_an_event_is_on_the_object_as_describe_looks_for_it(bench: Bench) -> Non
     assert (posted["type"], posted["reason"], posted["count"]) == ("Warning", "VolumeRemounted", 1)
 
 
-def test_what_happens_again_is_told_at_once_and_then_by_its_number(bench: Bench) -> None:
+def test_a_repeated_event_is_posted_at_once_and_then_with_a_count(bench: Bench) -> None:
     bench.box.put(event())
     assert [one["count"] for one in bench.run(1)] == [1]
     for _ in range(30):
@@ -128,7 +128,7 @@ def test_one_that_the_api_cannot_take_now_holds_no_other_up(bench: Bench) -> Non
     assert bench.box.is_empty
 
 
-def test_it_has_a_bound_and_gives_up_what_was_told_first(
+def test_a_full_outbox_drops_posted_events_first(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     monkeypatch.setattr(outbox, "MOST", 3)

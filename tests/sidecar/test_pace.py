@@ -1,4 +1,4 @@
-"""How fast copies catch up and the volume fills: known to people, and to nobody else."""
+"""The rates at which copies heal and the volume fills. They inform operators and affect no decision."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def formed() -> World:
 
 
 def after(world: World, memory: Memory, apart: timedelta, lacks: Iterable[int]) -> Pace:
-    """What the leader knows after observations in which node 4 lacked so many entries."""
+    """Returns the leader's pace after one observation for each count of entries that node 4 lacks."""
     world.blames[3] = {brick(4): Blame(process(4), blamed=True)}
     found = Pace()
     for count in lacks:
@@ -56,11 +56,11 @@ def test_how_fast_a_copy_catches_up_is_known_after_a_minute() -> None:
 
 @pytest.mark.parametrize("lacks", [[100] * 9, range(100, 109), [1000, *range(100, 110)]])
 def test_nothing_is_said_of_a_copy_that_does_not_catch_up(lacks: Iterable[int]) -> None:
-    """Also if it did before."""
+    """This includes a copy that made progress earlier."""
     assert after(formed(), Memory(), MINUTE, lacks) == Pace()
 
 
-def test_another_leader_begins_anew() -> None:
+def test_a_leader_change_resets_the_pace() -> None:
     world, memory = formed(), Memory()
     assert after(world, memory, MINUTE, [100, 50]).healed
     memory.added_to(world.cluster(1, holds_lease=False))
@@ -68,7 +68,7 @@ def test_another_leader_begins_anew() -> None:
 
 
 def fill(world: World, memory: Memory, hours: float, gib_an_hour: int) -> list[Pace]:
-    """The different paces that were known, in order."""
+    """Fills the volume and returns each new pace, in order."""
     found = list[Pace]()
     for _ in range(int(hours * 40)):
         world.now += HOUR / 40
@@ -113,7 +113,8 @@ def test_it_wakes_no_sidecar() -> None:
 
 
 def shown(known: str, **changes: object) -> View:
-    """Of the cluster in which node 4 lacks 17 entries, with that published."""
+    """Returns the view of the cluster in which node 4 lacks 17 entries, with `known` as the published
+    pace."""
     objects = states.catching_up()
     for item in objects.maps:
         if item["metadata"]["name"] == STATUS_NAME:
@@ -133,7 +134,7 @@ def test_people_are_told_about_when_it_ends() -> None:
     assert view.volume.full == Forecast(8 * 3600, 3)
 
 
-def test_an_hour_does_not_tell_of_a_week() -> None:
+def test_a_short_measurement_gives_no_long_forecast() -> None:
     view = shown(pace.text(Pace(filled=GIB, hours=6)))
     assert view.volume
     assert view.volume.full is None

@@ -1,4 +1,4 @@
-"""Who may connect: addresses of machines, the table's text, and when it is made again."""
+"""The packet filter: allowed machine addresses, the table's text, and when it is reloaded."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_a_table_names_ports_and_who_may_connect() -> None:
 
 @dataclass
 class Kernel:
-    """nftables, as far as one table goes."""
+    """A fake nftables with one table."""
 
     loaded: list[str] = field(default_factory=list)
     there: str = ""
@@ -104,7 +104,7 @@ def now() -> list[float]:
 
 @pytest.fixture
 def listed(tmp_path: Path) -> Path:
-    """Where the sidecar tells the machines."""
+    """The file in which the sidecar lists the machines' addresses."""
     return tmp_path / "machines"
 
 

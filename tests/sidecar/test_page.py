@@ -1,4 +1,4 @@
-"""What the page shows: the same as `status`, and nothing that a name can change."""
+"""The page shows the same as `status`, and names cannot inject markup."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ HOSTILE = "</title><script>alert(1)</script>\" onload='alert(2)' \u202e`\n"
 
 
 class Read(HTMLParser):
-    """Tags with their attributes, and all text as a person reads it."""
+    """Collects a page's tags with their attributes, and its text."""
 
     def __init__(self, text: str) -> None:
         super().__init__()

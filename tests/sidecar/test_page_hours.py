@@ -1,4 +1,4 @@
-"""The hours before: what is kept, what is drawn, what the leader remembers."""
+"""The page's history: which samples it keeps, how it draws them, and what the leader remembers."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def test_a_day_is_drawn_in_few_columns_and_hides_no_peak() -> None:
 
 
 def observed(*minutes: float) -> tuple[list[Observation], View]:
-    """By the leader of a cluster whose node 4 was behind in the first of them."""
+    """Returns the leader's observations at these minutes, and a view. Node 4 is behind in the first one."""
     found = []
     for place, after in enumerate(minutes):
         written = states.cluster()

@@ -1,4 +1,4 @@
-"""Who gets an answer, what a browser may do with it, and how `kubectl gluster page` begins and ends."""
+"""The page server: access control, browser policies, and how `kubectl gluster page` starts and stops."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def ask(port: int, path: str, method: str = "GET", **headers: str) -> tuple[HTTP
         connection.close()
 
 
-def test_only_who_knows_the_key_reads(port: int) -> None:
+def test_reading_the_page_requires_the_key(port: int) -> None:
     for path in ("/", "/key", "/kez/", "//", "/%6bey/", "/key/page.py", "/key/../server.py"):
         answer, text = ask(port, path)
         assert (answer.status, b"default" in text) == (404, False), path
@@ -66,7 +66,7 @@ def test_only_who_knows_the_key_reads(port: int) -> None:
         ("/healthz", "10.0.0.7:9809", "10.0.0.9", "healthz"),
     ],
 )
-def test_without_a_key_only_who_comes_from_its_own_machine_reads(
+def test_without_a_key_only_local_clients_can_read(
     path: str, host: str, client: str, wanted: str | None
 ) -> None:
     assert asked(path, "", host, client) == wanted
@@ -114,7 +114,7 @@ def test_the_command_serves_what_kubectl_reads_and_ends_with_ctrl_c(kubectl: Pat
     (kubectl / "volumes").write_text(claims)
     more = f'*persistentvolumes*) cat {kubectl}/volumes ;;\n*"/namespaces/web/pods"*) echo "{{}}" ;;\n'
     (kubectl / "kubectl").write_text(program.replace("*leases*)", f"{more}*leases*)"))
-    # Whoever runs this in the background of a shell has SIGINT ignored.
+    # A background job of a shell starts with SIGINT ignored.
     code = (
         "import signal, sys; signal.signal(signal.SIGINT, signal.default_int_handler);"
         "from gluster_sidecar.cli.__main__ import main; sys.exit(main(['page', '--no-browser']))"
@@ -133,7 +133,7 @@ def test_the_command_serves_what_kubectl_reads_and_ends_with_ctrl_c(kubectl: Pat
 
 
 def test_the_command_opens_the_page_that_a_pod_serves_and_stays_with_its_successor(kubectl: Path) -> None:
-    """The address stays the same, and what fails once it was told is tried again."""
+    """The address stays the same. Once it is printed, a failed port-forward is retried."""
     publish(kubectl)
     program = (kubectl / "kubectl").read_text()
     more = """

@@ -1,4 +1,4 @@
-"""glusterd's own words, recorded from real daemons (`recorded/<version>/`), to the model."""
+"""Parsing glusterd's output, recorded from real daemons (`recorded/<version>/`), into the model."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def folder(request: pytest.FixtureRequest) -> Path:
 
 
 def xml(folder: Path, name: str) -> ET.Element:
-    """As `tests/integration/record.py` recorded it."""
+    """Loads an answer that `tests/integration/record.py` recorded."""
     return ET.parse(folder / f"{name}.xml").getroot()
 
 
@@ -126,7 +126,7 @@ def test_what_came_of_a_removal(folder: Path) -> None:
 def test_a_removal_is_done_when_every_leaving_node_has_done_its_share(
     folder: Path, status: str, found: tuple[TaskState, int | None]
 ) -> None:
-    """ "Not started" after its glusterd was started anew: its files are where they were."""
+    """A node reports "not started" after its glusterd restarts. Its files have not moved."""
     answer = xml(folder, "remove-brick-status")
     set_text(answer, "volRemoveBrick/node[2]/status", status)
     task = parse.with_removal(ASKED, answer, REMOVED, host(1))

@@ -1,4 +1,4 @@
-"""What `explain` and `can-i` answer, in states that a person may be in."""
+"""What `explain` and `can-i` answer in states that an operator may meet."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def observed(written: Written) -> Cluster:
 
 
 def behind() -> tuple[View, Cluster]:
-    """Node 4 lacks entries, and nobody has seen its set whole since it came back."""
+    """Node 4 lacks entries, and its set has not been observed in sync since it came back."""
     written = states.cluster()
     objects = states.catching_up()
     cluster = observed(written)

@@ -1,4 +1,4 @@
-"""The planner by examples, each a sentence of the article or of design.md."""
+"""Example-based planner tests. Each checks a statement of the article or of design.md."""
 
 from __future__ import annotations
 
@@ -42,13 +42,13 @@ def test_all_nodes_at_once_become_one_volume_in_full_sets(replication: int, sets
     assert world.volume.replica == replication
 
 
-def test_all_who_wait_are_invited_one_after_the_other_without_a_look_between() -> None:
+def test_all_waiting_nodes_are_invited_in_one_decision() -> None:
     world = World()
     world.add_nodes(1, 2, 3, 4)
     assert world.decide().steps == tuple(do.ProbePeer(host(node)) for node in (2, 3, 4))
 
 
-def test_a_volume_is_made_with_those_who_are_about_to_join_and_not_kept_back_by_those_who_are_not() -> None:
+def test_volume_creation_waits_for_joining_nodes_but_not_for_dead_ones() -> None:
     world = World()
     world.add_nodes(1, 2, 3, 4)
     world.peers = {1, 2}
@@ -94,7 +94,7 @@ def test_one_node_of_a_pair_waits_for_the_other() -> None:
     assert not any(isinstance(s, do.AddBricks) for s in world.done)
 
 
-def test_a_rebalance_that_never_started_is_started_by_the_next_actor() -> None:
+def test_the_next_leader_starts_a_rebalance_that_never_started() -> None:
     """Mistake 18 of the original: add-brick done, rebalance start failed, never tried again."""
     world = formed(1, 2)
     world.add_nodes(3, 4, seconds=60)
@@ -105,7 +105,7 @@ def test_a_rebalance_that_never_started_is_started_by_the_next_actor() -> None:
     assert do.StartRebalance("data") in world.decide().steps
 
 
-def test_a_rebalance_that_failed_is_begun_again() -> None:
+def test_a_failed_rebalance_is_retried() -> None:
     world = formed(1, 2, 3, 4)
     assert world.volume is not None
     world.notes = replace(
@@ -134,7 +134,7 @@ def test_shrink_moves_the_data_before_anything_is_let_go() -> None:
 
 
 def test_the_plan_alone_begins_a_drain_and_the_member_goes_when_it_is_deleted_after_it() -> None:
-    """As Pulumi does it: `up` waits until the plan holds, and deletes then."""
+    """This is Pulumi's order: `up` waits until the cluster matches the plan, then deletes."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     world.living, world.terminating = {1, 2, 3, 4}, set()
@@ -154,7 +154,9 @@ def test_the_plan_alone_begins_a_drain_and_the_member_goes_when_it_is_deleted_af
     [(None, set()), (3, set()), (0, {3}), (0, {1})],
     ids=["unknown", "pending", "own", "other"],
 )
-def test_no_removal_starts_unless_every_copy_is_known_to_be_whole(heals: int | None, down: set[int]) -> None:
+def test_no_removal_starts_unless_every_copy_is_known_to_be_in_sync(
+    heals: int | None, down: set[int]
+) -> None:
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     world.heals, world.down = heals, down
@@ -175,7 +177,7 @@ def test_a_removal_with_files_that_did_not_move_is_never_committed() -> None:
 
 
 def test_files_that_a_node_finds_on_a_brick_that_leaves_are_moved_before_it_does() -> None:
-    """GlusterFS said that all had moved. Once the brick had left, a person had to copy them back."""
+    """GlusterFS reported that all files had moved. After the removal, an operator had to copy some back."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     assert world.volume is not None
@@ -232,7 +234,7 @@ def test_data_is_not_spread_over_bricks_that_leave() -> None:
     assert do.StartRebalance("data") not in decision.steps
 
 
-def test_who_changes_their_mind_keeps_the_nodes() -> None:
+def test_a_reverted_shrink_keeps_the_nodes() -> None:
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     world.apply(world.decide().steps[0])
@@ -258,8 +260,8 @@ def test_destroy_is_not_a_drain() -> None:
 
 
 def test_without_a_plan_a_member_is_released_and_what_it_depends_on_stays_guarded() -> None:
-    """A destroy may delete one member after the other; or somebody deleted the plan, or a node with all
-    that depends on it, and everything of the node is refused after its member."""
+    """A destroy may delete members one by one. Somebody may also have deleted the plan, or a node with its
+    dependents. Then the member goes, and the guard blocks the deletion of the node's other objects."""
     world = formed(1, 2, 3, 4)
     world.plan = None
     world.terminating, world.living = {4}, {1, 2, 3}
@@ -291,11 +293,11 @@ def test_a_finalizer_that_was_taken_off_is_put_back() -> None:
     assert world.decide().steps == (do.HoldMember(2),)
 
 
-def test_the_oldest_acts_and_the_number_breaks_a_tie() -> None:
+def test_the_oldest_node_leads_and_the_number_breaks_a_tie() -> None:
     world = World()
     world.add_nodes(2, 1, 3)
     assert world.cluster(1).seniority == (1, 2, 3)
-    world.add_nodes(1, seconds=10)  # its pod was made again
+    world.add_nodes(1, seconds=10)  # its pod was recreated
     assert world.cluster(1).seniority == (2, 3, 1)
 
 
@@ -334,7 +336,8 @@ def test_an_older_node_that_comes_late_does_not_make_a_second_pool() -> None:
 
 
 def test_a_waiting_node_does_not_lead_those_that_catch_up() -> None:
-    """All that hold a brick heal, so none is ready; the one that is knows nothing and could only wait."""
+    """All nodes with a brick are healing, so none is ready. The ready node has no state and could only
+    wait."""
     world = formed(1, 2)
     world.add_nodes(3)
     for node in (1, 2):
@@ -353,7 +356,7 @@ def test_nodes_that_leave_lead_while_those_that_stay_know_nothing_yet() -> None:
     assert 1 in world.peers
 
 
-def test_a_blank_pool_is_not_built_anew_over_nodes_that_remember_one() -> None:
+def test_a_blank_node_does_not_recreate_a_pool_that_others_remember() -> None:
     """Mistake 9: the original's leader, restarted blank, reported success with no volume for ever."""
     cluster = formed(1, 2).cluster(1)
     assert cluster.pool is not None
@@ -412,7 +415,7 @@ def test_plans_cut_short_still_converge(cut: int | None) -> None:
     assert {b.node for b in world.volume.bricks} == {1, 2}
 
 
-def test_who_leaves_hands_over_before_being_detached() -> None:
+def test_a_leaving_leader_hands_over_before_it_is_detached() -> None:
     world = formed(1, 2, 3, 4)
     for node in (1, 2):
         world.pods[node] = replace(world.pods[node], created=world.pods[node].created + timedelta(days=1))
@@ -435,7 +438,7 @@ def test_neighbours_in_number_wait_for_each_other() -> None:
 
 
 def test_new_members_wait_for_the_plan_which_comes_after_them_and_may_never_name_them() -> None:
-    """Who is wanted only the plan says: an `up` may have been killed before it wrote that."""
+    """Only the plan defines the wanted nodes, and an `up` may have been killed before it wrote the plan."""
     world = formed(1, 2)
     world.add_nodes(3, 4, seconds=60)
     assert world.run() == "steady"
@@ -446,7 +449,7 @@ def test_new_members_wait_for_the_plan_which_comes_after_them_and_may_never_name
     assert not world.terminating, "and go at once"
 
 
-def test_growth_after_an_interrupted_shrink_takes_who_is_left_of_it() -> None:
+def test_growth_after_an_interrupted_shrink_reuses_the_remaining_nodes() -> None:
     """One of two members was deleted already, and the other stays (found by the model of the three views)."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)

@@ -1,4 +1,4 @@
-"""What breaks, and what is done about it, each a sentence of design.md section 5."""
+"""Failures and the planner's responses. Each test checks a statement of design.md section 5."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ def formed(*nodes: int, replication: int = 2, spares: tuple[int, ...] = ()) -> W
 
 
 def lose_disk(world: World, node: int) -> None:
-    """As seen once the node has its UUID back and is in the pool again: its brick is not on its disk."""
+    """Simulates a node that has rejoined the pool with its old UUID, but without its brick on the disk."""
     world.lost.add(node)
     world.down.add(node)
     world.places[node] = "/data/brick-2"
 
 
 def silence(world: World, *nodes: int) -> None:
-    """Their machines are gone: glusterd sees no peer, Kubernetes no readiness."""
+    """Takes the machines down: the peers disconnect, and the pods are not ready."""
     world.down.update(nodes)
     world.away.update(nodes)
     for node in nodes:
@@ -53,7 +53,7 @@ def test_a_lost_disk_gets_a_brick_in_a_new_folder() -> None:
 
 @pytest.mark.parametrize("lost_too", [False, True])
 def test_the_last_copy_stays_in_sync_while_its_glusterd_is_restarted(lost_too: bool) -> None:
-    """Nobody sees its brick for a moment, and nobody else is left who could report that it lacks nothing."""
+    """Its brick briefly appears down, and no other copy is left to confirm that it is in sync."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     world.down.add(3)
@@ -75,8 +75,8 @@ def test_a_copy_is_not_in_sync_by_itself_while_another_may_take_writes() -> None
     assert not {brick(3), brick(4)} & world.notes.whole
 
 
-def test_a_brick_that_was_just_made_is_not_replaced_on_a_word_about_the_one_before() -> None:
-    """Its node had not heard of it yet, and it was not up yet: it was made twice, seen on 11.1."""
+def test_a_new_brick_is_not_replaced_on_a_report_about_its_predecessor() -> None:
+    """Seen on 11.1: the new brick was not up and its node did not know of it yet, so it was created twice."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     for step in world.decide().steps:
@@ -106,7 +106,7 @@ def test_the_last_good_copy_is_never_left_alone() -> None:
     assert "may lack writes" in decision.waits_for
 
 
-def test_a_survivor_that_was_away_since_the_set_was_whole_is_no_source() -> None:
+def test_a_survivor_that_was_down_since_the_set_was_in_sync_is_no_source() -> None:
     world = formed(1, 2, 3, 4)
     world.down = {3}
     world.decide()
@@ -126,20 +126,21 @@ def test_a_survivor_that_was_away_since_the_set_was_whole_is_no_source() -> None
 
 
 def test_a_survivor_that_has_not_caught_up_since_its_own_start_is_no_source() -> None:
-    """Its machine started anew between two looks; the writes that it missed are on the one that dies next."""
+    """Its machine restarted between two observations. The writes that it missed are on the node that dies
+    next."""
     world = formed(1, 2, 3, 4, spares=(5,))
     world.pods[4] = replace(world.pods[4], ready=False)
     world.heals = 3
     assert planner.needs_heals(world.cluster(1))
     world.decide()
-    world.pods[4] = replace(world.pods[4], ready=True)  # nobody is left whom it could ask
+    world.pods[4] = replace(world.pods[4], ready=True)  # no other copy is left to ask
     silence(world, 3)
     world.decide()
     world.now += timedelta(days=1)
     assert "may lack writes" in world.decide().waits_for
 
 
-def test_a_survivor_that_others_accuse_is_no_source() -> None:
+def test_a_blamed_survivor_is_no_source() -> None:
     """server1 was cut off with brick 1, and clients wrote to brick 2 meanwhile."""
     world = formed(1, 2)
     world.down = {2}
@@ -158,7 +159,7 @@ def test_a_survivor_that_others_accuse_is_no_source() -> None:
     ), "brick 1 accuses, and is the one that is whole"
 
 
-def test_nothing_is_known_of_bricks_that_are_not_noted_as_whole() -> None:
+def test_a_brick_not_noted_as_in_sync_is_no_source() -> None:
     """Somebody deleted the status object while a disk was lost."""
     world = formed(1, 2)
     lose_disk(world, 2)
@@ -167,7 +168,7 @@ def test_nothing_is_known_of_bricks_that_are_not_noted_as_whole() -> None:
 
 
 @pytest.mark.parametrize("others", [{1}, {1, 3}])
-def test_two_bricks_of_one_set_down_are_a_persons_matter(others: set[int]) -> None:
+def test_two_bricks_down_in_one_set_need_an_operator(others: set[int]) -> None:
     world = formed(1, 2, 3, replication=3)
     lose_disk(world, 2)
     world.down |= others
@@ -180,7 +181,7 @@ def test_two_bricks_of_one_set_down_are_a_persons_matter(others: set[int]) -> No
 
 @pytest.mark.parametrize("node", [1, 4], ids=["stays", "leaves"])
 def test_a_removal_that_waits_for_a_lost_brick_is_undone_so_that_a_new_one_can_come(node: int) -> None:
-    """glusterd commits only while all are up, and replaces nothing beside a removal: both would wait."""
+    """glusterd commits only if all bricks are up, and replaces none during a removal. That would deadlock."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     for step in world.decide().steps:
@@ -215,7 +216,7 @@ def test_a_blank_node_that_the_pool_knows_asks_to_be_let_in_and_learns_the_rest_
 
 
 def test_nodes_that_were_detached_do_not_make_a_pool_of_their_own() -> None:
-    """The note of who is in the pool leaves them out before they are detached; a drain comes first."""
+    """The leader drops them from its recorded peers after the drain and before it detaches them."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     draining = report.status_document(world.cluster(1), Decision(""), Settings(), ())
@@ -230,7 +231,7 @@ def test_nodes_that_were_detached_do_not_make_a_pool_of_their_own() -> None:
     assert planner.plan_own(detached, Settings()).steps == ()
 
 
-def test_it_learns_the_volume_also_while_no_copy_is_known_to_be_whole() -> None:
+def test_a_rejoined_node_learns_the_volume_with_no_copy_known_to_be_in_sync() -> None:
     world = formed(1, 2)
     world.notes = replace(world.notes, peers=frozenset({1, 2}), whole=frozenset())
     let_in = replace(world.cluster(2), pool=Pool("uuid-2", world.cluster(2).pool.peers, None))  # type: ignore[union-attr]
@@ -249,7 +250,7 @@ def test_a_blank_node_that_nobody_knows_waits_to_be_invited() -> None:
 
 
 def long_so(cluster: Cluster) -> Cluster:
-    """The same, seen for a minute."""
+    """Returns the same observation after the problem has lasted a minute."""
     return replace(cluster, own=replace(cluster.own, unwell_since=cluster.at - timedelta(minutes=1)))
 
 
@@ -281,7 +282,7 @@ def test_a_brick_that_cannot_run_is_not_tried_again_and_again(own: Own) -> None:
 
 
 def test_glusterd_is_not_ended_in_the_middle_of_a_command() -> None:
-    """A brick that is just being made does not run yet; ending glusterd then broke its store."""
+    """A brick that is being created does not run yet. Stopping glusterd at that point corrupted its store."""
     cluster = with_dead_brick(Own(writable=True))
     for since in (None, cluster.at, cluster.at - timedelta(seconds=19)):
         young = replace(cluster, own=replace(cluster.own, unwell_since=since))
@@ -327,7 +328,7 @@ def test_up_does_not_wait_for_a_machine_that_a_spare_stands_in_for() -> None:
     assert "pods of nodes 5 are not ready" in settled()
 
 
-def test_a_node_that_came_back_in_time_starts_its_grace_anew() -> None:
+def test_the_grace_period_resets_when_a_node_returns() -> None:
     world = formed(1, 2, 3, 4, spares=(5,))
     silence(world, 3)
     world.decide()
@@ -385,7 +386,7 @@ def test_a_spare_holds_no_brick_until_it_is_needed() -> None:
     assert world.run() == "steady"
 
 
-# -- leaving alone, and leaving with too much
+# -- nodes that leave without their set, or with too much data
 
 
 def test_a_shrink_with_a_spare_in_the_set_takes_the_set_and_keeps_the_spare() -> None:
@@ -408,7 +409,7 @@ def test_a_node_that_leaves_a_set_that_stays_hands_its_brick_over() -> None:
     silence(world, 2)
     world.decide()
     world.now += timedelta(seconds=600)
-    world.run()  # node 3 has the place of node 2
+    world.run()  # node 3 replaces node 2
     world.down, world.away = set(), set()
     world.pods[2] = replace(world.pods[2], ready=True)
     world.places[2] = "/data/brick-2"
@@ -456,7 +457,7 @@ def rolled(world: World) -> list[int]:
     return [int(s.name.split("-")[1]) for s in world.done if isinstance(s, do.DeletePod)]
 
 
-def test_outdated_pods_are_made_anew_one_by_one_the_actor_last() -> None:
+def test_outdated_pods_are_recreated_one_by_one_with_the_leader_last() -> None:
     world = formed(1, 2, 3, 4)
     world.retemplate("new")
     world.run()
@@ -474,7 +475,7 @@ def test_the_next_pod_waits_for_the_heal_of_the_one_before() -> None:
 
 
 def test_a_broken_pod_of_an_old_template_goes_first_and_at_once() -> None:
-    """A ReplicationController keeps a pod that never starts; mending its template must help."""
+    """A ReplicationController keeps a pod that never starts. Fixing the template must replace that pod."""
     world = formed(1, 2, 3, 4)
     world.retemplate("new")
     world.down = {3}
@@ -483,7 +484,8 @@ def test_a_broken_pod_of_an_old_template_goes_first_and_at_once() -> None:
 
 
 def test_a_pod_is_outdated_when_its_controller_would_create_another_whatever_the_plan_says() -> None:
-    """An interrupted `up` left a plan with a template that was taken back: pods were deleted without end."""
+    """Regression: an interrupted `up` left a reverted template in the plan, and pods were deleted
+    endlessly."""
     world = formed(1, 2, 3, 4)
     assert world.plan
     world.plan = replace(world.plan, template="taken back")
@@ -555,7 +557,7 @@ def test_pods_that_do_not_serve_are_replaced_one_at_a_time_with_a_pause_after_on
     assert "new pod of node 3 is not ready yet" in world.decide().waits_for
 
 
-# -- another life
+# -- disks of an earlier volume
 
 
 def test_no_volume_is_made_over_a_disk_that_was_a_brick() -> None:
@@ -567,7 +569,7 @@ def test_no_volume_is_made_over_a_disk_that_was_a_brick() -> None:
 
 
 def test_a_folder_of_a_volume_that_came_to_nothing_is_left_alone_and_stops_nobody() -> None:
-    """Creating one with 60 nodes timed out, and the empty folders it had made looked like lost data."""
+    """Creating a volume with 60 nodes timed out, and the empty folders that it left looked like lost data."""
     world = World()
     world.add_nodes(1, 2)
     world.places[2] = "/data/brick-2"
@@ -602,7 +604,7 @@ def test_a_peer_under_a_wrong_name_gets_its_own() -> None:
 
 @pytest.mark.parametrize(("failures", "done"), [(0, True), (2, False), (None, False)])
 def test_data_is_spread_only_when_every_file_has_moved(failures: int | None, done: bool) -> None:
-    """A rebalance with failures is begun again; one whose failures are not known is not believed."""
+    """The leader retries a rebalance that had failures, or whose failure count is unknown."""
     world = formed(1, 2)
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)
@@ -618,8 +620,8 @@ def test_data_is_spread_only_when_every_file_has_moved(failures: int | None, don
     assert any(isinstance(step, do.StartRebalance) for step in steps) is not done
 
 
-def test_what_waits_for_one_that_is_away_accuses_nobody_else() -> None:
-    """Three copies: both others have entries for the third, and are whole all the same."""
+def test_entries_pending_for_an_absent_brick_blame_no_other() -> None:
+    """Of three copies, two have pending entries for the third and are still in sync."""
     world = formed(1, 2, 3, replication=3, spares=(4,))
     silence(world, 3)
     world.heals = 8
@@ -628,8 +630,8 @@ def test_what_waits_for_one_that_is_away_accuses_nobody_else() -> None:
     assert do.ReplaceBrick("data", brick(3), brick(4)) in world.decide().steps
 
 
-def test_options_that_are_taken_back_get_their_default_again_and_those_of_a_person_stay() -> None:
-    """`settled` said that all holds, and the options of a profile stayed set for ever."""
+def test_removed_options_are_reset_and_manual_options_stay() -> None:
+    """Regression: the cluster reported `settled`, and the options of a profile stayed set forever."""
     world = formed(1, 2)
     assert world.volume
     world.volume = replace(world.volume, options={**world.volume.options, "auth.allow": "10.*"})

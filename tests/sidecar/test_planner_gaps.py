@@ -1,4 +1,4 @@
-"""What nobody saw: the time between two looks, between two actors, and in a pool that went on without one."""
+"""Unobserved changes: between two observations, between two leaders, and while a node was out of the pool."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ def replaces(world: World) -> bool:
     return any(isinstance(step, do.ReplaceBrick) for step in world.decide().steps)
 
 
-# -- a brick that was away and back while nobody looked
+# -- a brick that went down and came back unobserved
 
 
 @pytest.mark.parametrize(
     ("word", "trusted"), [(WATCH, True), ("2@before", False)], ids=["answered", "not answered yet"]
 )
 def test_a_survivor_is_relied_on_once_its_node_has_answered_in_this_watch(word: str, trusted: bool) -> None:
-    """Another acted before; the note that the brick is whole is from then."""
+    """The note that the brick is in sync comes from an earlier leader."""
     world = with_a_gone_disk()
     world.caught_up[3] = word
     assert replaces(world) is trusted
@@ -51,7 +51,7 @@ def test_a_survivor_that_was_started_in_the_gap_is_no_source() -> None:
     assert not replaces(world), "whom it could ask is gone"
 
 
-def test_nor_is_it_for_a_spare() -> None:
+def test_a_survivor_restarted_in_the_gap_is_no_source_for_a_spare() -> None:
     """The machine of brick 4 is gone; it may have taken writes while brick 3 was away."""
     world = formed(1, 2, 3, 4, spares=(5,))
     silence(world, 4)
@@ -64,22 +64,22 @@ def test_nor_is_it_for_a_spare() -> None:
 
 
 @pytest.mark.parametrize("word", [2, None])
-def test_the_last_word_of_a_brick_that_is_gone_counts(word: int | None) -> None:
-    """Clients reached brick 4 and not brick 3, and then brick 4 was lost, all between two looks."""
+def test_the_last_report_of_a_lost_brick_blocks_a_replacement(word: int | None) -> None:
+    """Between two observations, clients reached brick 4 but not brick 3, and then brick 4 was lost."""
     world = with_a_gone_disk()
     world.words[4] = word
     assert not replaces(world)
     assert "may lack writes" in world.decide().waits_for
 
 
-def test_who_says_that_another_lacks_something_has_the_heals_asked() -> None:
+def test_reported_pending_entries_trigger_a_heal_query() -> None:
     world = formed(1, 2, 3, 4)
     assert not planner.needs_heals(world.cluster(1))
     world.words[4] = 1
     assert planner.needs_heals(world.cluster(1))
 
 
-def test_a_watch_is_one_run_of_looks_by_one_actor() -> None:
+def test_a_watch_is_one_unbroken_run_of_observations_by_one_leader() -> None:
     world, memory = formed(1, 2), Memory()
 
     def look(seconds: float, *, acts: bool = True) -> str:
@@ -95,7 +95,7 @@ def test_a_watch_is_one_run_of_looks_by_one_actor() -> None:
     assert look(1) not in ("", first, second), "another may have acted"
 
 
-def test_a_look_without_the_bricks_is_no_part_of_a_watch() -> None:
+def test_an_observation_without_brick_status_does_not_extend_a_watch() -> None:
     world, memory = formed(1, 2), Memory()
     first = memory.added_to(world.cluster(1)).own.watch
     cluster = world.cluster(1)
@@ -121,7 +121,7 @@ def test_a_node_answers_the_watch_that_it_is_told_only_if_its_brick_has_caught_u
         assert words["caughtUp"] == said
 
 
-def test_the_last_word_of_a_lost_brick_stands() -> None:
+def test_the_last_heal_count_of_a_lost_brick_is_kept() -> None:
     cluster = formed(1, 2).cluster(1)
     lost = replace(cluster, own=replace(cluster.own, lost=frozenset({brick(cluster.me)})))
     blank = replace(cluster, pool=Pool("uuid-1", {}, None))
@@ -168,7 +168,8 @@ def test_without_quorum_a_majority_proves_nothing() -> None:
 
 
 def with_reports(cluster: Cluster, said: dict[int, tuple[str, bool]]) -> tuple[int | None, bool]:
-    """What brick 1 lacks, and whether it is Ready, where the others report that of it and of that start."""
+    """Returns how many entries brick 1 lacks and whether it is Ready. `said` gives, by node, the start of
+    brick 1 that the report refers to, and whether it blames the brick."""
     assert cluster.pool
     assert cluster.pool.volume
     mine = cluster.pool.volume.bricks[0]
@@ -215,7 +216,7 @@ def test_an_outcast_is_invited_again() -> None:
 
 
 def test_two_that_lost_their_disks_at_once_ask_one_that_has_the_volume() -> None:
-    """They took each other for members, as each was still said to be one, and made a pool of their own."""
+    """Regression: both were still listed as members, so they probed each other and formed their own pool."""
     world = formed(1, 2, 3, 4)
     world.notes = replace(world.notes, peers=frozenset({1, 2, 3, 4}))
     cluster = world.cluster(1)
@@ -245,7 +246,8 @@ def test_two_that_lost_their_disks_at_once_ask_one_that_has_the_volume() -> None
 
 
 def test_blank_nodes_that_met_do_not_write_down_that_they_are_the_pool() -> None:
-    """All that hold a brick caught up and were not ready, so one of the two acted: the rest was cast out."""
+    """Regression: all nodes with a brick were healing and not ready, so a blank node led and excluded
+    them."""
     world = formed(1, 2, 3, 4)
     cluster = world.cluster(1)
     met = Pool("uuid-1", {host(2): Peer(host(2), "uuid-2", True, True)}, None)
@@ -257,8 +259,8 @@ def test_blank_nodes_that_met_do_not_write_down_that_they_are_the_pool() -> None
     assert report.status_document(first, planner.Decision(""), Settings(), ())["peers"] == "1,2"
 
 
-def test_a_pool_that_was_begun_and_not_said_is_dissolved_by_its_nodes() -> None:
-    """The actor probed one and died; the next knew nothing of it and began another pool."""
+def test_an_unrecorded_pool_is_dissolved_by_its_nodes() -> None:
+    """The leader probed one node and died. The next leader did not know that and started another pool."""
     world = World()
     world.add_nodes(1, 2, 3, 4)
     world.peers = {1, 2}
@@ -271,7 +273,7 @@ def test_a_pool_that_was_begun_and_not_said_is_dissolved_by_its_nodes() -> None:
     gone = replace(cluster.pool.peers[host(2)], connected=False)
     alone = replace(cluster, pool=replace(cluster.pool, peers={host(2): gone}))
     assert planner.plan_own(alone, Settings()).steps == (do.DetachPeer(host(2), force=True),)
-    for peers in ({1, 3, 4}, {2, 3, 4}, set()):  # it is known, it was just invited by 2, nothing was said yet
+    for peers in ({1, 3, 4}, {2, 3, 4}, set()):  # listed; just invited by node 2; no note yet
         noted = replace(cluster, notes=Notes(peers=frozenset(peers)))
         assert planner.plan_own(noted, Settings()).steps == ()
     kept = formed(1, 2, 3, 4).cluster(1)
@@ -281,7 +283,7 @@ def test_a_pool_that_was_begun_and_not_said_is_dissolved_by_its_nodes() -> None:
 
 
 def test_a_dead_server1_is_replaced_by_the_next_though_nobody_acted_for_a_while() -> None:
-    """The gap of a failover keeps nobody from being replaced once all have answered."""
+    """The gap of a failover blocks no replacement once all nodes have confirmed their state."""
     world = formed(1, 2, 3, 4, spares=(5,))
     silence(world, 1)
     world.caught_up = dict.fromkeys((2, 3, 4, 5), "1@before")

@@ -1,4 +1,4 @@
-"""The laws over every picture of a cluster: drawn at random, and all small ones by count."""
+"""Checks the laws against random cluster states, and exhaustively against small ones."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_the_order_in_which_things_are_seen_does_not_matter(drawn: tuple[Cluster
 
 @many
 @given(clusters())
-def test_a_teardown_lets_go_who_is_being_deleted_and_does_nothing_else(
+def test_a_teardown_only_releases_guards_and_terminating_members(
     drawn: tuple[Cluster, Settings],
 ) -> None:
     cluster = leading(replace(drawn[0], plan=None))
@@ -64,13 +64,13 @@ def test_a_teardown_lets_go_who_is_being_deleted_and_does_nothing_else(
 
 @many
 @given(clusters())
-def test_a_node_for_itself_only_asks_to_be_let_in_and_starts_its_own_glusterd(
+def test_steps_on_the_own_node_meet_their_preconditions(
     drawn: tuple[Cluster, Settings],
 ) -> None:
     cluster, one = drawn
     for step in planner.plan_own(cluster, one).steps:
         assert isinstance(step, do.ProbePeer | do.RestartGlusterd | do.DetachPeer | do.EndBrick)
-        if isinstance(step, do.EndBrick):  # its disk serves nobody, and the copies that are left take writes
+        if isinstance(step, do.EndBrick):  # its disk has failed, and the remaining copies accept writes
             assert cluster.pool
             assert cluster.pool.volume
             assert cluster.own.service.disk
@@ -78,11 +78,11 @@ def test_a_node_for_itself_only_asks_to_be_let_in_and_starts_its_own_glusterd(
             serving = [m for b in its if (m := cluster.holder(b)) and m.brick == b.id and m.process]
             left = [m for m in serving if m.node != cluster.me and is_ready(cluster.pod(m.node))]
             assert len(left) * 2 > len(its) or len(left) == len(its) - 1 == 1
-        if isinstance(step, do.DetachPeer):  # out of a pool without a volume that nobody acts for
+        if isinstance(step, do.DetachPeer):  # it leaves a pool that has no volume and no leader
             assert cluster.pool
             assert cluster.pool.volume is None
             assert not cluster.notes.peers & {cluster.me, node_of_host(step.host) or 0}
-        if isinstance(step, do.ProbePeer):  # blank, or among others who do not know the volume either
+        if isinstance(step, do.ProbePeer):  # it is blank, or its peers do not know the volume either
             assert cluster.pool
             assert cluster.pool.volume is None
             assert step.host not in cluster.pool.peers
@@ -105,7 +105,7 @@ def formed(replication: int, count: int, spares: tuple[int, ...] = ()) -> World:
     return world
 
 
-# What a rule can see of one node: its brick, its peer, its pod, its disk, what is noted.
+# The states of one node: brick online, peer connected, pod ready, disk lost, noted as in sync.
 NODES = tuple(
     state
     for state in itertools.product(
@@ -116,7 +116,7 @@ NODES = tuple(
 
 
 def every_state(count: int, replication: int, plans: tuple[frozenset[int], ...]) -> Iterator[Cluster]:
-    """All pictures of the set of nodes 1 to `replication`; the rest are well, with a spare that waits."""
+    """Yields all states of the set of nodes 1 to `replication`. The others are healthy, and a spare waits."""
     base = formed(replication, count, spares=(9,)).cluster(1)
     assert base.pool
     assert base.pool.volume
@@ -125,7 +125,7 @@ def every_state(count: int, replication: int, plans: tuple[frozenset[int], ...])
 
 
 def picture(base: Cluster, wanted: frozenset[int], states: Mapping[int, tuple[Any, ...]]) -> Cluster:
-    """`base` with those states of nodes, a day later, when another set of nodes is wanted."""
+    """Returns `base` a day later, with the given node states and wanted nodes."""
     pool = base.pool
     assert pool
     assert pool.volume
@@ -173,8 +173,8 @@ def test_every_state_of_a_pair_beside_a_pair_that_is_well() -> None:
     assert replaced > 10, "the states must reach what the laws are about"
 
 
-def test_no_replacement_of_any_state_meets_a_start_of_a_glusterd() -> None:
-    """But that of a node which is gone, should it ever come back."""
+def test_no_replacement_overlaps_a_glusterd_restart() -> None:
+    """The exception is a restart granted to a node that is gone and may never return."""
     gone = set[int]()
     for cluster in every_state(4, 2, (frozenset({1, 2, 3, 4}),)):
         one = leading(cluster)
@@ -203,7 +203,7 @@ def tasks(leaving: tuple[str, ...], counts: tuple[int | None, ...]) -> tuple[Tas
 
 
 def test_every_state_of_heals_and_tasks_while_a_set_leaves_or_pods_are_outdated() -> None:
-    """What is asked of the volume as a whole, with one brick and one peer in each of their states."""
+    """Combines the volume-wide states with every state of one brick and one peer."""
     base = formed(2, 4, spares=(9,)).cluster(1)
     assert base.pool
     assert base.pool.volume

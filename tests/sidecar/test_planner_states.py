@@ -1,7 +1,8 @@
-"""Every state of six nodes that differs in what a rule can see, in sets of two and of three.
+"""Every state of six nodes that the rules can distinguish, in sets of two and of three.
 
-Sets are alike, and so are the bricks of a set: one order of each is enough. `make check` takes one in four
-of these, `THOROUGH=1` all, and `EVERY_STATE=1` all orders, too, which is a million pictures for each plan.
+Sets are interchangeable, and so are the bricks of a set, so one order of each is enough. `make check` runs
+one state in four, and `THOROUGH=1` runs all. `EVERY_STATE=1` also runs all orders: a million states for each
+plan.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ EVERY = os.environ.get("EVERY_STATE") == "1"
 ONE_IN = 1 if EVERY or os.environ.get("THOROUGH") == "1" else 4
 SPARE = 9
 
-# Brick online, peer connected, pod ready, disk lost, noted as whole, the watch that its node answered last.
+# Brick online, peer connected, pod ready, disk lost, noted as in sync, the watch that its node last answered.
 STATES: dict[str, tuple[object, ...]] = {
     "well": (True, True, True, False, True, WATCH),
     "has not answered yet": (True, True, True, False, True, "another"),
@@ -42,7 +43,7 @@ One = tuple[str, ...]
 
 
 def states(replication: int) -> Iterator[tuple[One, ...]]:
-    """Of all sets together."""
+    """Yields the combined states of all sets."""
     sets = 6 // replication
     if EVERY:
         one: Iterable[One] = itertools.product(STATES, repeat=replication)
@@ -54,7 +55,7 @@ def states(replication: int) -> Iterator[tuple[One, ...]]:
 
 
 def asked(replication: int) -> tuple[frozenset[int], ...]:
-    """What the stack may ask: all to stay, the last set to go, one node to go alone."""
+    """Returns the wanted nodes of three plans: all stay, the last set leaves, one node leaves alone."""
     every = frozenset(range(1, 7))
     return every, frozenset(range(1, 7 - replication)), every - {1}
 

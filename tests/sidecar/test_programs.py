@@ -1,4 +1,4 @@
-"""Programs that hang, have children, say too much, or are not there."""
+"""Programs that hang, have children, print too much, or do not exist."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from lab.waiting import wait_for
 
 
 def gone(pid: int) -> bool:
-    """Also one whose end nobody has read yet: nothing runs of it."""
+    """Whether the process has exited. A zombie counts as exited."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] in "ZX"
     except OSError:
@@ -25,7 +25,7 @@ def await_end(pid: int) -> None:
     wait_for(f"{pid} ends", lambda: gone(pid), 30)
 
 
-def test_what_it_says_and_how_it_ends() -> None:
+def test_run_returns_output_and_exit_status() -> None:
     answer = run(["sh", "-c", "echo said; echo wrong >&2; exit 3"], 30)
     assert answer == programs.Answer(3, "said\n", "wrong\n")
     assert run(["cat"], 30).output == "", "there is no input"
@@ -41,7 +41,7 @@ def test_one_that_hangs_is_ended_with_all_its_children(tmp_path: Path) -> None:
 
 
 def test_a_child_that_is_left_behind_holds_nobody_up_and_is_ended(tmp_path: Path) -> None:
-    """It has the output open, as glfsheal has the CLI's."""
+    """The child keeps the output pipe open, as glfsheal does with the CLI's."""
     answer = run(["sh", "-c", "sleep 600 & echo $!"], 30)
     await_end(int(answer.output))
 
@@ -50,21 +50,22 @@ def test_one_that_has_closed_its_output_is_waited_for() -> None:
     assert run(["sh", "-c", "exec >&- 2>&-; sleep 0.2; exit 5"], 30).status == 5
 
 
-def test_one_that_does_not_stop_talking_is_ended() -> None:
+def test_a_program_with_endless_output_is_killed() -> None:
     with pytest.raises(NoAnswer, match="more than 100000 bytes"):
         run(["yes"], 30, most=100_000)
 
 
 @pytest.mark.filterwarnings("ignore:subprocess .* is still running:ResourceWarning")
 def test_one_that_does_not_die_is_left_to_itself(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A process whose request the FUSE server has taken is killed and stays; here nobody kills it."""
+    """A process survives a kill while the FUSE server holds its request. The test disables the kill
+    instead."""
     killed = list[int]()
     monkeypatch.setattr(os, "killpg", lambda group, signal: killed.append(group))
     monkeypatch.setattr(programs, "END_SECONDS", 0.01)
     with pytest.raises(NoAnswer, match="timed out"):
         run(["sleep", "600"], 0.05)
     monkeypatch.undo()
-    gc.collect()  # the handle goes with its warning, and not while another test runs
+    gc.collect()  # emit the ResourceWarning now, not during another test
     (group,) = killed
     os.killpg(group, 9)
     await_end(group)

@@ -26,7 +26,7 @@ ALONE = {"/data/brick": (2, ("/a", "/b"))}
 
 
 def overdue(*spares: int, replication: int = 2) -> World:
-    """Node 2 has been away for its whole grace."""
+    """Node 2 has been unreachable for the whole grace period."""
     world = formed(*range(1, replication + 1), replication=replication, spares=spares)
     silence(world, 2)
     world.decide()
@@ -43,7 +43,7 @@ def reporting(cluster: Cluster, node: int, **said: Any) -> Cluster:
 
 
 @pytest.mark.parametrize("hours", [-1, 1])
-def test_the_grace_is_counted_on_the_clock_of_who_decides(hours: int) -> None:
+def test_the_grace_period_runs_on_the_leaders_clock(hours: int) -> None:
     world, memory = overdue(5), Memory()
     world.now += timedelta(hours=hours)
 

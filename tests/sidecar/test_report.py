@@ -1,4 +1,4 @@
-"""What is said of a look."""
+"""What a sidecar reports about an observation."""
 
 from __future__ import annotations
 
@@ -42,12 +42,12 @@ def test_a_node_that_waits_is_ready_so_that_a_first_up_does_not_wait_for_itself(
     [(True, 0, True), (True, 3, False), (False, None, False), (True, None, False)],
     ids=["whole", "behind", "brick down", "nobody to ask"],
 )
-def test_ready_means_its_copy_is_whole(brick_up: bool, behind: int | None, ready: bool) -> None:
+def test_ready_means_its_copy_is_in_sync(brick_up: bool, behind: int | None, ready: bool) -> None:
     assert report.readiness(running(formed(), brick_up), behind).ready is ready
 
 
 def test_a_pool_of_which_nobody_is_left_keeps_no_node_from_being_invited() -> None:
-    """All were detached before there was a volume, and wanted again; the note still names them."""
+    """All nodes were detached before a volume existed, and are wanted again. The note still lists them."""
     world = World()
     world.add_nodes(1, 2)
     world.notes = replace(world.notes, peers=frozenset({1, 2}))
@@ -72,7 +72,7 @@ def test_a_node_that_never_joined_says_where_up_waits_that_glusterd_does_not_ans
 
 
 def test_joined_means_a_running_brick_and_says_why_it_is_not() -> None:
-    """Pulumi shows, while it waits, what the awaited field holds and nothing else of the object."""
+    """While it waits, Pulumi shows only the value of the awaited field."""
     for up, joined in ((True, "true"), (False, f"its brick {brick(1)} is not running")):
         cluster = running(formed(), up)
         said = report.own_member(cluster, report.readiness(cluster, 0), (1, 2), 0, "/data/brick-2")
@@ -94,7 +94,7 @@ def test_settled_names_the_wanted_nodes_only_when_all_of_them_serve() -> None:
 
 
 def unsettled(cluster: Cluster) -> str:
-    """What is missing. The stack's own field is emptied, so that the next `up` waits again."""
+    """Returns why the cluster is not settled. The `plan` field must be empty, so that the next `up` waits."""
     said = report.settled_document(cluster, STEADY)
     assert said["plan"] == ""
     assert said["settled"] not in ("", "1,2@x")
@@ -116,7 +116,7 @@ def test_settled_means_that_controllers_claims_and_pods_are_as_the_plan_asks() -
     assert "pods of nodes 1,2 are of an older template" in unsettled(replace(asked, controllers=new))
 
 
-def test_what_leaves_is_said_until_it_may_go() -> None:
+def test_leaving_nodes_are_reported_until_they_are_released() -> None:
     world = World()
     world.add_nodes(1, 2, 3, 4)
     world.want(1, 2, 3, 4)
@@ -160,7 +160,7 @@ def test_clients_are_sent_to_members_with_a_running_brick_only() -> None:
     assert cluster.pool.volume
 
     def seen(*, brick: bool | None, connected: bool) -> list[str]:
-        """Node 2 as the leader's glusterd has it."""
+        """Returns the endpoint addresses when the leader's glusterd sees node 2 in this state."""
         assert one.pool
         assert one.pool.volume
         volume = one.pool.volume

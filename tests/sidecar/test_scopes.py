@@ -1,4 +1,4 @@
-"""One sick thing stops nothing that it does not concern."""
+"""A failure blocks only the work that it affects."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def resting(cluster: Cluster, *steps: do.Step) -> Cluster:
 
 
 def test_a_set_that_waits_keeps_no_other_from_its_new_brick() -> None:
-    """Of set 1 a disk is lost and the other brick is down; of set 2 a disk is lost and the other is whole."""
+    """Each set has lost a disk. The other brick is down in set 1, and in sync in set 2."""
     world = formed(1, 2, 3, 4)
     world.down.add(1)
     lose(world, 2, 3)

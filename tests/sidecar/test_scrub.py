@@ -1,4 +1,4 @@
-"""`kubectl gluster scrub` on folders that stand for bricks: what it finds, and what it lets be."""
+"""`kubectl gluster scrub` on folders that stand in for bricks: what it finds, and what it leaves alone."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.sidecar.test_split_brain import VIEW, Nodes, gfid_of
 
 @pytest.fixture(autouse=True)
 def gfids(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Entries of one name are the same, but for those whose names begin with `other`."""
+    """Gives entries with the same path the same GFID, unless their names begin with `other`."""
 
     def gfid(at: str) -> str:
         return gfid_of(at if Path(at).name.startswith("other") else at.partition("/brick")[2])
@@ -195,7 +195,7 @@ def test_a_node_of_another_set_has_no_version_to_keep(copies: Copies) -> None:
     assert "--keep takes one node that has a version of it: 3 or 4" in lines[1]
 
 
-def test_places_are_brought_together(tmp_path: Path) -> None:
+def test_inventories_are_aligned_by_path(tmp_path: Path) -> None:
     def held(*names: str) -> list[Held]:
         return [Held(name, entry="file") for name in names]
 

@@ -1,4 +1,4 @@
-"""What serves is asked, what hangs is ended, and what is not known is not believed (law 11)."""
+"""The daemon probes its processes, kills those that hang, and trusts no unknown state (law 11)."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def listening(folder: Path, answer: bytes) -> Iterator[str]:
         yield path
 
 
-def test_what_answers_is_told_from_what_listens_only_and_what_is_not_there(tmp_path: Path) -> None:
+def test_a_probe_distinguishes_answering_silent_and_absent_sockets(tmp_path: Path) -> None:
     with listening(tmp_path, b"x") as path:
         assert service.ask(path) is Said.ANSWERS
     (tmp_path / "s").unlink()
@@ -58,7 +58,7 @@ def test_what_answers_is_told_from_what_listens_only_and_what_is_not_there(tmp_p
 
 @dataclass
 class Machine:
-    """Its parts, what they say, and its clock."""
+    """A fake machine: its processes, their answers, and its clock."""
 
     folder: Path
     parts: list[Part] = field(default_factory=lambda: [BRICK, GLUSTERD])
@@ -66,7 +66,7 @@ class Machine:
     disk: str = ""
     now: float = 1000.0
     asking: float = service.ASK_SECONDS
-    """How long a question takes that nobody answers."""
+    """The seconds that an unanswered probe takes."""
     killed: list[int] = field(default_factory=list)
     work: float = 0.0
     """Share of a core that each part uses."""
@@ -134,7 +134,7 @@ def test_a_brick_that_answers_nobody_serves_nobody_and_is_ended(machine: Machine
     assert "brick /data/brick did not answer for 60 s: it was killed" in machine.told()[1].ended[-1]
 
 
-def test_what_works_meanwhile_is_waited_for_much_longer(machine: Machine) -> None:
+def test_a_silent_but_busy_process_gets_a_longer_timeout(machine: Machine) -> None:
     watcher = machine.watcher()
     turns(machine, watcher, 10)
     machine.says["/g.socket"], machine.work = Said.SILENT, 0.02
@@ -154,7 +154,7 @@ def test_a_process_that_answers_once_between_has_not_hung(machine: Machine) -> N
 
 
 def test_a_machine_that_stood_still_is_asked_once_more(machine: Machine) -> None:
-    """All of its processes did, too."""
+    """All its processes were paused with it."""
     watcher = machine.watcher()
     machine.says["/b.socket"], machine.asking = Said.SILENT, 1000
     watcher.turn()
@@ -215,7 +215,7 @@ def test_a_brick_whose_disk_has_come_back_is_not_ended(machine: Machine) -> None
 
 
 def test_what_has_never_answered_may_take_long_to_start(machine: Machine) -> None:
-    """A glusterd whose names nobody resolves looks them up one after the other."""
+    """If name resolution fails, a starting glusterd waits for each lookup in turn."""
     machine.says["/g.socket"] = Said.SILENT
     watcher = machine.watcher()
     turns(machine, watcher, 2 * service.HUNG_SECONDS[Kind.GLUSTERD])
@@ -233,7 +233,7 @@ def test_another_process_with_the_same_number_is_not_ended(
     assert not machine.killed
 
 
-def test_what_nobody_keeps_up_is_taken_back(machine: Machine) -> None:
+def test_stale_service_reports_are_withdrawn(machine: Machine) -> None:
     watcher = machine.watcher()
     watcher.turn()
     machine.now += service.STALE_SECONDS / 2
@@ -293,7 +293,7 @@ def test_a_disk_that_refuses_writes_is_told_unless_it_is_full(
     assert bool(told) == bool(disk.wrong())
 
 
-def test_a_thread_that_fails_begins_again_and_what_it_told_is_taken_back(
+def test_a_failed_thread_restarts_and_its_report_is_withdrawn(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(threads, "RESTART_SECONDS", 0)

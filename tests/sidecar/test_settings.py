@@ -1,4 +1,4 @@
-"""The nine settings of the original and ours: defaults, both directions, all mistakes at once."""
+"""The original's nine settings and ours: defaults, round trips, and reporting all errors at once."""
 
 from __future__ import annotations
 

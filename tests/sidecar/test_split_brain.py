@@ -1,4 +1,4 @@
-"""`kubectl gluster split-brain` on folders that stand for bricks: what it overwrites it copies first."""
+"""`kubectl gluster split-brain` on folders that stand in for bricks. It backs up what it overwrites."""
 
 from __future__ import annotations
 
@@ -54,11 +54,11 @@ class Nodes:
         return self.says.format(words[-1])
 
     def list_entry(self, path: str) -> None:
-        """As in split-brain, in set 2."""
+        """Lists the path as being in split-brain in set 2."""
         self.listed = {node: {gfid_of(path): path} for node in (3, 4)}
 
     def heal_info(self) -> str:
-        """In the form of glfsheal (heal/src/glfs-heal.c)."""
+        """Returns the listed entries in the format of glfsheal (heal/src/glfs-heal.c)."""
         bricks = ""
         for node in (1, 2, 3, 4):
             files = self.listed.get(node, {})
@@ -85,7 +85,7 @@ def gfid_of(name: str) -> str:
 
 @pytest.fixture
 def nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Nodes:
-    """Files of the same name are the same entry, but for those whose names begin with `other`."""
+    """Files with the same path have the same GFID, unless their names begin with `other`."""
 
     def gfid(place: str) -> str:
         name = place.partition("/brick")[2]

@@ -28,7 +28,7 @@ ANSWER = """\
 
 
 def test_clients_are_counted_by_machine() -> None:
-    """As glusterd 11.1 answers; each connection has a port of its own."""
+    """The answer has the format of glusterd 11.1. Each connection has its own port."""
     assert parse.clients(ET.fromstring(ANSWER)) == {
         "a:/data/brick": {"10.9.0.12": 2, "10.9.0.11": 1},
         "c:/data/c": {},
@@ -36,7 +36,8 @@ def test_clients_are_counted_by_machine() -> None:
 
 
 def grown(old: dict[str, int], new: dict[str, int]) -> World:
-    """By two bricks that the data is not spread over; which clients each of the old and of the new has."""
+    """Returns a volume with two new bricks, before the rebalance. `old` and `new` are the clients of each old
+    and each new brick."""
     world = formed(1, 2)
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)
@@ -49,7 +50,7 @@ def grown(old: dict[str, int], new: dict[str, int]) -> World:
 
 
 def spreads_after(world: World, waited: timedelta) -> bool:
-    """Whether the data is spread when the leader has waited so long."""
+    """Whether the leader starts the rebalance after `waited`."""
     memory = Memory(gap=timedelta(days=1))
     memory.added_to(world.cluster(1))
     world.now += waited
@@ -80,7 +81,7 @@ def test_data_is_not_moved_before_clients_know_where(
     assert spreads_after(world, waits)
 
 
-def test_that_it_is_not_known_who_knows_holds_for_a_minute() -> None:
+def test_unknown_clients_delay_the_rebalance_for_a_minute() -> None:
     world = grown({}, {})
     world.clients = None
     assert not spreads_after(world, LATE_CLIENTS - timedelta(seconds=1))
@@ -88,7 +89,7 @@ def test_that_it_is_not_known_who_knows_holds_for_a_minute() -> None:
     assert spreads_after(world, LATE_CLIENTS)
 
 
-def test_who_comes_to_know_is_waited_for_no_longer_and_the_next_growth_waits_anew() -> None:
+def test_the_wait_resets_once_all_clients_know_the_new_bricks() -> None:
     world, memory = grown({"y": 1}, {}), Memory(gap=timedelta(days=1))
     assert memory.added_to(world.cluster(1)).own.clients_late_since == world.now
     world.clients = {name: {"y": 1} for name in (*OLD, *NEW)}

@@ -1,7 +1,7 @@
-"""A start of glusterd is harmless by itself; in the middle of a replacement it could cost the last good copy.
+"""A glusterd restart is harmless by itself, but during a replacement it could cost the last good copy.
 
-Seen on 11.1: the one that acts replaced a lost brick in the moment in which the glusterd of the only good
-copy was started anew. The new brick did not find it, and the root folder was in split-brain.
+Seen on 11.1: the leader replaced a lost brick while the glusterd of the only good copy was restarting. The
+new brick did not find that copy, and the root folder went into split-brain.
 """
 
 from __future__ import annotations
@@ -47,14 +47,14 @@ MINUTE = timedelta(minutes=1)
 def with_peer(
     cluster: Cluster, *, in_cluster: bool, rejected: bool = False, connected: bool = True
 ) -> Cluster:
-    """Node 2 as this node's glusterd has it."""
+    """Sets the state in which this node's glusterd sees node 2."""
     assert cluster.pool
     peer = Peer(host(2), "uuid-2", connected, in_cluster, rejected)
     return replace(cluster, pool=replace(cluster.pool, peers={host(2): peer}))
 
 
 def stuck() -> Cluster:
-    """Node 2 has been halfway in the pool for a minute."""
+    """The peer handshake with node 2 has been unfinished for a minute."""
     cluster = with_peer(formed(1, 2).cluster(1), in_cluster=False)
     assert cluster.unwell
     return replace(cluster, own=replace(cluster.own, unwell_since=cluster.at - MINUTE))
@@ -73,11 +73,11 @@ def words(cluster: Cluster) -> dict[str, str]:
     return report.own_member(cluster, report.readiness(cluster, 0), (1, 2), 0, None)
 
 
-# -- who asks, and when
+# -- which node requests a restart, and when
 
 
-def test_a_peer_that_stays_halfway_in_the_pool_is_taken_in_by_a_start_by_leave_of_the_actor() -> None:
-    """Seen on 11.1: one node had another as "Accepted peer request" and refused every replacement."""
+def test_a_stuck_handshake_restarts_glusterd_with_the_leaders_permission() -> None:
+    """Seen on 11.1: one node listed another as "Accepted peer request" and refused every replacement."""
     cluster = stuck()
     asked = words(cluster)["startAsked"]
     assert asked
@@ -103,7 +103,8 @@ def test_it_does_not_ask_where_a_start_would_not_help_or_is_too_early() -> None:
 
 @pytest.mark.parametrize(("minutes", "asks"), [(2, False), (4, True)])
 def test_a_peer_without_a_brick_is_given_time_to_join_by_itself(minutes: int, asks: bool) -> None:
-    """A spare that lost its disk: who has it halfway refuses every brick on it (found by the simulation)."""
+    """A spare lost its disk. A peer that has not finished the handshake with it refuses every brick on it
+    (found by the simulation)."""
     cluster = stuck()
     spare = replace(cluster.members[2], state=MemberState.PEER)
     since = cluster.at - minutes * MINUTE
@@ -115,9 +116,10 @@ def test_a_peer_without_a_brick_is_given_time_to_join_by_itself(minutes: int, as
     assert bool(words(cluster)["startAsked"]) is asks
 
 
-def test_a_peer_that_starts_again_and_again_is_halfway_for_as_long_as_if_it_had_not() -> None:
-    """Seen on 11.1: a node that had lost its disk started its glusterd each minute, as it does until it knows
-    the volume. Each start began the time of the others anew, so none of them ever asked for theirs."""
+def test_restarts_of_a_peer_do_not_reset_the_stuck_handshake_timer() -> None:
+    """Seen on 11.1: a node that had lost its disk restarted glusterd every minute, as it does until it knows
+    the volume. Each restart reset the timers of the other nodes, so they never requested their own
+    restart."""
     memory, cluster = Memory(), stuck()
     away = with_peer(cluster, in_cluster=False, connected=False)
     for minute in range(5):
@@ -125,8 +127,8 @@ def test_a_peer_that_starts_again_and_again_is_halfway_for_as_long_as_if_it_had_
         assert memory.added_to(look).own.unwell_since == cluster.at
 
 
-def test_leave_is_for_one_start() -> None:
-    """A peer that is halfway still is another matter, and the actor may be at something else by then."""
+def test_a_permission_covers_one_restart() -> None:
+    """If the peer is still stuck, the node must ask again: the leader may be busy with something else."""
     cluster = stuck()
     asked = words(cluster)["startAsked"]
     again = replace(
@@ -146,7 +148,7 @@ def test_what_it_asked_stands_until_the_glusterd_that_was_started_answers() -> N
     assert words(just)["startAsked"] == ""
 
 
-# -- what the actor does meanwhile
+# -- what the leader does meanwhile
 
 
 def asking(world: World, node: int, **words: str) -> Cluster:
@@ -158,7 +160,7 @@ def replaces(cluster: Cluster) -> bool:
     return any(isinstance(step, do.ReplaceBrick) for step in planner.plan(cluster, Settings()).steps)
 
 
-def test_the_actor_gives_leave_before_it_does_anything_else() -> None:
+def test_the_leader_grants_a_restart_before_anything_else() -> None:
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     world.decide()
@@ -174,9 +176,9 @@ def test_the_actor_gives_leave_before_it_does_anything_else() -> None:
 
 
 @pytest.mark.parametrize("node", [2, 3, 4], ids=["another set's", "the last good copy's", "the lost brick's"])
-def test_nothing_is_done_while_a_glusterd_has_leave_to_start_anew(node: int) -> None:
-    """What changed in another set while the glusterd of a last copy was away made it start that brick anew,
-    and nobody was left who could tell that it lacks nothing (seen on 11.1)."""
+def test_the_leader_waits_while_a_glusterd_has_permission_to_restart(node: int) -> None:
+    """Seen on 11.1: another set changed while the glusterd of a last copy was down. That glusterd then
+    restarted its brick, and no other copy was left to confirm that it was in sync."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     world.decide()
@@ -239,13 +241,13 @@ def test_one_that_stays_away_or_lost_its_own_brick_has_nothing_to_miss() -> None
     assert replaces(world.cluster(1))
 
 
-def test_the_actor_does_nothing_while_its_own_glusterd_is_about_to_end() -> None:
+def test_the_leader_waits_while_its_own_glusterd_is_about_to_stop() -> None:
     cluster = formed(1, 2).cluster(1)
     ending = replace(cluster, own=replace(cluster.own, ending=True))
     assert planner.plan(ending, Settings()).waits_for == "glusterd on node 1 is restarting"
 
 
-def test_leave_is_written_where_the_node_reads_it() -> None:
+def test_the_restart_permission_is_written_to_the_member() -> None:
     written: list[tuple[str, Any]] = []
 
     class Objects:
@@ -259,8 +261,10 @@ def test_leave_is_written_where_the_node_reads_it() -> None:
     ]
 
 
-def test_the_actors_own_start_ends_its_cycle(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """What it decided in the same look relies on the glusterd that is about to end."""
+def test_restarting_its_own_glusterd_ends_the_leaders_cycle(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """Its other decisions from the same observation rely on the glusterd that is about to stop."""
     monkeypatch.setattr(hosts, "write", lambda *_: False)
     (started := tmp_path / "start").touch()
     deeds: Any = Deeds()
@@ -279,7 +283,7 @@ def test_the_actors_own_start_ends_its_cycle(monkeypatch: pytest.MonkeyPatch, tm
 
 
 class NoAnswer:
-    """Of a glusterd that is away."""
+    """Stands in for a glusterd that is down."""
 
     def ask(self, *words: str, seconds: int) -> None:
         raise ActionError("nobody answers")
@@ -298,8 +302,10 @@ class Deeds:
 # -- between sidecar and daemon
 
 
-def test_the_daemon_answers_when_what_ran_has_ended(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Were it sooner, an answer of the old glusterd could be taken for one of the new."""
+def test_the_daemon_confirms_a_restart_after_the_old_glusterd_exits(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If it confirmed sooner, an answer from the old glusterd could be mistaken for one from the new."""
     asked, seen = tmp_path / "restart", tmp_path / "seen"
     glusterd_that(
         f"trap 'test -e {asked} && echo asked >> {seen}; exit 0' TERM; echo started >> {seen};"
@@ -327,7 +333,7 @@ def test_the_daemon_answers_when_what_ran_has_ended(tmp_path: Path, monkeypatch:
 
 @dataclass
 class Answers:
-    """Of a glusterd that ends while it is asked."""
+    """Stands in for a glusterd that exits during a query."""
 
     note: Path
     asked: list[tuple[str, ...]] = field(default_factory=list)
@@ -341,7 +347,7 @@ class Answers:
         raise ActionError("it ended")
 
 
-def test_a_look_that_began_before_glusterd_ended_says_so(tmp_path: Path) -> None:
+def test_an_observation_begun_before_glusterd_stopped_is_flagged(tmp_path: Path) -> None:
     note = tmp_path / Path(run_files.RESTART_FILE).relative_to(contract.RUN_DIRECTORY)
     note.parent.mkdir()
     note.touch()

@@ -1,4 +1,5 @@
-"""`kubectl gluster take-as-right`: what an operator may declare right, and only as it runs."""
+"""`kubectl gluster take-as-right`: which copy an operator may declare right, and only for its current
+process."""
 
 from __future__ import annotations
 
@@ -46,7 +47,7 @@ class Stored:
         return next(m for m in self.objects.maps if m["metadata"]["name"] == f"gluster-member-{node}")
 
     def writes(self, node: int, **data: str) -> None:
-        """As its sidecar."""
+        """Updates the node's member as its sidecar would."""
         item = self.member(node)
         item["data"] |= data
         item["metadata"]["resourceVersion"] += "1"
@@ -89,7 +90,7 @@ def test_another_write_of_the_same_node_is_no_obstacle(stored: Stored) -> None:
     assert stored.annotated == {OVERRIDE_ANNOTATION: COPY}
 
 
-def test_a_brick_that_was_restarted_while_a_person_decided_is_not_named(
+def test_a_brick_restart_during_confirmation_cancels_the_override(
     stored: Stored, capsys: pytest.CaptureFixture[str]
 ) -> None:
     stored.before_write = lambda: stored.writes(3, process="99.1")
@@ -99,7 +100,7 @@ def test_a_brick_that_was_restarted_while_a_person_decided_is_not_named(
 
 
 @pytest.mark.parametrize(("answer", "code"), [("yes", 0), ("y", 1), ("", 1)])
-def test_a_person_is_asked_on_a_terminal(
+def test_the_operator_confirms_on_a_terminal(
     stored: Stored, monkeypatch: pytest.MonkeyPatch, answer: str, code: int
 ) -> None:
     assert command.main(["take-as-right", "3"]) == 2, "nobody can be asked here"

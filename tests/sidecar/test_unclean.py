@@ -24,7 +24,8 @@ CUT = Unclean("a1b2", 1_800_000_000)
 
 
 def three(me: int, *cut: int, whole: tuple[int, ...] = (1, 2, 3)) -> Cluster:
-    """One set of three copies as node `me` sees it; the glusterd of those that lost power do not run."""
+    """Returns one set of three copies as node `me` sees it. The nodes in `cut` lost power, and their glusterd
+    is not running."""
     world = World()
     world.add_nodes(1, 2, 3)
     cluster = world.cluster(me)
@@ -45,12 +46,12 @@ def three(me: int, *cut: int, whole: tuple[int, ...] = (1, 2, 3)) -> Cluster:
 
 
 def orders(cluster: Cluster) -> dict[int, Standing]:
-    """How this node marks its brick, by the other node."""
+    """Returns how this node marks its brick for each other node."""
     return {n: one.standing for one in to_mark(cluster) for n in (1, 2, 3) if brick(n) in one.copies}
 
 
 def with_marks(cluster: Cluster, *blames: tuple[int, int]) -> Cluster:
-    """The first node of each pair has reported that the second lacks writes, which knows it."""
+    """In each pair, the first node blames the second, and the second knows that it is behind."""
     members = dict(cluster.members)
     for one, other in blames:
         blame = {brick(other): Blame(process(other), blamed=True)}
@@ -166,7 +167,7 @@ def test_where_all_lost_power_the_one_with_the_latest_change_is_right() -> None:
 
 
 def test_a_copy_that_has_started_after_its_own_cut_blames_nobody_until_it_is_in_sync() -> None:
-    """Seen on 11.1: it then took itself for one that nobody had told, and blamed the one that was right."""
+    """Seen on 11.1: it acted as if no copy had marked its missing writes, and blamed the right copy."""
     waits = three(3, 1, 2, 3)
     assert marked(waits)["life2"] is Marked.BY_OTHERS
     started = replace(waits, own=replace(waits.own, unclean=None, was_cut=True))
@@ -187,7 +188,8 @@ def test_no_copy_starts_before_it_has_told_what_the_others_lack() -> None:
 
 
 def test_a_lost_disk_does_not_keep_the_others_from_being_right() -> None:
-    """Seen on 11.1: both were joined, so both were blamed, and neither the heal nor the new brick came."""
+    """Seen on 11.1: both copies were merged, so both were blamed. That blocked the heal and the
+    replacement."""
     cluster = three(2, 2, 3, whole=(2, 3))
     assert orders(cluster) == {}, "node 1 kept its power, and nobody blames it"
     away = replace(cluster, pods=tuple(replace(pod, ready=pod.node != 1) for pod in cluster.pods))
@@ -198,8 +200,8 @@ def test_where_nobody_is_known_to_have_everything_the_copies_are_joined() -> Non
     assert orders(three(2, 3, whole=())) == {3: Standing.UNKNOWN}
 
 
-def test_that_each_leaves_it_to_another_is_no_answer() -> None:
-    """One has not heard yet that the other lost its power, too."""
+def test_a_node_keeps_waiting_if_each_copy_leaves_the_marking_to_another() -> None:
+    """One node does not know yet that the other also lost power."""
     cluster = three(3, 1, 3)
     told = {n: replace(cluster.members[n], marked={"life3": Marked.BY_OTHERS}) for n in (1, 2)}
     assert awaited(replace(cluster, members={**cluster.members, **told})) == [1, 2]

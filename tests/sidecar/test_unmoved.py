@@ -1,4 +1,4 @@
-"""Who waits for data to move is told how far it is, and what is in the way.
+"""An operator who waits for data to move sees the progress, and what blocks it.
 
 `tests/integration/test_spread.py` has a rebalance that meets a locked file.
 """
@@ -28,7 +28,7 @@ STARTED = (
 
 
 def dht(words: str) -> str:
-    """A line as 11.1 writes it."""
+    """Returns a log line in the format of GlusterFS 11.1."""
     return f"[2026-12-20 09:39:09.2 +0000] W [MSGID: 109023] [dht-rebalance.c:889:x] 0-data-dht: {words} \n"
 
 
@@ -83,7 +83,7 @@ def seen() -> Cluster:
     return replace(cluster, own=own)
 
 
-def test_who_shrinks_is_told_which_files_are_in_the_way_and_when_they_are_tried_again() -> None:
+def test_a_shrink_reports_the_blocking_files_and_the_retry_time() -> None:
     cluster = seen()
     said = report.own_member(cluster, report.readiness(cluster, 0), (), 0, None)
     told = documents.member(config_map("gluster-member-4", {**said, MemberKey.NODE: "4"}))

@@ -1,8 +1,8 @@
-"""A replacement that failed halfway leaves an empty brick in the volume, and nothing of glusterd's says so.
+"""A replacement that fails halfway leaves an empty brick in the volume, and glusterd does not report it.
 
-glusterd notes on the other bricks of the set that the new one lacks everything, then starts it. When the
-first fails, or its node dies before it, the brick comes up at the next start all the same: nobody accuses it,
-the set looks whole, and clients miss files (seen on 11.1).
+glusterd marks on the other bricks of the set that the new one lacks everything, then starts it. If the
+marking fails, or the node dies before it, the brick still comes up at the next start. No brick blames it, the
+set appears in sync, and clients miss files (seen on 11.1).
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ NEXT = f"{host(4)}:/data/brick-3"
 
 
 def failed_halfway() -> World:
-    """Brick 4 has a new one in its place, which is up, and nobody knows whether it was done to its end."""
+    """A new brick has replaced brick 4 and is up, but the command may not have finished."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     for step in world.decide().steps:
@@ -47,8 +47,8 @@ def replaced(world: World) -> list[tuple[str, str]]:
 
 
 def test_an_operator_decides_when_the_other_disk_is_lost_before_it_is_replaced() -> None:
-    """Nobody blames such a brick, so the last report of the lost one does not clear it (found by the
-    simulation: it waited for ever, and nobody was told)."""
+    """No brick blames an unproven one, so the lost brick's last report does not clear it. The simulation
+    found that the leader waited forever and reported nothing."""
     world = failed_halfway()
     world.decide()
     world.blames[3] = {NEW: Blame(process(4), blamed=False)}
@@ -70,7 +70,8 @@ def half_replaced_beside_a_restarted_copy() -> World:
 
 
 def test_an_operator_decides_when_it_has_ended_and_the_other_was_restarted() -> None:
-    """Its node does not start it, so nobody can clear the other copy any more (found by the simulation)."""
+    """Its node does not start an unproven brick, so nothing can clear the other copy (found by the
+    simulation)."""
     world = half_replaced_beside_a_restarted_copy()
     assert not replaced(world)
     told = "\n".join(trouble.troubles(world.cluster(world.cluster(1).server1 or 1)))
@@ -80,7 +81,7 @@ def test_an_operator_decides_when_it_has_ended_and_the_other_was_restarted() -> 
     assert replaced(world) == [(NEW, NEXT)]
 
 
-def test_it_is_noted_before_and_taken_back_after() -> None:
+def test_a_new_brick_is_noted_as_unproven_until_the_replacement_succeeds() -> None:
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     assert world.decide().steps[:5] == (
@@ -94,7 +95,7 @@ def test_it_is_noted_before_and_taken_back_after() -> None:
     assert read.unproven == {NEW, NEXT}
 
 
-def test_a_brick_that_is_not_known_to_be_put_in_to_the_end_is_replaced_though_it_looks_well() -> None:
+def test_an_unproven_brick_is_replaced_although_it_looks_healthy() -> None:
     world = failed_halfway()
     assert world.heals == 0
     assert replaced(world) == [(NEW, NEXT)]
@@ -105,8 +106,9 @@ def test_a_brick_that_is_not_known_to_be_put_in_to_the_end_is_replaced_though_it
     assert NEXT in world.notes.whole
 
 
-def test_the_others_of_its_set_are_whole_again_after_a_start_of_theirs() -> None:
-    """All of them were when it was made. What they missed since, it would have, and nobody has anything."""
+def test_copies_beside_an_unproven_brick_get_back_in_sync_after_a_restart() -> None:
+    """All were in sync when the new brick was created. It would have any write that they missed since, and no
+    brick has pending entries."""
     world = failed_halfway()
     world.down = {3}
     world.decide()
@@ -119,15 +121,15 @@ def test_the_others_of_its_set_are_whole_again_after_a_start_of_theirs() -> None
 
 
 def test_it_stays_noted_until_it_has_been_replaced() -> None:
-    """The one that acts may die after the note and before the command (found by the simulation)."""
+    """The leader may die after the note and before the command (found by the simulation)."""
     world = failed_halfway()
     _, noted, _, _, cleared, *_ = world.decide().steps
     assert noted == do.NoteUnproven(frozenset({NEW, NEXT}))
     assert cleared == do.NoteUnproven(frozenset())
 
 
-def test_nobody_is_replaced_on_its_word() -> None:
-    """The only copy with the data is lost now: that is a person's matter."""
+def test_an_unproven_brick_is_no_source_for_a_replacement() -> None:
+    """The only copy with the data is now lost, which needs an operator."""
     world = failed_halfway()
     world.decide()
     lose_disk(world, 3)
@@ -138,7 +140,7 @@ def test_nobody_is_replaced_on_its_word() -> None:
 
 def test_nothing_that_could_cost_a_copy_is_done_beside_it() -> None:
     world = failed_halfway()
-    del world.places[4]  # its node cannot tell yet where the next would be
+    del world.places[4]  # its node has not yet reported a path for the next brick
     world.places[4] = "/data/brick-2"
     world.retemplate("new")
     decision = world.decide()
@@ -158,7 +160,7 @@ def test_one_whose_state_is_not_known_is_left_alone() -> None:
     assert not any(isinstance(s, do.ReplaceBrick) for s in planner.plan(unknown, Settings()).steps)
 
 
-def test_what_was_refused_does_not_cling_to_a_brick_that_is_added_later() -> None:
+def test_a_stale_unproven_note_does_not_apply_to_a_brick_added_later() -> None:
     world = formed(1, 2, 3, 4)
     world.notes = replace(world.notes, unproven=frozenset({brick(5), NEW}))
     world.add_nodes(5, 6)
@@ -190,8 +192,8 @@ def test_its_node_does_not_start_it_and_is_not_ready(unproven: bool) -> None:
     assert (planner.plan_own(down, Settings()).steps == ()) is unproven
 
 
-def test_a_brick_that_never_ran_accuses_nobody(tmp_path: Path) -> None:
-    """Else the only copy with the data would not be relied on, and the empty one never be replaced."""
+def test_a_brick_that_never_ran_has_no_pending_heals(tmp_path: Path) -> None:
+    """Otherwise the leader would distrust the only copy with the data, and never replace the empty one."""
     assert disk.pending_heals(str(tmp_path)) is None, "no brick"
     (tmp_path / ".glusterfs").mkdir()
     assert disk.pending_heals(str(tmp_path)) == 0
@@ -204,7 +206,7 @@ def test_a_brick_that_never_ran_accuses_nobody(tmp_path: Path) -> None:
 
 
 def test_a_new_brick_has_not_been_down_for_as_long_as_the_one_that_was_lost() -> None:
-    """Its node started glusterd anew in the middle of the command that put it in: that made it fail."""
+    """Regression: its node restarted glusterd during the replacement, which made the command fail."""
     memory, cluster = Memory(), seen("")
     lost = replace(cluster, own=replace(cluster.own, lost=frozenset({brick(NODE)})))
     first = memory.added_to(lost).own.unwell_since

@@ -1,4 +1,4 @@
-"""What the users of the volume are told: on claims by the leader, on pods by the holders."""
+"""Events for the users of the volume: the leader posts them on claims, and the holders on pods."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_a_set_is_full_when_no_disk_of_it_has_room() -> None:
 
 
 class Server(Api):
-    """Has PersistentVolumes, and keeps what is merged."""
+    """A fake API server that serves PersistentVolumes and records patches and Events."""
 
     def __init__(self, claims: int = 3, machines: int = 2) -> None:
         self.volumes = [volume("web", f"claim-{number}") for number in range(claims)]
@@ -92,7 +92,7 @@ class Server(Api):
 
 
 class Leader:
-    """One that looks every five seconds, with an outbox whose clock is its own."""
+    """A leader that observes every five seconds. Its outbox uses the same fake clock."""
 
     def __init__(self, server: Server, world: World) -> None:
         self.server, self.world, self.now = server, world, 0.0
@@ -133,7 +133,7 @@ def test_each_claim_is_told_once_of_a_change_that_lasts() -> None:
 def test_the_next_leader_repeats_nothing_and_leaves_nobody_out() -> None:
     server, world = Server(), formed(1, 2, 3, 4)
     world.down = {4}
-    Leader(server, world).leads(posts=False)  # it ends before the API has taken anything
+    Leader(server, world).leads(posts=False)  # it exits before it has posted any Event
     assert server.told == ""
     assert Leader(server, world).leads() == expected("StorageDegraded")
     assert Leader(server, world).leads() == []

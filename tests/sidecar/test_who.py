@@ -1,4 +1,4 @@
-"""Which pods are hurt by what."""
+"""`kubectl gluster who`: the pods that depend on a claim, a machine or a path."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ def test_a_path_and_a_machine_name_the_heals_that_affect_them() -> None:
 
 
 class Clients:
-    """Of two machines with pods, of which one has the volume mounted, and a third."""
+    """Fake client pods on three machines. Only the one on m2 has the volume mounted."""
 
     namespace = "default"
 
@@ -133,7 +133,7 @@ def test_a_client_that_has_the_volume_tells_where_a_file_is_in_its_turn() -> Non
         (replicated(0), {"m3"}, "no pod uses the volume"),
     ],
 )
-def test_why_nobody_tells_where_a_file_is(answer: str, machines: set[str], why: str) -> None:
+def test_a_failed_file_lookup_gives_the_reason(answer: str, machines: set[str], why: str) -> None:
     with pytest.raises(Unavailable, match=why):
         sets_with(Clients(answer), "data", "x", machines)  # type: ignore[arg-type]
 

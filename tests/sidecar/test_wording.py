@@ -32,7 +32,7 @@ def test_every_step_has_a_sentence_without_values_of_python(kind: type[Any]) -> 
     assert not set(said) & set("()[]{}='\"")
 
 
-def test_a_person_reads_nodes_and_paths() -> None:
+def test_events_name_nodes_and_paths() -> None:
     assert words(do.ProbePeer(host(3))) == "invites node 3 into the pool"
     assert words(do.ReplaceBrick("data", brick(2), f"{host(5)}:/data/brick-2")) == (
         "replaces brick /data/brick of node 2 by brick /data/brick-2 of node 5"

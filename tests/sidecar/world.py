@@ -1,7 +1,7 @@
-"""A storage cluster that obeys: what each action does to the pool when nothing goes wrong.
+"""An ideal storage cluster: what each action does to the pool when nothing goes wrong.
 
-Enough of glusterd to carry a plan to its end: peers, one volume, bricks, removal and rebalance.
-What it does not imitate: refusals, delays, data. It asserts what glusterd would refuse.
+It models enough of glusterd to complete a plan: peers, one volume, bricks, removal and rebalance. It does not
+model refusals, delays or data. An action that glusterd would refuse fails an assertion.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def host(node: int) -> str:
 
 
 def process(node: int) -> str:
-    """Of its brick, which nobody ever restarts here."""
+    """Returns the identity of the node's brick process, which never restarts here."""
     return f"7{node}.1"
 
 
@@ -63,16 +63,16 @@ class World:
     controllers: dict[int, Guarded] = field(default_factory=dict)
     claims: dict[int, Guarded] = field(default_factory=dict)
     left: dict[int, dict[str, tuple[int, tuple[str, ...]]] | None] = field(default_factory=dict)
-    """What walks found on the disks of nodes that leave, where it is not nothing."""
+    """By leaving node, what the walk of its disk found. The default is nothing."""
     plan: Plan | None = None
     notes: Notes = field(default_factory=Notes)
     peers: set[int] = field(default_factory=set)
-    """Nodes in the pool, the actor included, once anything was probed."""
+    """The nodes in the pool, including the leader. Empty before the first probe."""
     volume: Volume | None = None
     heals: int | None = 0
     """Entries on each brick that wait to be healed."""
     heals_on: dict[int, int] = field(default_factory=dict)
-    """The same by node, where it is another number."""
+    """Overrides `heals` by node."""
     clients: dict[str, dict[str, int]] | None = field(default_factory=dict)
     """As `Volume.clients`."""
     late_since: datetime | None = None
@@ -84,16 +84,16 @@ class World:
     lost: set[int] = field(default_factory=set)
     """Nodes whose bricks are not on their disks."""
     words: dict[int, int | None] = field(default_factory=dict)
-    """What nodes said last that others of their set lack."""
+    """By node, the last reported number of entries that other bricks of its set lack."""
     blames: dict[int, dict[str, Blame]] = field(default_factory=dict)
-    """What nodes reported last of the other bricks of their sets."""
+    """By node, its last report about the other bricks of its set."""
     overrides: dict[int, str] = field(default_factory=dict)
-    """What an operator wrote on their objects."""
+    """By node, the override annotation that an operator set."""
     caught_up: dict[int, str] = field(default_factory=dict)
-    """In which watch they said last that they have caught up, where it is not the actor's own."""
+    """By node, the watch in which it last reported being in sync. The default is the leader's watch."""
     places: dict[int, str] = field(default_factory=dict)
     found: dict[int, tuple[str, ...]] = field(default_factory=dict)
-    """Files that nodes find in bricks off which all is said to have moved."""
+    """By node, the files still in its brick after GlusterFS reported that all had moved."""
     earlier: dict[int, frozenset[str]] = field(default_factory=dict)
     used: dict[int, int] = field(default_factory=dict)
     free: dict[int, int] = field(default_factory=dict)
@@ -102,11 +102,11 @@ class World:
     template: str = ""
     encrypted: bool = False
     stages: dict[int, Stage | None] = field(default_factory=dict)
-    """Of encryption, where a node has another than all are told to take."""
+    """By node, its encryption stage if that differs from the stage in the leader's notes."""
     plain: dict[int, frozenset[str]] = field(default_factory=dict)
-    """By node, who is connected to it without encryption, and cannot do better."""
+    """By node, the addresses that connect without encryption and cannot encrypt."""
     plain_before: dict[int, frozenset[str]] = field(default_factory=dict)
-    """The same of who can, once the node's pod is replaced."""
+    """Like `plain`, for addresses that will encrypt once the node's pod is replaced."""
     now: datetime = START
     done: list[do.Step] = field(default_factory=list)
     tasks: int = 0
@@ -225,7 +225,7 @@ class World:
         return replace(cluster, pool=replace(cluster.pool or Pool("", {}, None), volume=unasked))
 
     def decide(self) -> planner.Decision:
-        """What the node that acts would do now, once it has written down what it saw."""
+        """Returns the leader's next decision, after it has recorded the bricks' health."""
         anyone = next(iter(self.pods))
         actor = self.cluster(anyone).server1
         assert actor is not None
@@ -238,7 +238,8 @@ class World:
         return decision
 
     def run(self, cycles: int = 60, *, cut_after: int | None = None) -> str:
-        """Cycles until nothing changes; the last rule. `cut_after`: steps carried out of each plan."""
+        """Cycles until nothing changes, and returns the last rule. `cut_after` limits the steps per
+        decision."""
         for _ in range(cycles):
             decision = self.decide()
             steps = [s for s in decision.steps if not isinstance(s, do.Wait)]
@@ -250,7 +251,7 @@ class World:
         raise AssertionError(f"did not come to rest; last: {decision}")
 
     def pass_time(self) -> bool:
-        """What glusterd's own daemons do meanwhile."""
+        """Completes any running rebalance or removal. Returns whether there was one."""
         moved = False
         if self.volume:
             for name in ("rebalance", "removal"):

@@ -1,4 +1,4 @@
-"""Who reaches whom in the modelled pool, and what is in its bricks."""
+"""The network of the modelled pool, and the contents of its bricks."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Bricks:
         return one.powered and other.powered and one.side == other.side
 
     def linked(self, one: Node, other: Node) -> bool:
-        """Their glusterd answer each other."""
+        """Whether the glusterd processes of both nodes reach each other."""
         return self.reaches(one, other) and one.glusterd and other.glusterd
 
     def connected(self, me: Node) -> Iterator[Node]:
@@ -49,11 +49,12 @@ class Bricks:
                 yield node
 
     def there(self, me: Node) -> set[int]:
-        """Numbers of those nodes; of one that was detached while it was away, and reaches nobody, its own."""
+        """Returns the numbers of the connected nodes. A stranded node reaches only itself."""
         return {me.number} if me.stranded else {node.number for node in self.connected(me)}
 
     def peers(self, me: Node) -> dict[str, Peer]:
-        """As its glusterd has them: rejected if their disk was lost, until they are let in."""
+        """Returns the peers as the node's glusterd sees them. A peer that lost its disk is rejected until it
+        rejoins."""
         there, found = self.there(me), {}
         for number in sorted(me.shared.peers - {me.number}):
             other = self.nodes.get(number)
@@ -74,7 +75,7 @@ class Bricks:
         return node.folders.get(brick.path) if node else None
 
     def believed(self, brick: Brick) -> set[int]:
-        """What the others of its set take it to have."""
+        """Returns the writes that the other bricks of the set believe this brick has."""
         node = self.nodes.get(node_of(brick))
         if node is None:
             return set()
@@ -82,13 +83,13 @@ class Bricks:
         return has | node.unmarked.get(brick.path, set())
 
     def unmark(self, new: str) -> None:
-        """Nobody has noted that the brick which was just made is empty."""
+        """Leaves a new brick unmarked: the other bricks do not know that it is empty."""
         home, one = self._set_of(new)
         brick = next(brick for brick in one if brick.id == new)
         self.nodes[node_of(brick)].unmarked[brick.path] = set(home)
 
     def _set_of(self, brick: str) -> tuple[set[int], tuple[Brick, ...]]:
-        """What belongs on its set, and the set."""
+        """Returns the writes that belong on the brick's set, and the set."""
         shared = self.main
         assert shared
         assert shared.volume
@@ -102,7 +103,7 @@ class Bricks:
         return [brick for brick in one if not self.is_arbiter(volume, brick)]
 
     def forget(self) -> None:
-        """What no copy has and was not acknowledged belongs nowhere any more."""
+        """Drops unacknowledged writes that no copy has."""
         shared = self.main
         if shared is not None and shared.volume is not None:
             for home, one in zip(shared.homes, shared.volume.sets, strict=True):

@@ -1,9 +1,8 @@
-"""The pool of `pool.py` in a Kubernetes: pods, documents and the lease, and the real sidecar's decisions.
+"""The pool of `pool.py` in a modelled Kubernetes (pods, documents, the lease), run by the real sidecar logic.
 
-What a node sees, says, remembers and does in one turn is the product's own: `planner`, `report`, `memory`,
-`own_node`, `evidence` and `documents.member` run unchanged. A sidecar may die between any two steps, hear
-late of what others wrote, or give up on a command that is then carried out, and something may happen to a
-machine between its look and its deed.
+Each cycle uses production code: `planner`, `report`, `memory`, `own_node`, `evidence` and `documents.member`
+run unchanged. A sidecar may die between any two steps, read stale objects, or time out on a command that
+still completes. A fault may hit a machine between an observation and the action based on it.
 """
 
 from __future__ import annotations
@@ -26,12 +25,12 @@ from tests.simulation.pool import Refused
 
 class SimulatedCluster(Looks):
     steps: int = 0
-    """How many were carried out."""
+    """The number of steps carried out."""
     _led: Cluster | None = None
-    """As the leader saw it last."""
+    """The leader's last observation."""
 
     def troubles(self) -> list[str]:
-        """What waits for an operator, in words."""
+        """Describes the problems that need an operator."""
         return trouble.troubles(self._led) if self._led else []
 
     def turn(self, number: int, happens: Callable[[], None] = lambda: None) -> bool:
@@ -44,17 +43,18 @@ class SimulatedCluster(Looks):
         cluster = self.look(replace(seen, holds_lease=self.lease == number))
         cluster = node.sidecar.memory.added_to(cluster)
         if number in self.documents and cluster.members.get(number) != self.documents[number].member():
-            return False  # its report would be written over what it has not seen
+            return False  # its report would overwrite a change that it has not seen
         self._report(node, cluster)
         happens()
         if not node.powered:
             return False
-        # As `Loop`: what it did for itself ends the cycle.
+        # As in `Loop`, a step on its own node ends the cycle.
         own, decision = planner.plan_own(cluster, self.settings), planner.plan(cluster, self.settings)
         return self._carry_out(node, own) or self._carry_out(node, decision)
 
     def _contend(self, seen: Cluster) -> None:
-        """Handed over at once to an older node that is fit; taken from one that does not renew it."""
+        """Hands the lease at once to an older eligible node, or takes it from a holder that does not renew
+        it."""
         number, server1 = seen.me, seen.server1
         holder = self.gluster.nodes.get(self.lease or 0)
         if self.lease == number and server1 != number:
@@ -98,7 +98,7 @@ class SimulatedCluster(Looks):
         for step in decision.steps:
             if isinstance(step, do.Wait):
                 continue
-            if self.chance() < 0.05:  # its process dies here, and another one begins
+            if self.chance() < 0.05:  # the sidecar crashes here and restarts
                 node.sidecar = Sidecar()
                 return True
             try:
@@ -167,7 +167,7 @@ class SimulatedCluster(Looks):
                 self.gluster.apply(node, step)
 
     def _let_in_halfway(self, new: Node) -> None:
-        """Some of those who knew it do not see its return to the end (seen on 11.1)."""
+        """Makes some peers of a rejoining node leave the handshake unfinished (seen on 11.1)."""
         for other in self.gluster.connected(new):
             if other is not new and self.whim() < 0.3:
                 other.halfway.add(new.number)

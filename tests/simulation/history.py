@@ -1,4 +1,4 @@
-"""A random life of a cluster, drawn from a seed."""
+"""A random history of a cluster, generated from a seed."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ class History:
         self.todo: list[Callable[[], None]] = []
         self.ask()
 
-    # -- the person
+    # -- the operator
 
     def ask(self) -> None:
-        """`pulumi up`: new members, then the plan, then the deletions; it may be interrupted between."""
+        """Queues a `pulumi up`: new members, the plan, the deletions. It may be interrupted between them."""
         wanted, spares, template = self.wanted, self.spares, self.template
         cluster = self.cluster
 
@@ -62,7 +62,7 @@ class History:
         self.ask()
 
     def decide(self) -> bool:
-        """Gives the commands that `trouble` names for a copy in doubt; False if it names none."""
+        """Runs the commands that `trouble` suggests for a copy in doubt. Returns False if there are none."""
         found = False
         for number, document in self.cluster.documents.items():
             for words in self.cluster.troubles():
@@ -73,9 +73,10 @@ class History:
         return found
 
     def _give_up_the_others(self, number: int) -> None:
-        """An operator is asked only if every other copy of the set has lost its disk, or is half made.
+        """Asserts that every other copy of the set has lost its disk or is unproven, and discards their
+        writes.
 
-        A half-made one may have taken writes while this one was away. The command says that it gives them up.
+        An unproven copy may have taken writes while this one was down. The command warns that they are lost.
         """
         gluster, unproven = self.gluster, self.cluster.notes.unproven
         volume = gluster.main.volume if gluster.main else None
@@ -85,14 +86,14 @@ class History:
                 assert brick.id in unproven, f"an operator is asked to give up {brick.id}"
                 gluster.acked -= data - gluster.copied(without=node_of(brick))
 
-    # -- what happens
+    # -- events and faults
 
     def some(self) -> Node | None:
         numbers = sorted(self.gluster.nodes)
         return self.gluster.nodes[self.random.choice(numbers)] if numbers else None
 
     def fault(self) -> None:
-        """One thing that happens to one machine, the network, or Kubernetes."""
+        """Injects one fault or recovery into a machine, the network, or Kubernetes."""
         node = self.some()
         if node is None:
             return
@@ -116,7 +117,7 @@ class History:
                 self.cluster.restart_pod(node.number)
             case "notice":
                 self.cluster.notice(node.number)
-            case "not ready":  # at one look: its next report says what is true
+            case "not ready":  # for one observation: its next report corrects it
                 self.cluster.pods[node.number] = replace(self.cluster.pods[node.number], ready=False)
             case "sidecar":
                 node.sidecar = Sidecar()
@@ -142,16 +143,16 @@ class History:
             self.gluster.follow_orders(node)
 
     def may_lose_disk(self, node: Node) -> bool:
-        """Blanks no disk before there is anything on it, and seldom one with the last copy of something."""
+        """Allows no disk loss before the volume has started, and rarely the loss of a write's last copy."""
         shared = self.gluster.main
         if shared is None or shared.volume is None or not shared.volume.started:
             return False
-        # Nothing is left to be shown once all bricks are gone.
+        # With all bricks gone, nothing would be left to check.
         if not any(
             b for b in shared.volume.bricks if node_of(b) != node.number and self.gluster.data(b) is not None
         ):
             return False
-        # With an arbiter that would be blamed for ever on a copy that nothing can heal: not imitated.
+        # Not modelled: an arbiter would forever blame a copy that nothing can heal.
         return not self.gluster.would_lose(node) or (
             not shared.volume.arbiter and self.random.random() < 0.05
         )
@@ -209,8 +210,8 @@ class History:
                 self.gluster.start(node)
 
     def breathe(self) -> None:
-        """For a while nothing breaks: the sidecars get on with what they were at, and the next fault meets
-        them in the middle of it."""
+        """Runs for a while without faults, so that the next fault hits the sidecars in the middle of their
+        work."""
         self.recover()
         for _ in range(self.random.randint(1, 8)):
             self.gluster.end()
@@ -219,7 +220,7 @@ class History:
             self.gluster.pass_time(self.random.choice((5, 61)))
 
     def everybody(self) -> None:
-        """Sidecars turn every five seconds: whatever stays for longer is seen."""
+        """Runs one cycle of each sidecar. They cycle every five seconds, so they see any longer state."""
         for number in sorted(self.gluster.nodes):
             self.turn(number)
 
@@ -243,8 +244,8 @@ class History:
             self.check("after an event")
 
     def settle(self, cycles: int = 400) -> None:
-        """No faults any more; all machines, networks and sidecars work until nothing moves, or until nothing
-        but refusals has come of it for longer than the longest pause between two tries."""
+        """Runs without faults until nothing changes, or until every step has been refused for longer than the
+        longest retry delay."""
         self.calm = True
         while self.todo:
             self.todo.pop(0)()

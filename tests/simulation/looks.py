@@ -1,4 +1,4 @@
-"""What a node's sidecar sees in one look."""
+"""Builds the observation of a node's sidecar."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from tests.simulation.pool import NAMESPACE, Node, Shared, node_of
 
 ABANDONED: Final = timedelta(seconds=evidence.ABANDONED_SECONDS)
 LATE: Final = timedelta(seconds=5)
-"""For so long a sidecar may not have heard of a change."""
+"""How stale a sidecar's view of Kubernetes may be."""
 
 
 class Looks(Objects):
     def look(self, cluster: Cluster) -> Cluster:
-        """All that a sidecar asks for, beside what it sees at a `glance`."""
+        """Adds everything else that a sidecar queries to the result of `glance`."""
         node = self.gluster.nodes[cluster.me]
         shared, volume = node.shared, node.volume
         cluster = replace(cluster, own=replace(cluster.own, blames=self._blames(node, cluster)))
@@ -41,7 +41,7 @@ class Looks(Objects):
         return replace(cluster, pool=replace(cluster.pool, volume=seen))
 
     def glance(self, number: int) -> Cluster:
-        """What a sidecar sees without a question to other nodes."""
+        """Returns what a sidecar observes without querying other nodes."""
         node, gluster, told = self.gluster.nodes[number], self.gluster, self._told(number)
         volume, running = node.volume, None
         mine, processes = node.own_bricks, dict[str, str]()
@@ -73,7 +73,7 @@ class Looks(Objects):
         )
 
     def _told(self, number: int) -> Told:
-        """What Kubernetes has told it: now and then only what it knew at its last look."""
+        """Returns the node's view of Kubernetes, which is sometimes that of its previous observation."""
         members = {n: d.member() for n, d in sorted(self.documents.items())}
         now = Told(self.gluster.now, tuple(self.pods.values()), members, self.plan, self.notes)
         last = self.told.get(number)
@@ -83,8 +83,8 @@ class Looks(Objects):
         return now
 
     def _blames(self, node: Node, cluster: Cluster) -> dict[str, Blame] | None:
-        """As the daemon reads it in the brick's index and the sidecar understands it. The daemon's last scan
-        may be older than what the sidecar knows of the others."""
+        """Returns the blames as the daemon reads them from the brick's index and the sidecar interprets them.
+        The daemon's last scan may be older than what the sidecar knows about the other bricks."""
         told, volume = None, node.volume
         if volume is not None and cluster.own.processes and self.gluster.main is node.shared:
             ((path, process),) = cluster.own.processes.items()
@@ -136,7 +136,7 @@ def _judged(task: Task | None, failures: int) -> Task | None:
 
 
 def _volfile(volume: Volume | None) -> str:
-    """What `evidence.clients` reads of a client's volume file."""
+    """Returns the parts of a client's volume file that `evidence.clients` reads."""
     return "".join(
         f"volume client-{number}\n option remote-host {brick.host}\n option remote-subvolume {brick.path}\n"
         "end-volume\n"

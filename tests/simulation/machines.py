@@ -13,7 +13,7 @@ class Machines(Traffic):
         node.powered = node.serves = False
 
     def start(self, node: Node) -> None:
-        """Power back, or a new pod: all processes are others."""
+        """Restarts all processes, as after a power cut or in a new pod."""
         node.powered, node.sidecar = True, Sidecar()
         node.serves, node.hung = False, Hung.NOTHING
         self.start_glusterd(node)
@@ -23,8 +23,8 @@ class Machines(Traffic):
         node.knew = node.volume.bricks if node.volume else ()
 
     def start_glusterd(self, node: Node) -> None:
-        """It learns the pool and starts its heal daemon and its brick; anew, if the volume is another than it
-        knew."""
+        """Starts glusterd, which learns the pool and starts its heal daemon and brick. It restarts a running
+        brick if the volume's bricks have changed."""
         node.ending, node.glusterd, node.heals, node.halfway = False, True, True, set()
         node.learned = node.learned or node.number in node.shared.peers
         changed = node.volume is not None and node.volume.bricks != node.knew
@@ -39,8 +39,8 @@ class Machines(Traffic):
             node.hung = Hung.NOTHING
 
     def follow_orders(self, node: Node) -> bool:
-        """The next that its daemon does, for a sidecar that asked for another glusterd or by itself; False if
-        nothing."""
+        """Runs the daemon's next step: kills a hung brick, stops glusterd on the sidecar's request, or starts
+        glusterd. Returns False if there is none."""
         if node.powered and node.serves and node.hung is Hung.BRICK:
             self.end_brick(node)
         elif node.powered and node.ending:
@@ -56,7 +56,7 @@ class Machines(Traffic):
         return self.acked & (self.copied() - self.copied(without=node.number))
 
     def lose_disk(self, node: Node) -> None:
-        """What had its last copy there belongs nowhere any more."""
+        """Wipes the node's disk and forgets the writes whose last copy was on it."""
         self.acked -= self.would_lose(node)
         node.believed, node.folders, node.serves = {**node.believed, **node.folders}, {}, False
         node.unmarked, node.dirty, node.removed = {}, {}, {}
@@ -71,7 +71,7 @@ class Machines(Traffic):
         return {path: (count, ("a",) * min(count, 1)) for path, count in found.items()}
 
     def pass_time(self, seconds: float) -> None:
-        """In which daemons do what they were asked for."""
+        """Advances the clock and lets the daemons finish their pending steps."""
         self.now += timedelta(seconds=seconds)
         for node in self.nodes.values():
             while self.follow_orders(node):

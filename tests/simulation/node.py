@@ -15,7 +15,7 @@ from gluster_sidecar.own_node import OwnNode
 
 NAMESPACE = "default"
 LOOKS_APART = timedelta(seconds=100)
-"""Looks of one sidecar at most, while nothing keeps it from them: time passes in larger steps here."""
+"""The longest normal interval between two observations of a sidecar. Time passes in larger steps here."""
 
 
 def host(node: int) -> str:
@@ -34,7 +34,7 @@ def _node_of(name: str) -> int:
 
 
 class Hung(StrEnum):
-    """What takes connections and does not answer."""
+    """The part of a node that accepts connections but does not answer."""
 
     NOTHING = ""
     BRICK = "brick"
@@ -43,7 +43,7 @@ class Hung(StrEnum):
 
 @dataclass(slots=True)
 class Sidecar:
-    """What one process of it remembers: the product's own."""
+    """The in-memory state of one sidecar process, held in the production classes."""
 
     memory: Memory = field(default_factory=lambda: Memory(LOOKS_APART))
     own_node: OwnNode = field(default_factory=lambda: OwnNode("/data"))
@@ -52,7 +52,7 @@ class Sidecar:
 
 @dataclass(eq=False)
 class Shared:
-    """What all glusterd of one pool keep in common; whoever was away learns it on return."""
+    """The state that all glusterd processes of a pool share. A node that was down learns it on return."""
 
     peers: set[int]
     volume: Volume | None = None
@@ -66,51 +66,51 @@ class Shared:
 class Node:
     number: int
     shared: Shared
-    """What its glusterd knows; a blank one is alone in a pool of its own."""
+    """The state of its glusterd. A blank node is alone in its own pool."""
     folders: dict[str, set[int]] = field(default_factory=dict)
-    """Its disk: bricks that were ever made on it."""
+    """Its disk: every brick ever created on it."""
     removed: dict[str, set[int]] = field(default_factory=dict)
-    """Those of them that left by a removal, and what had not been moved off them by then."""
+    """By removed brick: the writes that had not moved off it when the removal was committed."""
     believed: dict[str, set[int]] = field(default_factory=dict)
-    """What was on the disk that it lost: nobody accuses a brick of that until it has been replaced."""
+    """The contents of its lost disk. No brick blames the lost one for them until it is replaced."""
     unmarked: dict[str, set[int]] = field(default_factory=dict)
-    """Of a brick that was made by a command which failed halfway: what nobody knows that it lacks."""
+    """By brick whose creation failed halfway: the writes that it lacks without being blamed."""
     dirty: dict[str, dict[int, datetime]] = field(default_factory=dict)
-    """By brick: writes that were under way when their client died, and since when. Such an entry says that
-    something may be missing, and not where."""
+    """By brick: the writes that were in flight when their client died, with the time. A dirty entry means
+    that a write may be missing, but not from which copy."""
     powered: bool = True
     ending: bool = False
-    """Its sidecar asked for another glusterd, and the one of before still answers."""
+    """Its sidecar requested a restart of glusterd, and the old process still answers."""
     glusterd: bool = True
-    """It answers; the brick goes on without it."""
+    """Its glusterd answers. The brick keeps running without it."""
     halfway: set[int] = field(default_factory=set)
     """Peers that its glusterd does not accept before it restarts."""
     knew: tuple[Brick, ...] = ()
-    """The volume's bricks when its glusterd ended."""
+    """The volume's bricks when its glusterd stopped."""
     side: int = 0
-    """Of a partition: only nodes of the same side reach each other."""
+    """Its side of a network partition. Only nodes on the same side reach each other."""
     api: bool = True
     serves: bool = False
     """Its brick process runs."""
     hung: Hung = Hung.NOTHING
-    """Its clients wait for it, until its process is ended."""
+    """The part that hangs. Clients block until the brick process is killed."""
     heals: bool = True
     """Its heal daemon runs."""
     starts: int = 0
-    """Of its brick."""
+    """The number of times that its brick has started."""
     learned: bool = True
-    """glusterd was started since it was let into the pool again."""
+    """Its glusterd has restarted since the node rejoined the pool."""
     restarted: datetime | None = None
     sidecar: Sidecar = field(default_factory=Sidecar)
 
     @property
     def stranded(self) -> bool:
-        """Detached by force while it was away, and it does not know."""
+        """Whether the node was detached by force while unreachable, and does not know it."""
         return self.number not in self.shared.peers
 
     @property
     def place(self) -> str:
-        """As `disk.next_brick`."""
+        """The path of its next brick, as `disk.next_brick` chooses it."""
         taken = {b.path for b in self.own_bricks} | self.folders.keys()
         numbers = [int(name.removeprefix("/data/brick").lstrip("-") or 1) for name in taken]
         return f"/data/brick-{max(numbers) + 1}" if numbers else "/data/brick"

@@ -1,4 +1,4 @@
-"""What Kubernetes keeps of the modelled cluster, and what the stack does to it."""
+"""The Kubernetes objects of the modelled cluster, and the stack's changes to them."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ class Document:
     terminating: bool = False
     held: bool = True
     override: str = ""
-    """As an operator annotated it."""
+    """The override annotation that an operator set."""
     _parsed: tuple[object, Member] | None = None
 
     def member(self) -> Member:
-        """As a sidecar reads it. Read far more often than written, so it is parsed once for each change."""
+        """Returns the member as a sidecar reads it. Reads far outnumber writes, so the result is cached."""
         state = (dict(self.data), self.terminating, self.held, self.override)
         if self._parsed is None or self._parsed[0] != state:
             self._parsed = state, self._parse()
@@ -71,14 +71,14 @@ class Objects:
     def __init__(self, settings: Settings, chance: Callable[[], float], whim: Callable[[], float]) -> None:
         self.settings = settings
         self.chance = chance
-        """A number from 0 to 1; what is left to luck is drawn from it."""
+        """Returns a number from 0 to 1 that decides random faults."""
         self.whim = whim
-        """The same for what glusterd does by itself, also where no harm is done to it."""
+        """Like `chance`, for quirks of glusterd that occur even without faults."""
         self.gluster = GlusterPool()
         self.pods: dict[int, Pod] = {}
         self.documents: dict[int, Document] = {}
         self.guarded: dict[int, Guarded] = {}
-        """Controllers and claims: of a node both are alike here."""
+        """Controllers and claims. One value stands for both objects of a node."""
         self.template = ""
         self.plan: Plan | None = None
         self.notes = Notes()
@@ -88,7 +88,7 @@ class Objects:
         self.log: list[str] = []
 
     def add_node(self, number: int, *, spare: bool = False) -> None:
-        """RC, pod, disk and membership object, as `pulumi up` makes them."""
+        """Creates the controller, pod, disk and membership object, as `pulumi up` does."""
         if number not in self.gluster.nodes:
             self.gluster.add(number)
             self.guarded[number] = Guarded(template=self.template)
@@ -105,7 +105,7 @@ class Objects:
         )  # fmt: skip
 
     def retemplate(self, template: str) -> None:
-        """As `pulumi up`, which changes the controllers before the plan."""
+        """Changes the controllers' template, which `pulumi up` does before it changes the plan."""
         self.template = template
         self.guarded = {n: replace(found, template=template) for n, found in self.guarded.items()}
 
@@ -123,12 +123,13 @@ class Objects:
             self.gluster.start(node)
 
     def notice(self, number: int) -> None:
-        """Kubernetes learns that a machine is silent."""
+        """Marks the pod of an unreachable machine as not ready, as Kubernetes does."""
         if not self.gluster.nodes[number].powered or not self.gluster.nodes[number].api:
             self.pods[number] = replace(self.pods[number], ready=False)
 
     def let_go(self, number: int) -> None:
-        """The stack takes controller and disk of a node that is not wanted."""
+        """Removes a terminating member. If the plan does not name the node, the stack deletes its controller
+        and disk."""
         document = self.documents.get(number)
         if document is None or not document.terminating:
             return

@@ -1,23 +1,23 @@
-"""A pool of GlusterFS with data in it, and what each action of the planner really does to it.
+"""A model of a GlusterFS pool with data, and the effect of each planner action on it.
 
 Bricks hold sets of writes. A write goes to every brick of a set that its client reaches, and is acknowledged
-as AFR does: by a majority for three copies or more, by any brick that lacks nothing for two, and with an
-arbiter only beside a data brick that lacks nothing. Who has a write blames who lacks it; that is what
-`heal info` counts. If a client dies in the middle of a write, some bricks have it and some do not, and those
-that were asked know no more than that it was under way.
+as in AFR. Three or more copies need a majority, and two need any brick that is in sync. An arbiter counts
+only together with a data brick that is in sync. A brick that has a write blames the bricks that lack it,
+which is what `heal info` counts. If a client dies during a write, only some bricks have it, and the bricks
+involved know only that it was in flight.
 
-Nodes see peers of their own side only. Commands are refused where glusterd refuses them; some are carried out
-after the sidecar has given up. A node that lost its disk and is let in again may stay halfway in the pool of
-some others, who refuse changes with it until their glusterd is restarted; while it is away, bricks go on, and
-what is changed without it has its consequences. A brick, or its disk, may hang: it keeps its connections, and
-its clients wait for it until it is ended.
+Nodes see only the peers on their side of a partition. The model refuses the commands that glusterd refuses.
+Some commands complete after the sidecar has timed out. When a node rejoins after a disk loss, some peers may
+leave the handshake unfinished. They refuse changes that involve the node until their glusterd restarts.
+Bricks keep running while glusterd is down, and changes that it misses have side effects. A brick or its disk
+may hang: the brick keeps its connections, and its clients block until it is killed.
 
-`node`, `bricks`, `traffic` and `machines` hold the parts, each built on the one before; here are the commands
-of glusterd.
+`node`, `bricks`, `traffic` and `machines` are layers, each built on the one before. This module adds
+glusterd's commands.
 
-What it does not imitate: clients of two copies that are cut off with the smaller side (nothing but a third
-copy helps them); overwritten and deleted files; split-brain; writes that a power cut takes back because they
-were not synced (`tests/integration/test_power.py`); full disks.
+Not modelled: clients of two copies on the minority side of a partition (only a third copy helps them);
+overwritten and deleted files; split-brain; unsynced writes lost in a power cut
+(`tests/integration/test_power.py`); full disks.
 """
 
 from __future__ import annotations
@@ -52,12 +52,12 @@ class GlusterPool(Machines):
         self._slow: tuple[Node, do.Action] | None = None
 
     def begin(self, me: Node, step: do.Action) -> None:
-        """A command that takes longer than who gave it waits. Raises Refused where glusterd would refuse."""
+        """Starts a command that outlasts its caller's timeout. Raises Refused if another one is running."""
         _must(self._slow is None, BUSY)
         self._slow = me, step
 
     def end(self) -> None:
-        """What was begun is done, if that can still be done, and the glusterd that was asked lives."""
+        """Completes the slow command if it is still valid and the glusterd that received it runs."""
         if self._slow is not None:
             (me, step), self._slow = self._slow, None
             with suppress(Refused):
@@ -126,14 +126,14 @@ class GlusterPool(Machines):
                 stopped = replace(volume.rebalance, state=TaskState.STOPPED) if volume.rebalance else None
                 shared.volume = replace(volume, rebalance=stopped)
             case do.LaunchHeal():
-                pass  # the heal daemons of this model do not wait to be told
+                pass  # the modelled heal daemons need no trigger
             case do.StartRebalance():
                 _must(volume.removal is None and not spreads, "a task runs")
                 shared.volume = replace(volume, rebalance=self._task())
             case do.StartRemoval(_, leaving):
                 _must(volume.removal is None and not spreads, "a task runs")
                 _must(len(leaving) < len(volume.bricks), "nothing would be left")
-                # A volume has one task: the last one's end is forgotten.
+                # A volume has only one task, so the result of the previous one is lost.
                 shared.volume = replace(volume, removal=self._task(leaving), rebalance=None)
             case do.StopRemoval():
                 shared.volume = replace(volume, removal=None)
@@ -156,8 +156,8 @@ class GlusterPool(Machines):
         return Task(f"task-{self.tasks}", TaskState.RUNNING, bricks)
 
     def _finds_a_source(self, volume: Volume, new: Brick) -> bool:
-        """One whose glusterd is away is not found by a brick that is made in that moment: if it is the only
-        good one, the new one takes itself for good (seen on 11.1)."""
+        """Whether a new brick finds its heal source. It misses a source whose glusterd is down. If that is
+        the only good copy, the new brick considers itself in sync (seen on 11.1)."""
         home, one = self._set_of(new.id)
         up = [b for b in self.sources(volume, one) if b != new and self.up(b)]
         whole = [b for b in up if home <= (self.data(b) or set())]
@@ -187,11 +187,11 @@ class GlusterPool(Machines):
         other = self.nodes.get(node_of_host(name) or 0)
         _must(other is not None and self.linked(me, other), "it does not answer")
         assert other is not None
-        if other.stranded and other.shared is me.shared:  # it knows who calls, and learns what is new
+        if other.stranded and other.shared is me.shared:  # it knows the caller and gets the new state
             me.shared.peers.add(other.number)
             other.learned = True
             return
-        if me.number in other.shared.peers:  # a blank node that the pool knows asks to be let in again
+        if me.number in other.shared.peers:  # a blank node that the pool knows asks to rejoin
             if me.shared is not other.shared:
                 me.shared, me.learned = other.shared, False
             return
@@ -206,7 +206,7 @@ class GlusterPool(Machines):
         there = {node.number for node in self.connected(me)}
         volume = me.shared.volume
         _must(volume is None or all(b.host != name for b in volume.bricks), "it has a brick")
-        if me.stranded:  # it is by itself already, and only it does not know
+        if me.stranded:  # it is already detached, and does not know it
             me.shared = Shared({me.number})
             return
         _must(force or there | {number} == me.shared.peers, "another peer is not connected")

@@ -1,6 +1,6 @@
-"""Random histories: no acknowledged write is ever lost, and once all is well the plan holds.
+"""Random histories: no acknowledged write is lost, and the cluster converges once the faults stop.
 
-`SIMULATION_HISTORIES=5000 pytest tests/simulation` runs more of them; `SIMULATION_SEED` names the first.
+`SIMULATION_HISTORIES=5000 pytest tests/simulation` runs more of them; `SIMULATION_SEED` sets the first seed.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ BLOCKS = 8
 
 
 def converged(history: History) -> str:
-    """Why the plan does not hold; empty if it does."""
+    """Returns how the cluster differs from the plan, or "" if it matches."""
     cluster, shared = history.cluster, history.gluster.main
     if shared is None or shared.volume is None or not shared.volume.started:
         return "no started volume"
@@ -33,10 +33,10 @@ def converged(history: History) -> str:
 
 
 def hopeless(history: History) -> set[int]:
-    """Sets that have lost every disk with contents: nothing but their return helps. Where one copy is left,
-    an operator decides (`History.decide`).
+    """Returns the sets that have lost every data disk. Only the return of a disk helps them. If one copy is
+    left, an operator decides (`History.decide`).
 
-    Of three copies, one that is not known to have been put into the volume to the end is gone as well.
+    With three copies, an unproven brick (its replacement may not have finished) also counts as lost.
     """
     gluster, shared, found = history.gluster, history.gluster.main, set[int]()
     volume = shared.volume if shared else None
@@ -48,7 +48,7 @@ def hopeless(history: History) -> set[int]:
 
 
 def sick_sets(history: History) -> dict[int, str]:
-    """Why a set is not in sync."""
+    """Returns the sets that are not in sync, each with the reason."""
     gluster, shared, found = history.gluster, history.gluster.main, dict[int, str]()
     if shared is None or shared.volume is None:
         return {}
@@ -61,10 +61,10 @@ def sick_sets(history: History) -> dict[int, str]:
 
 
 def stuck(history: History) -> str:
-    """What does not hold though all machines work again; empty if nothing.
+    """Returns what is still wrong after all machines have recovered, or "" if nothing is.
 
-    A hopeless set excuses itself, and what concerns the volume as a whole: it neither grows nor shrinks, and
-    the roll does not end, before somebody has decided about that set.
+    A hopeless set is exempt, and so is convergence if there is one: the volume neither grows nor shrinks, and
+    the rollout does not finish, until an operator has dealt with that set.
     """
     lost = hopeless(history)
     if sick := {i: why for i, why in sick_sets(history).items() if i not in lost}:
@@ -73,7 +73,7 @@ def stuck(history: History) -> str:
 
 
 def play(seed: int) -> None:
-    """Raises AssertionError with the seed and the end of the story."""
+    """Runs one history. Raises AssertionError with the seed and the end of the log."""
     history = History(seed)
     try:
         history.run(80)

@@ -47,9 +47,9 @@ def _settled(count: int) -> Engine:
 
 
 def settled(count: int) -> Engine:
-    """A stack of so many nodes to which nothing has happened."""
+    """Returns a freshly deployed stack of `count` nodes."""
     known = _settled(count)
-    cloud = copy.copy(known.cloud)  # what its containers hold never changes
+    cloud = copy.copy(known.cloud)  # the items in its containers are immutable
     for one in fields(Cloud):
         if isinstance(value := getattr(cloud, one.name), dict | set | list):
             setattr(cloud, one.name, copy.copy(value))
@@ -57,7 +57,8 @@ def settled(count: int) -> Engine:
 
 
 def do(engine: Engine, operation: Operation, cut: int | None = None) -> str:
-    """Carries it out, or ends it at its `cut`th point; what became of it, "" if it came to its end."""
+    """Runs the operation, and interrupts it at its `cut`th point. Returns that point or the error, or "" if
+    it completed."""
     try:
         for number, point in enumerate(operation(engine)):
             if number == cut:
@@ -68,8 +69,8 @@ def do(engine: Engine, operation: Operation, cut: int | None = None) -> str:
 
 
 def finish(engine: Engine, program: Program, *, at_once: bool = False) -> None:
-    """One more plain `up`; where a killed one left objects of which it does not know, as the documents
-    say. `at_once`: before the sidecars have seen what came before it."""
+    """Runs one more plain `up` and checks the result. Handles untracked objects of a killed run as the
+    documentation describes. With `at_once`, it starts before the sidecars have seen the earlier changes."""
     engine.cloud.destroyed = False
     end = do(engine, up(program, refresh=True)) if at_once else "the sidecars come first"
     if end:
@@ -101,15 +102,15 @@ def finish(engine: Engine, program: Program, *, at_once: bool = False) -> None:
 
 
 def clear(engine: Engine, program: Program) -> None:
-    """What Pulumi does not know goes by hand, as docs/how-to/pulumi-killed.md says; what is needed is
-    refused."""
+    """Deletes untracked objects by hand, as docs/how-to/pulumi-killed.md describes. The guard refuses the
+    deletion of those that are needed."""
     for kind in reversed(CHAIN):
         for node in range(1, 7):
             key = (kind, node)
             if key in engine.state or program.wanted(key) is not None or engine.cloud.live(key) is None:
                 continue
             if kind == "disk" and engine.cloud.live(("claim", node)) is not None:
-                continue  # nobody takes a disk from a node that is there
+                continue  # an operator does not delete a disk whose claim exists
             try:
                 engine.cloud.delete_key(key)
             except Refused:
@@ -120,7 +121,7 @@ def clear(engine: Engine, program: Program) -> None:
 @pytest.mark.parametrize("count", [2, 4])
 @pytest.mark.parametrize("name", sorted(OPERATIONS))
 def test_an_operation_interrupted_at_every_point(count: int, name: str) -> None:
-    """Then the settings are kept or taken back, with sidecars that work meanwhile or learn of it late."""
+    """Afterwards the settings are kept or reverted. The sidecars either run in between or notice late."""
     seen = 0
     for cut in itertools.count():
         end = ""
@@ -130,7 +131,7 @@ def test_an_operation_interrupted_at_every_point(count: int, name: str) -> None:
             engine = settled(count)
             end = do(engine, OPERATIONS[name], cut)
             if name == "destroy" and (engine.cloud.controllers.keys() < set(Program(count).nodes)):
-                break  # what a destroy has taken is gone
+                break  # what a destroy has deleted cannot be restored
             if not late:
                 engine.cloud.sidecars()
             finish(engine, back, at_once=late)
@@ -141,7 +142,7 @@ def test_an_operation_interrupted_at_every_point(count: int, name: str) -> None:
 
 
 def edits(engine: Engine, chance: random.Random) -> dict[str, Callable[[], None]]:
-    """What people do beside Pulumi's own commands."""
+    """Returns manual changes that operators make outside `up` and `destroy`."""
     cloud, node = engine.cloud, chance.choice((1, 2, 3, 4))
     kind = chance.choice(("plan", "settled", "member", "controller", "claim"))
     key: Key = (kind, 0 if kind in ("plan", "settled") else node)

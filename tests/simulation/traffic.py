@@ -14,7 +14,7 @@ from tests.simulation.node import Shared, node_of
 
 class Traffic(Bricks):
     def busy_side(self) -> int:
-        """The side of most nodes, where the clients of two copies are."""
+        """Returns the partition side with the most nodes. With two copies, all clients are there."""
         sides = [node.side for node in self.nodes.values()]
         return max(sorted(set(sides)), key=sides.count, default=0)
 
@@ -25,7 +25,7 @@ class Traffic(Bricks):
         one, home = volume.sets[index], shared.homes[index]
         reached = [b for b in one if (n := self.up(b)) and n.side == side]
         if any(self.nodes[node_of(b)].hung for b in reached):
-            return []  # its client waits for that one
+            return []  # the client blocks on the hung brick
         whole = [b for b in self.sources(volume, reached) if home & self.acked <= self.believed(b)]
         majority = 2 * len(reached) > volume.replica
         if volume.replica == 2:
@@ -33,11 +33,11 @@ class Traffic(Bricks):
         return reached if majority and (whole or not volume.arbiter) else []
 
     def write(self, index: int, side: int, cut: Callable[[], float] | None = None) -> list[Brick]:
-        """The bricks that took it; none if it was not acknowledged.
+        """Sends one write. Returns the bricks that it was sent to, or none if the set accepts no writes.
 
-        `cut`: its client dies while it is under way. AFR marks an entry as dirty on all bricks that it
-        reaches, then changes it there, acknowledges that, marks who missed it, and takes the first mark back.
-        Where it ended is drawn: with each brick by itself, for they are asked at once.
+        With `cut`, the client dies during the write. AFR marks the entry dirty on all reachable bricks,
+        writes, acknowledges, blames the bricks that missed the write, and clears the dirty mark. `cut` draws
+        the progress of each brick separately, because the requests run in parallel.
         """
         shared = self.main
         if not shared or not shared.volume or not shared.volume.started:
@@ -76,11 +76,11 @@ class Traffic(Bricks):
         return not known & shared.homes[index] <= self.believed(other)
 
     def dirty(self, brick: Brick) -> dict[int, datetime]:
-        """As `Node.dirty`, of one brick."""
+        """Returns `Node.dirty` for one brick."""
         return self.nodes[node_of(brick)].dirty.get(brick.path, {})
 
     def marked(self, index: int, brick: Brick) -> set[int]:
-        """Entries of which `brick` knows that another of its set lacks them."""
+        """Returns the entries for which `brick` blames another brick of its set."""
         shared = self.main
         assert shared
         assert shared.volume
@@ -89,11 +89,11 @@ class Traffic(Bricks):
         return {w for w in mine if any(w not in other for other in others)}
 
     def pending(self, index: int, brick: Brick) -> int:
-        """What `heal info` counts: also what may be missing somewhere."""
+        """Returns the count of `heal info`, which includes dirty entries."""
         return len(self.marked(index, brick) | self.dirty(brick).keys())
 
     def heal(self, most: int) -> int:
-        """The self-heal daemons copy up to so many entries; how many they copied."""
+        """Lets the self-heal daemons copy up to `most` entries. Returns the number copied or cleaned."""
         shared, done = self.main, 0
         if not shared or not shared.volume:
             return 0
@@ -111,8 +111,8 @@ class Traffic(Bricks):
         return done
 
     def _clean(self, index: int, one: tuple[Brick, ...]) -> int:
-        """An entry is not dirty any more once two copies or more were compared, and those that were away are
-        blamed instead (`afr_selfheal_undo_pending`); how many entries are not."""
+        """Clears dirty marks once at least two copies have been compared. Unreachable copies are blamed
+        instead (`afr_selfheal_undo_pending`). Returns the number of marks cleared."""
         shared, done = self.main, 0
         assert shared
         for brick in one:
@@ -126,7 +126,7 @@ class Traffic(Bricks):
         return done
 
     def move(self, count: int) -> None:
-        """A removal or a rebalance that runs moves so many files."""
+        """Lets a running removal or rebalance move up to `count` files from each set."""
         shared = self.main
         volume = shared.volume if shared else None
         if shared is None or volume is None:
@@ -157,7 +157,7 @@ class Traffic(Bricks):
                 return
 
     def end_tasks(self) -> bool:
-        """glusterd's tasks come to their end; whether one did."""
+        """Completes a running removal or rebalance. Returns whether there was one."""
         shared = self.main
         volume = shared.volume if shared else None
         if shared is None or volume is None:

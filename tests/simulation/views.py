@@ -1,12 +1,12 @@
-"""Three views of one storage cluster: what Pulumi's state says, what the API says, what is in the volume.
+"""Three views of one storage cluster: Pulumi's state, the API's objects, and the volume.
 
-The sidecars' decisions are the product's own, over `tests.sidecar.world.World`; Pulumi is a model of the
-engine's order (a refresh, creations and updates, deletions of dependents first) and of what its provider
-keeps of an operation that is interrupted (lab/standins/README.md has the table). The law is checked after
-every single effect.
+The production planner makes the sidecars' decisions, over `tests.sidecar.world.World`. The Pulumi model
+covers the engine's order (refresh, creations and updates, deletions with dependents first) and what the
+provider records for an interrupted operation (lab/standins/README.md has the table). `Cloud.check` runs after
+every effect.
 
-What it does not imitate: faults of machines (`tests.simulation.history` has them), two engines at once, which
-Pulumi's lock forbids, and protected disks.
+Not modelled: machine faults (see `tests.simulation.history`), two concurrent engines, which Pulumi's lock
+forbids, and protected disks.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ from tests.sidecar.world import World
 
 STEADY: Final = planner.Decision("steady")
 Key = tuple[str, int]
-"""Kind of an object and its node; 0 for those of the cluster."""
+"""An object's kind and node. The node is 0 for cluster-wide objects."""
 CHAIN: Final = ("disk", "volume", "claim", "controller", "member")
-"""Of a node, each after what it depends on."""
+"""The kinds of a node's objects, in dependency order."""
 
 
 class Refused(Exception):
@@ -36,7 +36,7 @@ class Refused(Exception):
 
 
 class Hangs(Exception):
-    """Waits for what will not come while nothing changes: a person ends it by Ctrl-C."""
+    """The operation would wait forever, so an operator stops it with Ctrl-C."""
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,7 @@ class Program:
 
     @property
     def keys(self) -> list[Key]:
-        """In the order of creation."""
+        """The declared resources, in order of creation."""
         return [*((kind, node) for kind in CHAIN for node in self.nodes), ("plan", 0), ("settled", 0)]
 
 
@@ -78,10 +78,11 @@ class Cloud(World):
     settled: dict[str, str] | None = None
     """Data of the settled object; None if there is none."""
     destroyed: bool = False
-    """A destroy of the whole stack was asked for: from then on data may go."""
+    """A destroy of the whole stack was requested. From then on, data may be deleted."""
 
     def check(self) -> None:
-        """The law. Raises AssertionError."""
+        """Raises AssertionError if the disk of a brick in the volume is gone, unless a destroy was
+        requested."""
         if self.destroyed:
             return
         for brick in self.volume.bricks if self.volume else ():
@@ -90,7 +91,7 @@ class Cloud(World):
             )
 
     def live(self, key: Key) -> str | None:
-        """What a read of the object finds, as a program's inputs; None if it is not there."""
+        """Returns the live object in the form of a program's inputs, or None if it does not exist."""
         kind, node = key
         there: dict[str, str | None] = {
             "disk": "" if node in self.disks else None,
@@ -169,7 +170,7 @@ class Cloud(World):
         self.down = self.away = absent
 
     def sidecars(self, ended: Callable[[], bool] = lambda: False) -> None:
-        """Cycles of all sidecars until nothing changes, or it has `ended` after one of them."""
+        """Runs sidecar cycles until nothing changes or `ended` returns True."""
         for _ in range(200):
             if ended():
                 return
@@ -203,7 +204,7 @@ class Cloud(World):
         return bool(steps) or before != self.settled
 
     def reached(self, key: Key) -> bool:
-        """Whether what `up` waits for, once it has written the object, holds."""
+        """Whether the object meets the condition that `up` waits for after writing it."""
         kind, node = key
         if kind == "controller":
             return node in self.pods
@@ -220,15 +221,15 @@ class Engine:
     cloud: Cloud
     state: dict[Key, str] = field(default_factory=dict)
     upserts: bool = False
-    """PULUMI_K8S_UPSERT_EXISTING_OBJECTS, as docs/how-to/pulumi-killed.md says for an object that a killed
-    Pulumi made."""
+    """PULUMI_K8S_UPSERT_EXISTING_OBJECTS, which docs/how-to/pulumi-killed.md recommends for objects that a
+    killed Pulumi created."""
 
     def up(self, program: Program, *, refresh: bool) -> Iterator[str]:
-        """Of an update whose wait is interrupted the old inputs are kept, of a creation the new ones.
-        Raises Refused and Hangs."""
+        """Runs `pulumi up`. If a wait is interrupted, the state keeps the old inputs of an update and the new
+        inputs of a creation. Raises Refused and Hangs."""
         if refresh:
             self.refresh()
-        # At once what does not depend on each other: a member waits for nodes that are created beside it.
+        # Independent resources run in parallel: a member waits for the nodes that are created with it.
         for _, keys in itertools.groupby(program.keys, key=lambda key: key[0]):
             changes = {
                 key: program.wanted(key) or "" for key in keys if self.state.get(key) != program.wanted(key)
@@ -270,7 +271,7 @@ class Engine:
         if key[0] == "settled" and self.cloud.settled is not None:
             self.cloud.settled["asked"] = wanted
         yield f"waiting for {key}"
-        # Whoever waits goes on as soon as it holds: what the sidecars would do next is not done yet.
+        # Pulumi continues as soon as the condition holds, before the sidecars take their next step.
         self.cloud.sidecars(lambda: self.cloud.reached(key))
         if not self.cloud.reached(key):
             raise Hangs(f"{key}: {self.cloud.settled}")
@@ -279,7 +280,7 @@ class Engine:
         return self.cloud.live(key) is None
 
     def _delete(self, keys: list[Key]) -> Iterator[str]:
-        """Level by level, as the engine does: of all nodes the members, then the controllers..."""
+        """Deletes level by level, as the engine does: all members, then all controllers, and so on."""
         for kind in ("settled", "plan", *reversed(CHAIN)):
             for key in [key for key in keys if key[0] == kind]:
                 yield f"before the deletion of {key}"

@@ -1,4 +1,4 @@
-"""Two storage clusters to look at, and ways to look at them."""
+"""Two example storage clusters, and helpers to inspect them."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ ODD: dict[str, Any] = {
     "monitoring": "prometheus-operator",
     "monitoring_labels": {"release": "metrics"},
 }
-"""No value is a default, so that whatever ignores its setting shows."""
+"""No value is a default, so the tests notice code that ignores a setting."""
 
 
 def template(recording: Recording, node: int) -> Mapping[str, Any]:

@@ -17,7 +17,7 @@ def pod(
     ready: bool = False,
     unscheduled: str = "",
 ) -> Object:
-    """One that `owner` controls, on `machine` unless the scheduler says why not."""
+    """Returns a pod that `owner` controls. It runs on `machine` unless `unscheduled` gives a reason."""
     name = f"{owner}-x7k2p"
     conditions: list[Object] = [{"type": "Ready", "status": str(ready)}]
     scheduled: Object = {"type": "PodScheduled", "status": "True"}
@@ -65,7 +65,7 @@ RUNS: Object = {"running": {"startedAt": "2026-01-01T00:00:00Z"}}
 
 
 def event(about: Mapping[str, Any], reason: str, message: str, minute: int = 0) -> Object:
-    """A warning. `about`: an object, or the reference to one."""
+    """Returns a Warning Event. `about` is an object or a reference to one."""
     meta = about.get("metadata", about)
     reference = {key: meta[key] for key in ("kind", "name", "uid") if key in meta}
     return {

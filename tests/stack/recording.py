@@ -1,7 +1,7 @@
-"""Runs the stack against Pulumi's mocks and keeps every request whole.
+"""Runs the stack against Pulumi's mocks and records every request in full.
 
-What Pulumi is asked for is asserted on afterwards, outside of any `apply`: an assertion inside one
-may never run, and the test would pass.
+Tests check the requests afterwards, outside of any `apply`: an assertion inside one may never run, and the
+test would pass.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ with warnings.catch_warnings():
     warnings.simplefilter("ignore", DeprecationWarning)
     _ = gcp.compute.Disk  # the package is lazy: this is what loads it
 
-# As Pulumi does it for programs: asyncio has a traceback for each Output that nobody reads any more.
+# Silence asyncio, as Pulumi does for programs: it logs a traceback for each unread Output.
 logging.getLogger("asyncio").setLevel(logging.CRITICAL)
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -75,7 +75,7 @@ OF_THE_CLUSTER = (
 
 @dataclass(frozen=True)
 class Request:
-    """One resource as Pulumi's engine was asked for it."""
+    """The request to Pulumi's engine for one resource."""
 
     urn: str
     type: str
@@ -90,7 +90,7 @@ class Request:
 
     @cached_property
     def whole(self) -> Mapping[str, Any]:
-        """Everything that could make the engine do something else, comparable."""
+        """Every field that affects the engine, normalized for comparison."""
         found: dict[str, Any] = MessageToDict(self.raw)
         found["dependencies"] = sorted(found.get("dependencies", ()))
         for noise in ("sourcePosition", "stackTrace", "transforms"):
@@ -106,11 +106,11 @@ class Recording:
     """By URN."""
     warnings: tuple[str, ...]
     outputs: Mapping[str, Any]
-    """Of the stack."""
+    """The stack's outputs."""
     refusal: str = ""
-    """What the program said when it gave up."""
+    """The error message if the program aborted."""
     news: tuple[str, ...] = ()
-    """What it logged that is no warning."""
+    """The messages that the program logged at info level."""
 
     def of(self, kind: str) -> list[Request]:
         return [request for request in self.requests.values() if request.type == kind]
@@ -125,7 +125,7 @@ class Recording:
         return found
 
     def before(self, urn: str) -> set[str]:
-        """All that Pulumi makes before `urn`, and deletes after it."""
+        """Returns all resources that Pulumi creates before `urn` and deletes after it."""
         found: set[str] = set()
         ahead = [urn]
         while ahead:
@@ -143,11 +143,11 @@ ANSWERS: Mapping[str, Mapping[str, Any]] = {
     "gcp:serviceaccount/account:Account": {"email": "machines@gluster-lab.iam.gserviceaccount.com"},
     "gcp:artifactregistry/repository:Repository": {"name": "gluster"},
 }
-"""Outputs that are no inputs, by type."""
+"""The outputs that providers compute, by resource type."""
 
 
 class _World(mocks.Mocks):
-    """A world that grants everything, with the outputs that the programs read."""
+    """Mocks that accept every resource and return the outputs that the programs read."""
 
     def new_resource(self, args: mocks.MockResourceArgs) -> tuple[str | None, dict[str, Any]]:
         return f"{args.name}-id", {**args.inputs, **ANSWERS.get(args.typ, {})}
@@ -193,7 +193,7 @@ def arguments(**values: Any) -> GlusterClusterArgs:
 def run(
     program: Callable[[], object], config: Mapping[str, str] | None = None, *, preview: bool = False
 ) -> Recording:
-    """What `program` asks of Pulumi. `config` holds whole keys and texts, as the engine gives them."""
+    """Records the requests of `program`. `config` has qualified keys and strings, as from the engine."""
     monitor, engine = _Monitor(), _Engine()
     outputs: dict[str, Any] = {}
     with _event_loops():
@@ -212,7 +212,7 @@ def run(
 
 @contextmanager
 def _event_loops() -> Iterator[None]:
-    """Loops for this thread and those that answer requests: Pulumi would make its own and leave them open."""
+    """Provides event loops for this thread and the request handlers. Pulumi would leave its own open."""
     loops = [asyncio.new_event_loop()]
 
     def equip() -> None:
@@ -232,7 +232,7 @@ def _event_loops() -> Iterator[None]:
 
 
 def _end(loop: asyncio.AbstractEventLoop) -> None:
-    """A program that gives up leaves tasks behind, of which Python would warn in a later test."""
+    """Cancels the tasks of an aborted program, which Python would otherwise warn about in a later test."""
     tasks = asyncio.all_tasks(loop)
     for task in tasks:
         task.cancel()
@@ -254,7 +254,7 @@ def _run_to_its_end(program: Callable[[], object], outputs: dict[str, Any]) -> N
 
 
 def record(**values: Any) -> Recording:
-    """The component as a program declares it that passes a provider. Fails if it refuses."""
+    """Records the component with an explicit provider. Fails if it rejects the arguments."""
 
     def program() -> None:
         provider = kubernetes_provider("kubernetes")
@@ -267,7 +267,7 @@ def record(**values: Any) -> Recording:
 
 
 def record_main(config: Mapping[str, str], *, preview: bool = False) -> Recording:
-    """The whole of `__main__.py`, with whole keys and texts as the engine gives them."""
+    """Records all of `__main__.py`. `config` has qualified keys and strings, as from the engine."""
 
     def program() -> None:
         handler = signal.getsignal(signal.SIGINT)
@@ -280,7 +280,7 @@ def record_main(config: Mapping[str, str], *, preview: bool = False) -> Recordin
 
 
 def settings(**config: Any) -> dict[str, str]:
-    """Whole keys and texts of these settings of ours, and what must always be set."""
+    """Returns these settings and the required ones, as qualified keys and strings."""
     texts = {"gcp:project": PROJECT, "gcp:zone": ZONE}
     for key, value in config.items():
         texts[f"gluster-stack:{key}"] = value if isinstance(value, str) else json.dumps(value)

@@ -1,4 +1,4 @@
-"""Settings that let in more, or fewer, than their user expects."""
+"""Settings that admit more clients, or fewer, than the user expects."""
 
 from __future__ import annotations
 

@@ -66,7 +66,7 @@ def test_nothing_rolls_the_holder_of_the_mounts(odd: Recording) -> None:
 
 
 def test_a_clients_key_is_in_memory(odd: Recording) -> None:
-    """Also where connections are plain: such a pod stays when that changes."""
+    """This holds without encryption too, because the holder's pod is not replaced when that is enabled."""
     (container,) = pod_of(holder := odd.one(DAEMON_SET, HOLDER))["containers"]
     mount = next(m for m in container["volumeMounts"] if m["mountPath"] == contract.ENCRYPTION_FOLDER)
     volume = next(v for v in pod_of(holder)["volumes"] if v["name"] == mount["name"])
@@ -99,7 +99,7 @@ def test_both_are_on_every_machine_whatever_its_taints(odd: Recording) -> None:
         assert unwanted == {"type": ["virtual-kubelet"], "eks.amazonaws.com/compute-type": ["fargate"]}
 
 
-def test_the_two_meet_in_one_folder(odd: Recording) -> None:
+def test_holder_and_plugin_share_one_folder(odd: Recording) -> None:
     (holder,) = pod_of(odd.one(DAEMON_SET, HOLDER))["containers"]
     (plugin,) = pod_of(odd.one(DAEMON_SET, PLUGIN))["containers"]
     whole = holder["volumeMounts"][0]["mountPath"]
@@ -113,7 +113,7 @@ def test_the_two_meet_in_one_folder(odd: Recording) -> None:
         assert paths == {name: mounts[name] for name in paths}
 
 
-def test_the_holder_may_look_and_no_more(odd: Recording) -> None:
+def test_the_holders_role_is_read_only(odd: Recording) -> None:
     role = odd.one(ROLE, "gluster-client")
     assert [
         (rule["apiGroups"][0], rule["resources"][0], tuple(rule["verbs"])) for rule in role.object["rules"]
@@ -236,14 +236,14 @@ def test_a_claim_may_be_for_reading() -> None:
         ({"mount_options": ["fast"]}, "fast is not known"),
     ],
 )
-def test_a_claim_that_cannot_be_is_refused_before_anything(values: dict[str, Any], words: str) -> None:
+def test_an_invalid_claim_is_refused_before_it_is_declared(values: dict[str, Any], words: str) -> None:
     recording = claim(**values)
     assert words in recording.refusal
     assert "\n" not in recording.refusal
     assert not recording.of(VOLUME)
 
 
-def test_a_late_name_that_cannot_be_is_refused_once_it_is_known() -> None:
+def test_an_invalid_output_name_is_refused_once_it_is_known() -> None:
     def program() -> None:
         GlusterClaim("a", GlusterClaimArgs(namespace=pulumi.Output.from_input("Team")))
 

@@ -133,7 +133,7 @@ def test_the_sidecars_see_the_machines_only_where_these_alone_may_connect(
     assert not [role for role in odd.of(CLUSTER_ROLE) if role.name.endswith("-machines")]
 
 
-def test_a_spare_is_said_to_be_one(odd: Recording) -> None:
+def test_a_spare_is_marked_as_a_spare(odd: Recording) -> None:
     spare, last = odd.one(MAP, "gluster-member-4").object, odd.one(MAP, "gluster-member-3").object
     assert spare["data"] == {"node": "4", "spare": "true"}
     assert last["data"] == {"node": "3"}
@@ -274,7 +274,7 @@ def test_the_sample_app_is_left_out_unless_it_is_asked_for(four: Recording) -> N
 
 
 def test_the_status_page_can_read_and_nothing_else() -> None:
-    """No Service leads to it: only who may forward ports in the namespace reaches it."""
+    """No Service selects the page. Only users who may forward ports in the namespace can reach it."""
     found = record(status_page=True)
     pod = found.one(DEPLOYMENT, "gluster-page").object["spec"]["template"]["spec"]
     assert pod["serviceAccountName"] == "gluster-page"
@@ -353,7 +353,7 @@ def test_a_namespace_of_its_own_takes_privileged_pods_and_goes_last(four: Record
 
 
 def test_the_sidecars_change_only_objects_with_the_label_of_their_cluster(odd: Recording) -> None:
-    """tests/e2e/test_neighbours.py has the API server refuse the others."""
+    """tests/e2e/test_neighbours.py checks that the API server denies changes to other objects."""
     policy = odd.one(GUARD_POLICY, "gluster-reach")
     (who,) = policy.object["spec"]["matchConditions"]
     assert who["expression"].endswith("'system:serviceaccount:storage:gluster-sidecar'")

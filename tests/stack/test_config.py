@@ -1,4 +1,4 @@
-"""Settings: declared, read, checked, and refused in words that help."""
+"""How settings are declared, read, validated, and rejected with helpful messages."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ def test_zones_make_the_one_zone_needless() -> None:
 
 
 @pytest.mark.parametrize("profile", PROFILES)
-def test_a_persons_options_win_over_the_profiles(profile: str) -> None:
+def test_user_options_override_the_profile(profile: str) -> None:
     args = load(settings(profile=profile)).cluster
     assert args.options() == PROFILES[profile]
     key = next(iter(args.options()), "network.ping-timeout")
@@ -120,7 +120,7 @@ def test_a_persons_options_win_over_the_profiles(profile: str) -> None:
 
 
 def test_the_shipped_stack_is_right_and_holds_nothing_of_ours() -> None:
-    # As it is shipped, that is committed: Pulumi writes a salt into the working copy at the first `up`.
+    # Read the committed file, because the first `up` writes a salt into the working copy.
     show = subprocess.run(["git", "show", "HEAD:Pulumi.dev.yaml"], cwd=ROOT, capture_output=True, text=True)
     shipped = yaml.safe_load(show.stdout or (ROOT / "Pulumi.dev.yaml").read_text())
     assert set(shipped) == {"config"}, "an encryption salt or a secret would be ours, not the reader's"
@@ -411,12 +411,12 @@ RIGHT: dict[str, list[Any]] = {
     "glusterdLimits": [{}, {"cpu": "3000m"}],
     "sidecarLimits": [{}, {"memory": 64_000_000_000}],
 }
-"""The ends of what is allowed."""
+"""Valid boundary values."""
 
 
 @effort(max_examples=30)
 @given(st.fixed_dictionaries({}, optional={key: st.sampled_from(right) for key, right in RIGHT.items()}))
-def test_what_is_taken_for_right_can_be_declared(config: dict[str, Any]) -> None:
+def test_all_valid_settings_can_be_declared(config: dict[str, Any]) -> None:
     recording = record_main(settings(**config))
     assert not recording.refusal, recording.refusal
     assert len(recording.of(CLUSTER)) == 1

@@ -1,4 +1,4 @@
-"""What a preview tells of the data that a growth or shrink moves."""
+"""What a preview reports about the data that a growth or shrink moves."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def item(kind: Kind, data: dict[Any, str]) -> Object:
 
 
 def maps(*sets: Sequence[int], used: int = 30, free: int = 70, spares: Sequence[int] = ()) -> list[Object]:
-    """Of a cluster with these replica sets, on disks with so many GiB."""
+    """Returns the ConfigMaps of a cluster with these replica sets. `used` and `free` are GiB per disk."""
     holders = [node for one in sets for node in one]
     bricks = [
         contract.format_brick(number, f"{contract.host_name(node, 'storage')}:/data/brick", True)
@@ -82,7 +82,7 @@ def test_a_spare_that_took_the_place_of_a_node_leaves_with_its_set() -> None:
 
 @pytest.mark.parametrize("count", [2, 4])
 def test_nothing_is_said_where_nothing_moves(count: int) -> None:
-    """Neither of a cluster that stays as it is nor of one that is not there yet."""
+    """Covers an unchanged cluster and one that does not exist yet."""
     assert of(maps((1, 2), (3, 4)) if count == 4 else [], count) is None
 
 
@@ -101,7 +101,7 @@ def test_what_the_sidecars_do_not_report_is_not_known() -> None:
 
 
 def said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, *, preview: bool = True) -> list[str]:
-    """By the whole program, beside what it says always; warnings marked."""
+    """Returns the program's messages, without the usual replication warning. Warnings get a prefix."""
     kubectl(tmp_path, script)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     found = record_main(settings(nodeCount=4, replication=2), preview=preview)

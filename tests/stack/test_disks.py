@@ -1,4 +1,5 @@
-"""The two ways to the nodes' disks. What Google's declare is in test_node.py."""
+"""The two sources of disks: a StorageClass and Google. test_node.py covers the resources of Google's
+disks."""
 
 from __future__ import annotations
 
@@ -91,7 +92,7 @@ def test_zones_are_where_the_pods_run() -> None:
 
 
 def test_pods_keep_to_machines_that_can_run_the_image() -> None:
-    """Without a word of the user's those of Google's way stay as they were: GKE has taints for the others."""
+    """On Google's disks, pods get no node affinity by default: GKE taints the unsuitable machines."""
     ways: tuple[dict[str, Any], ...] = (LOCAL, {})
     for words in ways:
         recording = record(**words, architectures=("arm64",), image_pull_secrets=("mine",), sample_app=True)
@@ -106,7 +107,7 @@ def test_pods_keep_to_machines_that_can_run_the_image() -> None:
     assert not [v for v in container(plain, "sidecar")["env"] if v["name"].endswith(("DOMAIN", "FOLDER"))]
 
 
-def test_a_cluster_keeps_the_way_to_its_disks() -> None:
+def test_the_source_of_the_disks_cannot_change() -> None:
     google, local, other = (
         kept(arguments()),
         arguments(**LOCAL),
@@ -128,7 +129,7 @@ def test_a_cluster_keeps_the_way_to_its_disks() -> None:
 
 
 def test_googles_package_is_imported_for_its_disks_alone() -> None:
-    """It takes a second, and who is not at Google need not have it."""
+    """The import takes a second, and users outside Google Cloud need not install the package."""
     program = """if True:
         import sys
         import gluster_stack, gluster_stack.config, gluster_stack.checks as checks

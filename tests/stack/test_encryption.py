@@ -14,7 +14,7 @@ def encrypted() -> Recording:
 
 
 def rights(recording: Recording, role: str) -> dict[str, list[str]]:
-    """By verb, the Secrets that whoever has the role may use so."""
+    """Returns the Secrets that the role may access, by verb."""
     rules = recording.manifest(ROLE, role)["rules"]
     assert all(rule["resources"] == ["secrets"] for rule in rules)
     return {verb: rule["resourceNames"] for rule in rules for verb in rule["verbs"]}

@@ -21,7 +21,7 @@ def of_sets(sets: int, replication: int, protect: bool = True) -> Recording:
 
 
 def changed(before: Recording, after: Recording) -> set[str]:
-    """What is in both and not asked for in the very same words."""
+    """Returns the URNs that are in both recordings and whose requests differ."""
     both = before.requests.keys() & after.requests.keys()
     return {urn for urn in both if before.requests[urn].whole != after.requests[urn].whole}
 
@@ -56,7 +56,7 @@ def test_growth_only_adds_and_updates_the_plan(one: int, other: int, replication
 
 
 def plan_and_settled(found: Recording) -> set[str]:
-    """What is wanted, and where `up` waits for it."""
+    """Returns the URNs of the plan and of the ConfigMap that `up` waits on."""
     return {found.one(MAP, name).urn for name in ("gluster-plan", "gluster-settled")}
 
 

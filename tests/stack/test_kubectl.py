@@ -1,4 +1,4 @@
-"""Whatever `kubectl` does, what reads by it gets objects or one line that says why not."""
+"""Whatever `kubectl` does, the caller gets either objects or a one-line error."""
 
 from __future__ import annotations
 

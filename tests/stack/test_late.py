@@ -1,4 +1,4 @@
-"""Arguments that are Outputs: known when another resource is, or not yet in a preview."""
+"""Arguments that are Outputs: they depend on another resource, and may be unknown in a preview."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ GIVEN = {**ODD, "project": "gluster-lab"}
 
 
 def unknown(_: object) -> pulumi.Output[Any]:
-    """As in the preview of an `up` that makes the resource."""
+    """Returns an unknown Output, as in the preview of an `up` that creates the resource."""
     none: asyncio.Future[Any] = asyncio.Future()
     none.set_result(None)
     no: asyncio.Future[bool] = asyncio.Future()
@@ -28,14 +28,14 @@ def unknown(_: object) -> pulumi.Output[Any]:
 
 
 def late(value: Any, output: Callable[[Any], pulumi.Output[Any]]) -> Any:
-    """The value with Outputs where an argument takes them."""
+    """Wraps the value, or each of its items, in an Output."""
     if isinstance(value, Mapping):
         return {key: output(item) for key, item in value.items()}
     return [output(item) for item in value] if isinstance(value, tuple) else output(value)
 
 
 def declared(output: Callable[[Any], pulumi.Output[Any]], **values: Any) -> Recording:
-    """As `record` does it, with Outputs of those `values` that may be some."""
+    """Like `record`, but passes an Output for each of the `values` that accepts one."""
 
     def program() -> None:
         given = {key: late(value, output) if key in LATE else value for key, value in values.items()}
@@ -45,7 +45,7 @@ def declared(output: Callable[[Any], pulumi.Output[Any]], **values: Any) -> Reco
     return run(program, preview=output is unknown)
 
 
-def test_a_late_value_asks_for_the_very_same() -> None:
+def test_outputs_produce_the_same_requests_as_plain_values() -> None:
     assert GIVEN.keys() >= LATE, "of each field that may be late"
     plain, recording = record(**GIVEN), declared(pulumi.Output.from_input, **GIVEN)
     assert not recording.refusal

@@ -82,7 +82,7 @@ def test_the_next_full_number_is_full_and_the_smallest(count: int, replication: 
     assert full - replication < max(count, 1)
 
 
-def test_two_namespaces_share_no_name_that_belongs_to_none() -> None:
+def test_cluster_scoped_names_differ_between_namespaces() -> None:
     one, other = layout.Node(1, "a"), layout.Node(1, "b")
     assert one.persistent_volume != other.persistent_volume
     assert layout.storage_class("a") != layout.storage_class("b")

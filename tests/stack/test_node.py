@@ -1,4 +1,4 @@
-"""A node and what it is made of, by what Pulumi is asked for."""
+"""A node and its resources, checked through the requests to Pulumi."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def test_disks_are_as_asked_for(odd: Recording) -> None:
 
 @pytest.mark.parametrize("protect", [False, True])
 def test_protection_is_of_whole_nodes_and_of_what_a_destroy_begins_with(protect: bool) -> None:
-    """Of a node everything: whatever of it Pulumi would come to first, it is refused."""
+    """Protection covers the whole node, so Pulumi fails on whichever resource it deletes first."""
     recording = record(node_count=4, protect_disks=protect, snapshot_hours=6)
     of_nodes = {r.urn for r in recording.requests.values() if NODE in r.urn and r.type != ATTACHMENT}
     assert len(of_nodes) > 4 * 6
@@ -164,13 +164,13 @@ def test_a_schedule_is_in_hours_and_none_by_default(four: Recording, odd: Record
 
 
 def test_nothing_that_replaces_a_disk_reaches_it(odd: Recording) -> None:
-    """Names from the schema of Google's provider: what is given here and forces a new disk is ignored."""
+    """Every declared field that forces a new disk, by the schema of Google's provider, is ignored."""
     for request in odd.of(DISK):
         ignored = set(request.raw.ignoreChanges)
         assert request.object.keys() - {"labels"} <= ignored
         replacing = {name for name, field in DISK_SCHEMA.fields.items() if field.replaces}
         assert replacing & request.object.keys() <= ignored
-        # A disk restored by hand says of what it was made.
+        # A disk that was restored by hand records its source.
         assert {"image", "snapshot", "sourceDisk", "sourceInstantSnapshot"} <= replacing & ignored
 
 
@@ -186,7 +186,7 @@ def test_everything_waits_for_the_foundation(odd: Recording) -> None:
 
 
 @pytest.mark.parametrize("name", sorted(KEPT.keys() - {"storage_class"}))
-def test_what_a_cluster_was_made_with_is_named_when_it_changes(name: str) -> None:
+def test_a_changed_immutable_setting_is_reported(name: str) -> None:
     first = arguments(**{**ODD, name: getattr(arguments(), name)} if name != "project" else ODD)
     other = arguments(**{**ODD, "project": "another-project"} if name == "project" else ODD)
     before = {**kept(first), "zones": kept(other)["zones"]} if name != "zones" else kept(first)
@@ -195,12 +195,12 @@ def test_what_a_cluster_was_made_with_is_named_when_it_changes(name: str) -> Non
     assert problem.value == getattr(other, name)
     assert changed(kept(other), other) == []
     without = {key: value for key, value in before.items() if key != name}
-    # An earlier release did not write it down.
+    # An earlier release did not record this setting.
     assert [p.field for p in changed(without, other)] == ([name] if name in EARLIER else [])
 
 
 def test_an_image_of_the_first_release_knows_every_variable_that_the_defaults_give() -> None:
-    """It refuses to start with one that it does not know, and the stack may be upgraded before the image."""
+    """The image does not start with an unknown variable, and the stack may be upgraded before the image."""
     known = "ARBITER BRICK_NAME CLUSTER_NAME CLUSTER_PORT K8SNAMESPACE POD_LABELS REPLICATION SLEEP_SECONDS"
     known += " UNHEALTHY_SECONDS VOLUME_NAME"
     given = {str(item.name).removeprefix("GLUSTER_SIDECAR_") for item in environment(arguments().settings())}
@@ -363,7 +363,7 @@ def test_the_sidecar_cannot_write_to_the_disk_and_has_next_to_no_powers(four: Re
 
 
 def test_glusterd_can_reach_fuse_and_the_sidecar_next_to_nothing(four: Recording) -> None:
-    """A lost brick could not be replaced: "Fuse unavailable"."""
+    """Without FUSE, replacing a lost brick failed with "Fuse unavailable"."""
     assert container(four, contract.DATA_CONTAINER)["securityContext"] == {"privileged": True}
     assert "privileged" not in container(four, contract.SIDECAR_CONTAINER)["securityContext"]
 

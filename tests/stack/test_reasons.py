@@ -1,4 +1,4 @@
-"""Each reason for which a pod is not ready, in words that name it and, where there is one, the way out."""
+"""The message for each reason that a pod is not ready, including the fix where there is one."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PULL = f'failed to pull and unpack image "{IMAGE}": dial tcp: lookup example.inv
     "state",
     [
         waits("ErrImagePull", PULL),
-        waits("ImagePullBackOff", f'Back-off pulling image "{IMAGE}"'),  # before 1.32 it said no more
+        waits("ImagePullBackOff", f'Back-off pulling image "{IMAGE}"'),  # the whole message before 1.32
     ],
 )
 def test_a_wrong_image(state: Object) -> None:

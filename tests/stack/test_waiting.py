@@ -1,4 +1,4 @@
-"""What an `up` that waits is told, and when; that nothing of it can hinder the `up`."""
+"""What a waiting `up` reports, and when. The reporting must never hinder the `up`."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ BAD = pod("gluster-1", container(waits("ErrImagePull", "not found")))
 def looks(
     pods: Sequence[Object], seconds: float, passed: Sequence[str] = (), events: Sequence[Object] = ()
 ) -> list[Message]:
-    """All that is said within that time."""
+    """Returns all messages reported within `seconds`."""
     core = "/api/v1/namespaces/storage"
 
     def read(path: str, _: Mapping[str, str]) -> Sequence[Object]:
@@ -60,7 +60,7 @@ def test_a_reason_that_lasts_is_said_once_within_a_minute() -> None:
 
 
 def test_a_pod_that_runs_is_no_reason_to_warn() -> None:
-    """It may heal, as after each roll."""
+    """The pod may be healing, as after each roll."""
     one = pod("gluster-1", container(RUNS))
     failed = event(one, "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503")
     (said,) = looks([one, *ready("gluster-2", *DRIVER)], 50, events=[failed])
@@ -68,7 +68,7 @@ def test_a_pod_that_runs_is_no_reason_to_warn() -> None:
     assert said.text.startswith("gluster-1: its pod runs and is not ready: Readiness probe failed")
 
 
-def test_it_is_an_error_just_before_pulumi_gives_the_node_up() -> None:
+def test_an_error_is_logged_just_before_pulumi_times_out() -> None:
     pods = [BAD, *ready("gluster-2", *DRIVER)]
     warning, error = looks(pods, 2 * LAST_SECONDS)
     assert error.log == pulumi.log.error
@@ -134,7 +134,7 @@ def test_what_cannot_be_read_is_said_once_and_is_no_failure(answer: Unreadable |
     assert (said.log, said.subject) == (pulumi.log.info, "")
 
 
-def test_it_is_said_by_pulumis_log_while_the_program_waits(
+def test_the_reason_is_logged_while_the_program_waits(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "pods.json").write_text(json.dumps({"items": [BAD]}))
@@ -159,7 +159,7 @@ def test_it_is_said_by_pulumis_log_while_the_program_waits(
 
 
 def test_a_program_that_is_soon_over_asks_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """As under Pulumi's mocks."""
+    """Programs under Pulumi's mocks finish that quickly."""
     kubectl(tmp_path, "exit 1")
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     assert record_main(settings()).refusal == ""

@@ -27,7 +27,7 @@ class Programs:
 
 @pytest.fixture(scope="session")
 def programs() -> Programs:
-    """As given by LAB_TEST_KUBE, LAB_TEST_PULUMI and LAB_TEST_LANGUAGE_EXEC, else the lab's own."""
+    """The programs from LAB_TEST_KUBE, LAB_TEST_PULUMI and LAB_TEST_LANGUAGE_EXEC, or else the lab's own."""
     kube, pulumi = os.environ.get("LAB_TEST_KUBE"), os.environ.get("LAB_TEST_PULUMI")
     etcd = shutil.which("etcd")
     if kube and pulumi and etcd:
@@ -47,12 +47,12 @@ def installed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> t
     bin_.mkdir()
     (bin_ / "pulumi").symlink_to(programs.pulumi)
     install(home, bin_, ROOT / ".venv/bin/python", programs.language_exec)
-    # A file where Pulumi wants a folder: it then keeps no log of each run, a third of what it computes.
+    # A file in place of this folder disables Pulumi's per-run logs, which cost a third of its CPU time.
     (home / "logs").touch()
     return home, bin_
 
 
-@pytest.fixture(scope="package")  # an idle one takes a tenth of a core from the tests that follow
+@pytest.fixture(scope="package")  # an idle control plane would cost later tests a tenth of a core
 def plane(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
     name = f"glst-{secrets.token_hex(3)}"
     made = ControlPlane(programs.kube, programs.etcd, tmp_path_factory.mktemp("plane"), name)
@@ -65,7 +65,7 @@ def plane(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Itera
 
 @pytest.fixture(scope="session")
 def offline(installed: tuple[Path, Path], tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Bench]:
-    """Makes stacks without a cluster; the argument is more of their environment."""
+    """A factory for stacks without a cluster. Its arguments are extra environment variables."""
     number = itertools.count()
 
     def make(**variables: str) -> Bench:
@@ -77,5 +77,5 @@ def offline(installed: tuple[Path, Path], tmp_path_factory: pytest.TempPathFacto
 
 @pytest.fixture
 def bench(plane: ControlPlane, installed: tuple[Path, Path], tmp_path: Path) -> Bench:
-    """A stack of the test's own, on the API server that all share."""
+    """A separate stack for each test, on the shared API server."""
     return Bench(tmp_path / "stack", *installed, plane)

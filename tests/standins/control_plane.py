@@ -1,4 +1,4 @@
-"""A real API server without machines, in a network namespace of its own: what the providers talk to."""
+"""A real API server for the providers, without nodes, in its own network namespace."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from lab.waiting import looks
 
 HOST = "127.0.0.1"
 AGENT = "agent"
-"""The field manager of what a sidecar would write."""
+"""The field manager for writes that simulate a sidecar."""
 
 
 PATIENCE: Final = 900.0
-"""Seconds. What takes longer hangs, also on a machine that has more to do than it can."""
+"""The timeout in seconds. Anything slower has hung, even on an overloaded machine."""
 
 
 def output_of(process: subprocess.Popen[str]) -> str:
-    """What it printed, once it has ended."""
+    """Waits for the process to exit and returns its output."""
     return process.communicate(timeout=PATIENCE)[0]
 
 
@@ -55,7 +55,7 @@ class ControlPlane:
 
     @property
     def memory(self) -> Path:
-        """etcd syncs every write: on a disk each would take milliseconds."""
+        """etcd's data folder, in memory because etcd syncs every write, which takes milliseconds on disk."""
         return Path("/dev/shm") / self.namespace
 
     def inside(self, *argv: str) -> list[str]:
@@ -93,14 +93,14 @@ class ControlPlane:
             *(f"--client-ca-file={self.folder}/ca.crt", "--service-account-issuer=https://lab.invalid"),
             f"--service-account-key-file={self.folder}/accounts.key",
             f"--service-account-signing-key-file={self.folder}/accounts.key",
-            # It adds an endpoint for itself, which must not be the loopback.
+            # The API server would add an endpoint for itself, which must not be a loopback address.
             *("--endpoint-reconciler-type=none", "--profiling=false", "--allow-privileged=true"),
         )
         wait_for("the API server is ready", self._ready)
 
     @contextmanager
     def api_away(self) -> Iterator[None]:
-        """The API server's machine has crashed, for a while; what etcd was told stays."""
+        """Kills the API server for the duration of the context. The data in etcd survives."""
         assert self._api
         self._running.remove(self._api)
         self._api.kill()
@@ -143,7 +143,7 @@ class ControlPlane:
         return done.stdout
 
     def get(self, kind: str, name: str) -> dict[str, Any] | None:
-        """None where it does not exist."""
+        """Returns the object, or None if it does not exist."""
         found = self.kubectl("get", kind, name, "-o", "json", "--ignore-not-found", "--show-managed-fields")
         parsed: dict[str, Any] | None = json.loads(found) if found else None
         return parsed
@@ -154,5 +154,5 @@ class ControlPlane:
         self.kubectl("patch", kind, name, "--type=merge", manager_option, "-p", json.dumps(body))
 
     def lift(self, kind: str, name: str) -> None:
-        """Takes off an object's finalizers."""
+        """Removes an object's finalizers."""
         self.patch(kind, name, {"metadata": {"finalizers": None}})

@@ -37,5 +37,5 @@ def stack(name: str, number: str, **metadata: Any) -> dict[str, Any]:
 
 
 def has(plane: ControlPlane, name: str, number: str) -> Callable[[], bool]:
-    """Whether the API has the map as it was sent, so that pulumi can only wait."""
+    """Returns a check that the ConfigMap has reached the API, after which pulumi is only waiting."""
     return lambda: (plane.get("configmap", name) or {"data": {}})["data"].get("n") == number

@@ -1,6 +1,6 @@
-"""An API server of one ConfigMap that falls silent on demand, to be interrupted in the midst of a request.
+"""A fake API server with one ConfigMap that hangs on demand, so tests can interrupt a request in flight.
 
-The real one cannot be held at a certain request.
+The real API server cannot be paused at a specific request.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ class Silent:
     def __init__(self) -> None:
         self.object: dict[str, Any] | None = None
         self.silent_on = ""
-        """A method that gets no answer, once it has done its work."""
+        """The HTTP method whose requests take effect but get no response."""
         self.asked, self.over = threading.Event(), threading.Event()
 
     def answer(self, method: str, path: str, body: dict[str, Any]) -> tuple[int, dict[str, Any]]:
@@ -50,7 +50,7 @@ class Silent:
 
 @contextmanager
 def silent(file: Path) -> Iterator[Silent]:
-    """`file` becomes its kubeconfig."""
+    """Runs the server and writes its kubeconfig to `file`."""
     api = Silent()
 
     class Handler(BaseHTTPRequestHandler):
@@ -62,7 +62,7 @@ def silent(file: Path) -> Iterator[Silent]:
             self.send_response(status)
             self.send_header("Content-Length", str(len(data)))
             self.end_headers()
-            # Who has given the request up is gone.
+            # A client that abandoned the request has disconnected.
             with suppress(BrokenPipeError):
                 self.wfile.write(data)
 

@@ -1,4 +1,4 @@
-"""How programs and plugins end when the engine is interrupted or killed, and what a torn state file needs."""
+"""Tests how programs and plugins exit after an interrupted or killed engine, and recovery from torn state."""
 
 from __future__ import annotations
 
@@ -68,8 +68,8 @@ def all_ended(bench: Bench) -> None:
             os.kill(number, signal.SIGKILL)
 
 
-def test_a_torn_attributes_file_and_the_way_out(bench: Bench, plane: ControlPlane) -> None:
-    """kill -9 can leave it empty: it is written before the state, which is then the last but one."""
+def test_recovery_from_a_torn_attributes_file(bench: Bench, plane: ControlPlane) -> None:
+    """kill -9 can leave the file empty. It is written before the state, which is then one version behind."""
     old = stack("torn", "1")
     bench.up(old).ok()
     bench.declare(stack("torn", "2", **NEVER))

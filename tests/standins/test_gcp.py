@@ -1,4 +1,4 @@
-"""Disks on the gcp stand-in: what is refused, what grows in place, what replaces, who has it."""
+"""Tests disks on the gcp stand-in: validation, growth in place, replacement and attachment."""
 
 from __future__ import annotations
 
@@ -102,7 +102,9 @@ def test_a_disk_in_use_is_deleted_once_its_machine_lets_go(tmp_path: Path) -> No
     assert not disks.exists(D1)
 
 
-def test_a_disk_that_nobody_lets_go_is_taken_away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_disk_that_stays_attached_is_detached_by_force(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("lab.standins.pulumi_gcp.disks.DETACH_SECONDS", 0.3)
     disks = Disks(tmp_path)
     disks.create(D1, 10, {})

@@ -1,4 +1,4 @@
-"""Real plugins before stand-ins, and stand-ins that are never taken for real."""
+"""Real plugins take precedence over stand-ins, and stand-ins are never mistaken for real ones."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ def test_a_language_host_beside_pulumi_or_on_the_path_is_used(tmp_path: Path) ->
         install(tmp_path / "home", tmp_path / "bin", PYTHON, None)
 
 
-def test_a_real_google_on_the_path_is_refused(tmp_path: Path) -> None:
+def test_a_real_gcp_provider_on_the_path_is_refused(tmp_path: Path) -> None:
     executable(tmp_path / "bin/pulumi-resource-gcp")
     with pytest.raises(LabError, match="off the PATH"):
         do(tmp_path)

@@ -1,6 +1,6 @@
-"""What the engine keeps of an operation that Ctrl-C, a timeout or kill -9 ended while it waited.
+"""Tests the state that the engine saves when Ctrl-C, a timeout or kill -9 ends a waiting operation.
 
-The sources of what is expected are in the table of lab/standins/README.md.
+The table in lab/standins/README.md lists the sources for the expected behaviour.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def terminating(plane: ControlPlane, name: str) -> Callable[[], bool]:
 
 
 def numbers(resource: dict[str, Any]) -> tuple[str, str]:
-    """As the engine has it, and as the provider has it."""
+    """Returns `data.n` from the engine's inputs and from the provider's inputs."""
     return resource["inputs"]["data"]["n"], resource["outputs"]["__inputs"]["data"]["n"]
 
 
@@ -74,7 +74,7 @@ def test_an_interrupted_update_keeps_the_old_state_though_the_api_has_the_new(
     assert pending == []
     assert has(plane, "updated", "2")()
 
-    # Nothing tells the next `up` with the old settings of the difference; only a refresh sees it.
+    # The next `up` with the old settings sees no difference; only a refresh detects it.
     bench.up(old).ok()
     assert has(plane, "updated", "2")()
     bench.up(old, "--refresh").ok()
@@ -143,7 +143,7 @@ def test_a_killed_engine_keeps_the_old_state_and_a_pending_operation(
 
 
 def test_interrupted_requests_are_not_waited_for(offline: Callable[..., Bench], tmp_path: Path) -> None:
-    """A read keeps the old state; a create whose answer is lost keeps nothing, though the API has it."""
+    """A read keeps the old state. A create whose response is lost saves nothing, though the object exists."""
     file = tmp_path / "kubeconfig"
     with silent(file) as api:
         bench = offline(KUBECONFIG=str(file))

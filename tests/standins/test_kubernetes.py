@@ -44,7 +44,7 @@ def volume(name: str, **spec: Any) -> dict[str, Any]:
 
 
 def objects(changed: bool) -> dict[str, Any]:
-    """Of each kind one with a change that replaces it, or that does not."""
+    """Returns objects of each kind. With `changed`, some need a replacement and others an update."""
     n = "2" if changed else "1"
     group = "rbac.authorization.k8s.io"
     port = [{"port": 80 if not changed else 81}]
@@ -97,7 +97,7 @@ def objects(changed: bool) -> dict[str, Any]:
         ),
         "secret": {**obj("core.v1.Secret", "secret"), "secret": ["string_data"]}
         | {"arguments": {"metadata": {"name": "secret"}, "stringData": {"word": "xyzzy"}}},
-        # Known only once the other is there.
+        # Its data is unknown until `auto` exists.
         "later": {**obj("core.v1.ConfigMap", "later"), "from": {"data": ["auto", "metadata"]}},
     }
 
@@ -112,14 +112,14 @@ def test_kinds_what_replaces_them_and_what_stays_secret(bench: Bench, plane: Con
     assert "xyzzy" not in json.dumps(bench.state())
     assert "eHl6enk=" not in json.dumps(bench.state())
     changed = objects(changed=True)
-    # `later` as well: what is not known yet counts as changed, and a map's data replaces it
+    # `later` is replaced too: an unknown value counts as changed, and changed data replaces a ConfigMap
     # (convertPatchToDiff in the real provider's provider.go).
     replaced = ("map", "auto", "named", "binding", "class", "volume", "later")
     assert bench.plan(changed) == {
         **{name: ["replace"] for name in replaced},
         **{name: ["update"] for name in ("noted", "headless", "rc", "daemons")},
     }
-    # Names that are given are freed first, or the API would refuse the second object.
+    # Explicitly named objects are deleted first, or the API would reject their replacements.
     bench.up(changed).ok()
     plane.kubectl("delete", "configmap", "noted")
     bench.run("refresh").ok()
@@ -129,8 +129,8 @@ def test_kinds_what_replaces_them_and_what_stays_secret(bench: Bench, plane: Con
     assert left == ""
 
 
-def test_words_for_the_person(bench: Bench, plane: ControlPlane) -> None:
-    """Deprecated kinds, names that are taken, waits that make no sense, kinds that wait for pods."""
+def test_error_and_warning_messages(bench: Bench, plane: ControlPlane) -> None:
+    """Checks the messages for deprecated kinds, name conflicts, invalid waits and missing pods."""
     plane.kubectl("create", "configmap", "taken")
     metadata = {"annotations": {"pulumi.com/waitFor": ".data.x=1"}}
     bench.declare({"a": obj("core.v1.ConfigMap", "a", data={}, metadata=metadata)})

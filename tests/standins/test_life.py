@@ -1,4 +1,4 @@
-"""The life of objects on the kubernetes stand-in: first up, no change, drift, growth, refusal, end."""
+"""The object lifecycle on the kubernetes stand-in: creation, no change, drift, growth, conflict, deletion."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def test_waits_for_what_another_writes_and_sees_no_drift_in_it(bench: Bench, pla
 
 
 UNTOLD = 600
-"""Seconds that a create may take where a resource says nothing."""
+"""The default create timeout, in seconds."""
 
 
 def test_a_wait_that_timed_out_is_taken_up_by_the_next_up(bench: Bench, plane: ControlPlane) -> None:
@@ -116,8 +116,8 @@ def test_a_wait_that_timed_out_is_taken_up_by_the_next_up(bench: Bench, plane: C
     bench.destroy().ok()
 
 
-def test_an_end_that_a_finalizer_holds_up(bench: Bench, plane: ControlPlane) -> None:
-    """Time out, Ctrl-C, and on as soon as the finalizer is lifted; what it depends on goes last."""
+def test_a_finalizer_blocks_deletion(bench: Bench, plane: ControlPlane) -> None:
+    """Deletion times out, is interrupted, then succeeds without the finalizer. Dependencies go last."""
     held = {"finalizers": ["gluster-stack.dev/drain"]}
     wanted = {
         "k": MUTABLE,
@@ -147,7 +147,7 @@ def test_an_end_that_a_finalizer_holds_up(bench: Bench, plane: ControlPlane) -> 
 
 
 def interrupted(bench: Bench, plane: ControlPlane, *argv: str) -> float:
-    """Seconds from Ctrl-C, pressed while `held` is terminating, to the end of pulumi."""
+    """Sends Ctrl-C while `held` is terminating, and returns the seconds until pulumi exits."""
 
     def terminating() -> bool:
         live = plane.get("configmap", "held")

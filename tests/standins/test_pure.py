@@ -19,7 +19,7 @@ Object = dict[str, Any]
 
 
 class Nothing:
-    """Neighbours that are not there."""
+    """A `Neighbours` stub that needs no cluster."""
 
     def binding_mode(self, storage_class: str) -> str:
         return "WaitForFirstConsumer" if storage_class == "late" else ""
@@ -118,7 +118,7 @@ def test_differences() -> None:
     assert found(old, new, "data.a", "data.b") == {"data.c": "ADD"}
     assert found(old, new, "data") == {}
     assert found(config_map(data={"a": "1"}), config_map(data={"a": UNKNOWN})) == {"data.a": "UPDATE"}
-    # A number in a text is a text, except where the API keeps quantities.
+    # Numeric strings compare as strings, except in quantity fields.
     assert found(config_map(data={"a": "1"}), config_map(data={"a": "1.0"})) == {"data.a": "UPDATE"}
     spec = {"resources": {"limits": {"cpu": "500m", "memory": "1Gi"}}}
     same = {"resources": {"limits": {"cpu": 0.5, "memory": "1024Mi"}}}
@@ -205,7 +205,7 @@ def test_an_update_takes_over_what_was_created_and_what_kubectl_wrote() -> None:
     assert fields.taken_over(managed(*after), "pulumi-kubernetes-1") is None
 
 
-def test_ignored_fields_are_another_s_or_stay_as_they_are() -> None:
+def test_ignored_fields_are_omitted_or_keep_their_live_value() -> None:
     inputs = {"spec": {"capacity": "mine", "other": 1}, "data": {"x": "0"}}
     ignored: list[Path] = [("spec", "capacity"), ("data", "x")]
     theirs = managed(
@@ -215,7 +215,7 @@ def test_ignored_fields_are_another_s_or_stay_as_they_are() -> None:
     assert fields.send(inputs, theirs, ignored, "me") == {"spec": {"other": 1}, "data": {"x": "1"}}
 
 
-def test_names_that_are_made_up() -> None:
+def test_generated_names() -> None:
     new = named({"metadata": {"labels": {}}}, {}, "web", b"seed")
     name = new["metadata"]["name"]
     assert name.startswith("web-")

@@ -1,4 +1,4 @@
-"""Pulumi projects of tests: resources as data, run by the real engine on the stand-ins."""
+"""Pulumi projects for tests. Resources are declared as data, and the real engine runs on the stand-ins."""
 
 from __future__ import annotations
 
@@ -118,7 +118,7 @@ class Bench:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            # As under a shell: a group of its own, which gets the person's Ctrl-C.
+            # As in a shell, pulumi gets its own process group, which receives the user's Ctrl-C.
             start_new_session=True,
         )
 
@@ -138,7 +138,7 @@ class Bench:
         return Done(process.returncode, text)
 
     def processes(self) -> dict[int, str]:
-        """Pulumi's of this stack and all that it started: their command lines by number."""
+        """Maps pids to command lines for this stack's pulumi and all processes that it started."""
         mark, found = f"PULUMI_BACKEND_URL=file://{self.folder}/state\0".encode(), {}
         for folder in Path("/proc").glob("[0-9]*"):
             with suppress(OSError):
@@ -171,7 +171,7 @@ class Bench:
         return steps
 
     def exported(self) -> tuple[dict[str, dict[str, Any]], list[str]]:
-        """Of `pulumi stack export`: the resources by name, and the kinds of the pending operations."""
+        """Returns the resources by name and the types of pending operations, from `pulumi stack export`."""
         deployment = json.loads(self.run("stack", "export").ok().text)["deployment"]
         resources = {item["urn"].rpartition("::")[2]: item for item in deployment.get("resources") or []}
         return resources, [item["type"] for item in deployment.get("pending_operations") or []]
