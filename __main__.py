@@ -1,11 +1,11 @@
-"""The Pulumi program: reads the configuration, declares one storage cluster, exports what people need."""
+"""The Pulumi program: reads the configuration, declares one storage cluster, and exports its outputs."""
 
 from __future__ import annotations
 
 import signal
 
-# After Ctrl-C or an error Pulumi ends the program by SIGINT: let that be the default action, and not two
-# tracebacks. Before the imports, which take a second.
+# After Ctrl-C or an error, Pulumi stops the program with SIGINT. The default action avoids two tracebacks. It
+# is set before the imports, which take a second.
 signal.signal(signal.SIGINT, signal.SIG_DFL)
 
 import pulumi  # noqa: E402

@@ -1,10 +1,10 @@
-"""`make bench`: figures of sidecar and stack, and of volumes on real daemons. Printed, never judged.
+"""`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [preview] [profiles] [encryption]
-    [pauses] [driver] [claim]
+                    [pauses] [driver] [claim]
 
-All of them where none is named, on a machine that does nothing else. Volumes need fio, which Debian has;
-`claim` measures in the lab that `make up` brought up.
+Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
+packages. `claim` measures in the lab that `make up` started.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ with open("/proc/self/status") as status:
 
 
 def resident_megabytes() -> float:
-    """Of a process that has loaded all of the sidecar and looked at nothing yet."""
+    """Returns the memory of a process that has imported the whole sidecar and observed nothing yet."""
     done = subprocess.run([sys.executable, "-c", RESIDENT], check=True, capture_output=True, text=True)
     return int(done.stdout) / 1024
 

@@ -1,7 +1,7 @@
-"""Large I/O of a pod through its claim, against a mount by hand on the same machine, in the lab that is up.
+"""Compares a pod's large I/O through its claim with a manual mount on the same machine, in the running lab.
 
-Both clients run in the container of the machine's holder, so with the same share of the machine; what
-the driver adds are the bind, the floor and the way into the pod.
+Both clients run in the holder's container, so they get the same share of the machine. The driver adds the
+bind mount, the floor mount beneath it, and the mount into the pod.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ SERVER: Final = f"glusterfs-cluster.{NAMESPACE}.svc.cluster.local"
 
 
 def report(rounds: int, say: Callable[[str], None]) -> None:
-    """Raises LabError if no lab is up, or not with the stack."""
+    """Raises LabError if no lab is running or the stack is not deployed in it."""
     lab = Lab.from_environment()
     machine = _free(lab)
     holder = _pod_on(lab, "gluster-client", machine)
@@ -60,7 +60,7 @@ def _pod_on(lab: Lab, name: str, machine: int) -> str:
 
 @contextmanager
 def _pod(lab: Lab, machine: int) -> Iterator[str]:
-    """The claim's folder as the pod has it, for programs of this machine."""
+    """Starts a pod with the claim. Yields the host's path to a folder in the pod's mount."""
     container = {
         "name": "bench",
         "image": PRODUCT,
@@ -98,7 +98,7 @@ def _mounted_by_hand(lab: Lab, machine: int, holder: str) -> Iterator[str]:
 
 
 def _root(lab: Lab, machine: int, command: str) -> str:
-    """The root folder of a container on a machine, by the command that runs in it."""
+    """Returns the root folder of the container that runs `command` on a machine."""
     init = lab.node(machine).init()
     assert init is not None, "a machine that is Ready has power"
     (pid,) = lab.node_exec(machine, ["pgrep", "-f", command]).split()[:1]

@@ -1,7 +1,6 @@
-"""Large I/O of a container through the driver's mount, against a mount by hand on the same machine.
+"""Compares large I/O of a container through the driver's mount with a manual mount on the same machine.
 
-One machine with one brick in memory, so that the way of the bytes through client and mounts is nearly
-all there is to measure: no disk and no network hide it.
+It uses one machine with one brick in memory, so that no disk or network hides the cost of client and mounts.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from tests.csi.test_grpc import Driver
 
 BY_HAND: Final = "/mnt/by-hand"
 AGAIN: Final = "/mnt/by-hand-again"
-"""A second such mount: what its ratio to the first differs from 1 by is noise."""
+"""A second manual mount. Its difference from the first shows the measurement noise."""
 WANTED: Final = 0.98
 
 

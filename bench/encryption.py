@@ -1,4 +1,4 @@
-"""What the packet filter and encryption cost: one volume, with each of them on and off by turns."""
+"""Measures the cost of the packet filter and of encryption, by switching each on and off for one volume."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _LAYERS: Final = {
 
 
 def compare(pool: Pool, rounds: int, say: Callable[[str], None]) -> None:
-    """A client decides, for bricks accept both here."""
+    """The client decides whether to use TLS, because the bricks accept both kinds of connection here."""
     trusted, own = json.loads(pool.inside(SERVERS[0], "python3", "-", text=KEYS))
     for number in (*SERVERS, CLIENT):
         pool.inside(number, "mkdir", "-p", f"{ENCRYPTION_FOLDER}/plain")

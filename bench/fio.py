@@ -1,4 +1,4 @@
-"""Large I/O by fio, on a folder that this machine's programs can reach."""
+"""Measures large I/O with fio, in a folder that the host can reach."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ JOBS: Final = {
     "random write 64 KiB": ("--rw=randwrite", "--bs=64k", "--io_size=128M", "--end_fsync=1"),
     "random read 64 KiB": ("--rw=randread", "--bs=64k", "--io_size=128M"),
 }
-"""In this order: the first makes the file that the others use. fio drops what the kernel holds of it."""
+"""The order matters: the first job creates the file that the others use. fio drops its page cache."""
 
 
 def missing() -> str:
-    """Why it cannot be run here; empty if it can."""
+    """Returns why fio cannot run here, or an empty string if it can."""
     return "" if shutil.which("fio") else "fio is not on the PATH: `apt-get install fio`"
 
 
@@ -32,6 +32,6 @@ def measure(folder: str) -> dict[str, float]:
         kind = "write" if "write" in name else "read"
         found[name] = float(job[kind]["bw_bytes"])
         if kind == "write":
-            # With the time that the last byte took to reach the disks.
+            # Includes the time until the last byte reached the disks.
             found[name] = job[kind]["io_bytes"] / (job["job_runtime"] / 1000)
     return found

@@ -1,7 +1,7 @@
-"""Many nodes as namespaces of one machine: formed, grown, and a lost disk replaced (`make bench`, `many`).
+"""Forms and grows a large pool in namespaces of one machine, and replaces a disk (`make bench`, `many`).
 
-With every daemon and sidecar on the same few cores, the seconds say what the machine can do. What grows with
-the number of nodes shows in the sidecars' own time on the processor.
+All daemons and sidecars share a few cores, so elapsed time reflects the machine. The sidecars' CPU time shows
+how the cost grows with the number of nodes.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from tests.integration.seen import SUM, all_well, answers, bricks, fill, replace
 
 NODES: Final = 64
 LATER: Final = 4
-"""So many of them join later."""
+"""The number of nodes that join later."""
 FILES: Final = 200
 PATIENCE: Final = 3600
 
@@ -30,7 +30,7 @@ def report(say: Callable[[str], None]) -> None:
     with scratch() as folder, unstarted(folder, environment=AS_SHIPPED) as made:
         made.start()
         _prefer_control_plane(made)
-        for node in nodes:  # before any sidecar runs that each of them would wake
+        for node in nodes:  # before any sidecar runs, because each announcement would wake it
             made.announce(node)
         for node in nodes:
             made.power_on(node)
@@ -41,7 +41,7 @@ def report(say: Callable[[str], None]) -> None:
             begin()
             wait_for(what, done, PATIENCE)
             all_well(made)
-            # The count of a sidecar that was restarted began at 0 again.
+            # The counter of a restarted sidecar starts at 0 again.
             pairs = zip(spent, _processor_seconds(made), strict=True)
             cpu = sum(now - before if now >= before else now for before, now in pairs)
             say(f"{what}: {time.monotonic() - began:.0f} s, {cpu:.0f} s on the processor by all sidecars")
@@ -63,7 +63,7 @@ def report(say: Callable[[str], None]) -> None:
 
 
 def _prefer_control_plane(made: Pool) -> None:
-    """A real one has machines of its own."""
+    """Raises the control plane's CPU priority, because a real one has its own machines."""
     for process in made.processes.values():
         with suppress(FileNotFoundError):  # a kernel without autogroup
             Path(f"/proc/{process.pid}/autogroup").write_text("-15")

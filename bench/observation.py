@@ -39,7 +39,7 @@ def _look(loop: Loop) -> None:
 
 
 def _milliseconds(stored: Stored, work: Callable[[], object]) -> float:
-    """On the processor; the median."""
+    """Returns the median CPU time of `work`."""
     took = []
     for number in range(ROUNDS):
         for node in range(2, 2 + CHANGED):

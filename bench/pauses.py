@@ -35,7 +35,7 @@ STOP: Final = "/tmp/stop-writing"
 
 
 def worst(pool: Pool, volume: str, happens: Callable[[], object]) -> tuple[float, list[str]]:
-    """Seconds that the slowest write took while `happens` did, and the errors that writes met."""
+    """Returns the seconds of the slowest write while `happens` ran, and the write errors."""
     with pool.mounted(volume) as folder:
         pool.inside(CLIENT, "rm", "-f", STOP, "/tmp/written")
         enter = ("nsenter", "-t", str(pool.pid(CLIENT)), "--mount", "--net", "--pid", "--root", "--wd=/")
@@ -57,24 +57,24 @@ def count(pool: Pool) -> int:
 
 
 def written(pool: Pool, more: int) -> None:
-    """Returns when `more` files were written since."""
+    """Waits until `more` further files are written."""
     before = count(pool)
     wait_for("the writer goes on", lambda: count(pool) >= before + more, 300)
 
 
 def kill_brick(pool: Pool, number: int) -> None:
-    """The pool has one volume."""
+    """Kills all bricks of a machine. That is one brick, because the pool has one volume."""
     pool.inside(number, "sh", "-c", "kill -9 $(pgrep -x glusterfsd)")
 
 
 def cut_power(pool: Pool, number: int) -> None:
-    """The cable first: no connection is closed in an orderly way."""
+    """Unplugs the network first, so that no connection is closed cleanly."""
     pool.plug(number, False)
     os.kill(pool.pid(number), signal.SIGKILL)
 
 
 def false_alarms(pool: Pool, volume: str) -> list[str]:
-    """What a client says of servers that do not answer while the machine does far more than it can."""
+    """Overloads the host and returns the client's log lines about unresponsive servers."""
     busy = [
         subprocess.Popen(["sh", "-c", "while :; do :; done"])
         for _ in range(BUSY_PER_CORE * (os.cpu_count() or 1))
@@ -97,7 +97,7 @@ def false_alarms(pool: Pool, volume: str) -> list[str]:
 
 
 def report(pool: Pool, volume: str, say: Callable[[str], None]) -> None:
-    """The last machine stays without power."""
+    """Prints the measurements. Leaves the second server powered off."""
     alarms = false_alarms(pool, volume)
     say(f"{volume}: under overload for {LOAD_SECONDS} s, servers believed dead: {len(alarms)} (wanted: 0)")
     for line in alarms[:3]:

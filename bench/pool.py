@@ -1,8 +1,8 @@
-"""Four storage machines and a client's, as network namespaces on this machine, with the image's programs.
+"""Four storage machines and one client machine, as local network namespaces that run the image's programs.
 
-The daemons are configured as shipped; no sidecar turns an option back, so that volumes with and without
-a profile stand side by side in one run. All share this machine's cores and disk, and its network costs
-nothing: ratios say more than rates.
+The daemons are configured as shipped. No sidecar resets options, so one run can compare volumes with and
+without a profile. All machines share this host's cores and disk, and the network costs nothing, so ratios
+mean more than absolute rates.
 """
 
 from __future__ import annotations
@@ -132,18 +132,18 @@ class Pool:
                 run("ip", "netns", "del", line.split()[0])
 
     def plug(self, number: int, on: bool) -> None:
-        """Puts a machine's network cable in, or pulls it: no connection is closed in an orderly way."""
+        """Plugs or unplugs a machine's network cable. Unplugging closes no connection cleanly."""
         run("ip", "-n", f"{self.name}-0", "link", "set", f"v{number}", "up" if on else "down")
 
     # -- what runs on the machines ---------------------------------------------------------------------
 
     def pid(self, number: int) -> int:
-        """Of a machine's PID 1, by which its files are at /proc/PID/root."""
+        """Returns the host PID of a machine's init process. The machine's files are at /proc/PID/root."""
         return int(run("pgrep", "-P", str(self.processes[number].pid)).split()[0])
 
     def inside(self, number: int, *command: str, text: str | None = None) -> str:
         spaces = ("--mount", "--net", "--pid", "--root", "--wd=/")
-        # A relative path in it, as `make bench` sets one, ends Python there.
+        # A relative path in PYTHONPATH, which `make bench` sets, makes Python fail there.
         ours = ("env", "--unset=PYTHONPATH")
         return run("nsenter", "-t", str(self.pid(number)), *spaces, *ours, *command, text=text)
 
@@ -161,7 +161,7 @@ class Pool:
         return self.inside(SERVERS[0], "gluster", "--mode=script", *words)
 
     def create(self, volume: str, options: Mapping[str, str]) -> None:
-        """A started volume of two sets of two copies. Options before the start: no client has others."""
+        """Starts a new volume of two sets of two copies. Sets options first, so that all clients get them."""
         bricks = [f"s{n}:/data/{volume}" for n in SERVERS]
         self.gluster("volume", "create", volume, "replica", str(REPLICAS), *bricks, "force")
         for key, value in options.items():
@@ -170,7 +170,7 @@ class Pool:
 
     @contextmanager
     def mounted(self, volume: str, place: str = "", *options: str) -> Iterator[str]:
-        """A new client's mount by hand, on the client's machine: its path there."""
+        """Mounts the volume by hand with a new client. Yields the mount point on the client machine."""
         point = f"/mnt/{place or volume}"
         said = "".join(f",{option}" for option in options)
         command = ("mount", "-t", "glusterfs", "-o", f"log-level=WARNING{said}", f"s1:/{volume}", point)
@@ -182,11 +182,11 @@ class Pool:
             self.inside(CLIENT, "umount", point)
 
     def seen_from_here(self, path: str) -> str:
-        """A path of the client's machine, for programs of this one."""
+        """Translates a path on the client machine to a path on the host."""
         return f"/proc/{self.pid(CLIENT)}/root{path}"
 
     def files(self, script: Path, *words: str) -> dict[str, float]:
-        """What a Python script that runs on the client's machine prints as JSON."""
+        """Runs a Python script on the client machine and returns its JSON output."""
         found: dict[str, float] = json.loads(
             self.inside(CLIENT, "python3", "-", *words, text=script.read_text())
         )

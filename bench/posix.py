@@ -1,6 +1,6 @@
-"""`make posix`: what volumes on real daemons keep of POSIX, for each profile. Printed, never judged.
+"""`make posix`: prints the POSIX conformance of each profile on real daemons, without a pass or fail.
 
-pjdfstest calls each system call in many ways, most of them wrong; fsx writes, truncates, maps and reads one
+pjdfstest calls each system call in many ways, most of them invalid. fsx writes, truncates, maps and reads one
 file at random. cargo builds both, in the versions below.
 """
 
@@ -40,7 +40,7 @@ entries = [["nobody", "nogroup"], ["tests", "tests"]]
 
 
 def program(name: str) -> Path:
-    """Built if it is not there. Raises CalledProcessError, and FileNotFoundError without cargo."""
+    """Builds the tool unless it is cached. Raises CalledProcessError, or FileNotFoundError without cargo."""
     version = VERSIONS[name]
 
     def build(draft: Path) -> None:

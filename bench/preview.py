@@ -1,7 +1,7 @@
-"""A preview of a large storage cluster against as many plain resources, on the real Pulumi engine.
+"""Compares previews of a large storage cluster and of as many plain resources, on the real Pulumi engine.
 
-No cluster is reached: a preview that finds none asks its own state alone. What the figures compare is
-what the program and its components cost beyond the resources themselves.
+No cluster is contacted: without one, a preview uses only its own state. The figures show what the program and
+its components cost beyond the resources themselves.
 """
 
 from __future__ import annotations
@@ -41,13 +41,13 @@ class Cost:
     resources: int
     seconds: float
     cpu_seconds: float
-    """Of all processes together: what other work on the machine does not change."""
+    """The total of all processes. Other load on the machine does not affect it."""
     megabytes: float
-    """The most that all processes of `pulumi` had in memory together."""
+    """The peak memory of all `pulumi` processes together."""
 
 
 def compare(nodes: int) -> tuple[Cost, Cost]:
-    """Of a preview of `nodes` nodes, and of as many plain ConfigMaps as that has resources."""
+    """Measures a preview of `nodes` nodes, and one with a plain ConfigMap for each of its resources."""
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
         home, bin_ = folder / "home", folder / "bin"
@@ -101,7 +101,7 @@ def _cpu_seconds() -> float:
 
 
 def _resident(root: int) -> int:
-    """KiB of a process and all below it. Pages that they share count in each."""
+    """Returns the resident KiB of a process and its descendants. Shared pages count once per process."""
     listed = subprocess.run(["ps", "-eo", "pid=,ppid=,rss="], capture_output=True, text=True, check=True)
     children, size = defaultdict[int, list[int]](list), dict[int, int]()
     for pid, parent, resident in (map(int, line.split()) for line in listed.stdout.splitlines()):

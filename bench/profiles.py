@@ -1,4 +1,4 @@
-"""Each profile of volume options against stock ones: the same pool, the same run, by turns."""
+"""Compares each profile of volume options with the stock options, alternating on one pool in one run."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ _folders = (f"r{number}" for number in itertools.count())
 
 
 def create(pool: Pool) -> list[str]:
-    """A volume with stock options, one for each profile, and one that a power cut takes nothing from; their
-    names."""
+    """Creates a volume with stock options, one for each profile, and one with durability `acknowledged`.
+    Returns their names."""
     volumes: dict[str, Mapping[str, str]] = {STOCK: {}}
     volumes |= {name: {**COMMON, **options} for name, options in PROFILES.items()}
     volumes["acknowledged"] = {**COMMON, **DURABILITY["acknowledged"]}
@@ -47,7 +47,7 @@ def seconds_until_seen(pool: Pool, volume: str) -> dict[str, float]:
 
 
 def by_two_clients(pool: Pool, volume: str, script: Path, count: int) -> dict[str, float]:
-    """What the script finds in a folder of its own, with clients that have seen nothing yet."""
+    """Runs the script in a new folder, through two clients with empty caches, and returns its results."""
     folder = next(_folders)
     with pool.mounted(volume, "here") as here, pool.mounted(volume, "there") as there:
         pool.inside(CLIENT, "mkdir", f"{here}/{folder}")

@@ -1,7 +1,7 @@
-"""From a fault to full redundancy: by the sidecars, and by hand (`make bench`, `repairs`).
+"""Measures the time from a fault to full redundancy, by the sidecars and by hand (`make bench`, `repairs`).
 
-By hand is stock GlusterFS with its default options and a person who knows of the fault at once and types the
-right commands without a pause. Without that person its volume stays as it is.
+"By hand" means stock GlusterFS with default options, and an operator who notices the fault at once and types
+the right commands without a pause. Without that operator the volume is not repaired.
 """
 
 from __future__ import annotations
@@ -27,18 +27,18 @@ START: Final = "gluster --mode=script volume start data force"
 HEAL: Final = "until gluster --mode=script volume heal data; do sleep 1; done"
 DISK_HANGS_SECONDS: Final = 90
 WRITE: Final = f"{MOUNT} for i in $(seq 20); do echo $(date +%N) > /run/t/f$i; done"
-"""Through a client on node 1, while the other copy is away."""
+"""Writes through a client on node 1 while the other copy is down."""
 
 
 @dataclass(frozen=True)
 class Fault:
-    """Commands on the node that it hits."""
+    """A fault and its repair, as commands that run on the affected node."""
 
     name: str
     begins: str
     by_hand: tuple[str, ...]
     ends: str = ""
-    """After `DISK_HANGS_SECONDS`; nothing can be mended before, so the time is counted from here."""
+    """Runs after `DISK_HANGS_SECONDS`. No repair is possible earlier, so timing starts here."""
 
 
 FAULTS: Final = (

@@ -1,5 +1,5 @@
-"""Figures of a real pool of four nodes: forming it, and its sidecars at rest and while it is written to
-(`make bench`, `sidecars`)."""
+"""Measures how long a real pool of four nodes takes to form, and what its sidecars cost when idle and under
+writes (`make bench`, `sidecars`)."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ def scratch() -> Iterator[Path]:
 
 
 def by_hand() -> float:
-    """Seconds that the same commands take one after the other, typed by nobody.
+    """Returns the seconds that a script takes to form the volume with the same commands.
 
-    With a look at the peers, as everybody has who knows that a volume made before they have met may end in
-    "Request timed out" after two minutes (seen on 11.1).
+    It waits for the peers to connect, as an experienced operator would. Creating the volume earlier may fail
+    with "Request timed out" after two minutes (seen on 11.1).
     """
     with scratch() as folder, bare(folder, *NODES) as made:
         gluster = NodeGluster(made, 1)
@@ -56,7 +56,7 @@ def met(gluster: NodeGluster) -> bool:
 
 
 def by_sidecars(made: Pool) -> float:
-    """The same by the sidecars, from the wish being there to their saying that all of it holds."""
+    """Returns the seconds that the sidecars take from receiving the plan to reporting it as settled."""
     made.start()
     for node in NODES:
         made.power_on(node)
@@ -69,7 +69,7 @@ def by_sidecars(made: Pool) -> float:
 
 
 def processor_seconds(made: Pool, node: int) -> float:
-    """Of the sidecar and of the commands that it ran."""
+    """Returns the CPU seconds of the sidecar and of the commands that it ran."""
     stat = made.shell(node, "cat /proc/$(cat /run/sidecar.pid)/stat").rpartition(")")[2].split()
     return sum(map(int, stat[11:15])) / 100
 
@@ -82,7 +82,7 @@ def resident_megabytes(made: Pool, node: int) -> float:
 
 @contextmanager
 def written(made: Pool) -> Iterator[None]:
-    """A client on the last node writes files, makes, renames and deletes them as fast as it can."""
+    """Runs a client on the last node that creates, writes, renames and deletes files as fast as it can."""
     change = "for i in $(seq 50); do echo $i > a$i; mv a$i b$i; done; rm b*"
     script = f"{MOUNT} mkdir -p /run/t/w && cd /run/t/w && while :; do {change}; done"
     with subprocess.Popen(["nsenter", *made.into(NODES[-1]), "sh", "-c", script]) as writer:
@@ -93,8 +93,8 @@ def written(made: Pool) -> Iterator[None]:
 
 
 def costs(made: Pool, say: Callable[[str], None]) -> None:
-    """The first line is of the node that acts."""
-    time.sleep(30)  # the last reports and their echo
+    """Prints the resource usage of each sidecar, and marks the leader."""
+    time.sleep(30)  # for the last reports and the cycles that they trigger
     before = {node: (processor_seconds(made, node), metrics(made, node)) for node in NODES}
     time.sleep(REST_SECONDS)
     minutes = REST_SECONDS / 60

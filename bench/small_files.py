@@ -1,9 +1,9 @@
-"""Rates of a small-file workload, by operation: a program of its own that needs nothing but Python.
+"""Measures a small-file workload by operation. A standalone program that needs only Python.
 
     python3 small_files.py FOLDER ELSEWHERE COUNT
 
-FOLDER is a folder of the volume through one client; ELSEWHERE the same folder through another, which
-has seen nothing of it. Prints JSON: operations a second.
+FOLDER is a folder of the volume, mounted by one client. ELSEWHERE is the same folder on another client with
+an empty cache. Prints JSON: operations a second.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable
 SIZE = 4096
 FOLDERS = 10
 EXPIRY_SECONDS = 4
-"""After this long, what the kernel and stock GlusterFS keep of names and attributes (1 s) is old."""
+"""After this time, the names and attributes that the kernel and stock GlusterFS cache (1 s) have expired."""
 
 
 def rate(operation: Callable[[str], object], names: Iterable[str]) -> float:

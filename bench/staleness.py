@@ -1,10 +1,10 @@
-"""How late one client sees what another did: a program of its own that needs nothing but Python.
+"""Measures how late one client sees another's changes. A standalone program that needs only Python.
 
     python3 staleness.py HERE ELSEWHERE TRIALS
 
-Two mounts of one folder. Each trial lets the second client know the old state, changes it through the
-first (and closes what was written), and asks the second until it sees the change. Prints JSON: the
-longest time in seconds, by kind of change.
+HERE and ELSEWHERE are two mounts of one folder. Each trial lets the second client cache the old state,
+changes it through the first (closing any written file), and polls the second until it sees the change. Prints
+JSON: the longest delay in seconds, by kind of change.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ def write(path: str, text: str) -> None:
 
 
 def content(path: str) -> str:
-    """Empty also where the name still leads to a file that another has taken the place of."""
+    """Returns an empty string if the file is missing or the name still refers to a replaced file."""
     try:
         with open(path) as file:
             return file.read()

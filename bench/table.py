@@ -1,4 +1,4 @@
-"""Rounds of several variants in turn, and their ratios to the first as a table. Pure but for the calls."""
+"""Runs several variants in turn and tabulates their ratios to the first. Pure, apart from those runs."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ Rates = Mapping[str, float]
 
 
 def in_turn(rounds: int, variants: Mapping[str, Callable[[], Rates]]) -> dict[str, dict[str, float]]:
-    """The median rate of each operation by variant. In turn, forth and back, so that neither what else the
-    machine does nor what one leaves behind meets always the same."""
+    """Returns the median rate of each operation by variant. The order is reversed every round, so that
+    background load and leftovers of the previous run do not always affect the same variant."""
     seen: dict[str, list[Rates]] = {name: [] for name in variants}
     for number in range(rounds):
         for name in list(variants)[:: -1 if number % 2 else 1]:

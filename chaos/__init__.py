@@ -1,1 +1,1 @@
-"""`make chaos`: faults at random beside writers, and whether what was acknowledged is there afterwards."""
+"""`make chaos`: injects random faults while clients write, then checks that acknowledged changes survived."""

@@ -1,4 +1,4 @@
-"""`make chaos`: faults at random on the lab that is up, beside writers, and the verdict."""
+"""`make chaos`: injects random faults into the running lab while clients write, and prints the verdict."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def say(line: str) -> None:
 
 
 def main() -> int:
-    """0: all promises were kept; 1: not; 2: there was no run."""
+    """Returns 0 if all promises were kept, 1 if not, and 2 if the run could not be carried out."""
     parser = argparse.ArgumentParser(prog="chaos", description=__doc__)
     parser.add_argument("--minutes", type=float, default=10, help="how long new faults come (10)")
     parser.add_argument("--seed", default="", help="chooses the faults; by default another each time")

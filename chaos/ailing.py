@@ -1,5 +1,4 @@
-"""Parts that go on badly, where `deeds` has those that are gone: a disk that hangs or is full, a network that
-loses packets or carries them one way."""
+"""Faults that degrade a part: a hung or full disk, a lossy or one-way network. `deeds` has the outages."""
 
 from __future__ import annotations
 
@@ -16,14 +15,14 @@ from lab.faults import disk_roots
 from lab.run import run
 
 FILL: Final = "chaos-fill"
-"""On the root of a disk, beside the bricks."""
+"""The file that fills a disk. It is in the disk's root, next to the bricks."""
 TABLE: Final = ("iptables", "-w", "-t", "raw")
 ONE_IN_TEN: Final = ("-m", "statistic", "--mode", "random", "--probability", "0.1")
 
 
 @contextmanager
 def hung_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """Who writes to it waits."""
+    """Freezes the file system, so that writes block."""
     root = storage.lab.disk_root(copies[hit].node)
     run(["fsfreeze", "--freeze", root])
     try:
@@ -34,13 +33,13 @@ def hung_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[No
 
 @contextmanager
 def full_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """To the last byte, glusterd's own files included."""
+    """Fills the disk completely, leaving no room even for glusterd's own files."""
     root = Path(storage.lab.disk_root(copies[hit].node))
     try:
         room = os.statvfs(root)
         with (root / FILL).open("wb") as file:
             os.posix_fallocate(file.fileno(), 0, room.f_bfree * room.f_frsize)
-    except OSError:  # somebody was faster: it is full all the same
+    except OSError:  # another process took some of the space first; the disk is full anyway
         pass
     try:
         yield
@@ -50,7 +49,7 @@ def full_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[No
 
 @contextmanager
 def dropping(lab: Lab, machine: int, *which: str) -> Iterator[None]:
-    """The machine does not hear those packets that reach it; what it sends goes out."""
+    """Drops the machine's incoming packets that match `which`. Outgoing packets pass."""
     rule = ("PREROUTING", "-i", "eth0", *which, "-j", "DROP")
     lab.node_exec(machine, [*TABLE, "-I", *rule])
     try:
@@ -61,7 +60,7 @@ def dropping(lab: Lab, machine: int, *which: str) -> Iterator[None]:
 
 
 def end_all(lab: Lab) -> None:
-    """What a fault has left whose end failed."""
+    """Ends the faults whose cleanup failed."""
     for node in lab.nodes():
         for root in disk_roots(node):
             with suppress(LabError):  # it was not frozen

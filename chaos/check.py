@@ -1,4 +1,4 @@
-"""Whether all that was acknowledged is there, by a writer's log, what lost power, and what is found. Pure."""
+"""Checks that acknowledged changes survived, given a writer's log, the power losses and the files. Pure."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ class Checked:
     acknowledged: Counter[str] = field(default_factory=Counter)
     """Operations by kind."""
     failed: Counter[str] = field(default_factory=Counter)
-    """Operations by error: nobody knows whether they were done."""
+    """Failed operations by error. They may or may not have taken effect."""
     findings: list[tuple[float, Finding]] = field(default_factory=list)
-    """With the time at which it was seen."""
+    """Each finding with the time at which it was observed."""
 
 
 def check(
@@ -31,16 +31,19 @@ def check(
     at: float,
     partial: Sequence[tuple[float, float]] = (),
 ) -> Checked:
-    """`found`: what the folder holds in the end, at the time `at`, when nothing is under way any more. None:
-    the writer hangs, and so may whoever reads. `partial`: times in which a whole replica set was away: a look
-    does not show its files then (docs/clients.md), and says nothing of what is missing."""
+    """Replays a writer's events and compares each scan with the expected state.
+
+    `found`: the folder's final contents at time `at`, with no operation in flight. None if the writer hangs,
+    because a reader may hang too. `partial`: periods in which a whole replica set was down. A scan then omits
+    that set's files (docs/clients.md), so it cannot show what is missing.
+    """
     result, expected = Checked(), Expected()
     left = sorted(risks, key=lambda risk: risk.until)
     for event in events:
         while left and left[0].until <= (event.asked if isinstance(event, Tried) else event.at):
             expected.risk(left.pop(0))
         if isinstance(event, Looked):
-            # What cannot be read now may be readable later: only the end tells.
+            # An unreadable entry may become readable later, so only the final scan counts.
             a_part = any(since <= event.at <= until for since, until in partial)
             seen = _compare(expected, event.found, partial=a_part)
             kinds = {Kind.UNREADABLE, *(Kind if a_part else ())}

@@ -1,4 +1,4 @@
-"""Which operation a writer tries next, from what is there. Pure, and by Python alone: its pod runs it."""
+"""Chooses a writer's next operation. Pure, and needs only plain Python, because it runs in the pod."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from chaos.files import File, Files, Operation
 from chaos.scan import Tree
 
 MOST_FILES = 40
-"""Of more, some are deleted: all of it is read again after each error."""
+"""Above this number files are deleted, because the writer rereads all of them after each error."""
 MODES = (0o600, 0o640, 0o644, 0o755)
 SIZES = (1, 8, 512, 4096)
-"""Blocks of a write: less than a sector, and up to several pages."""
+"""Write sizes in blocks, from less than a sector to several pages."""
 KINDS = {
     "create": 6,
     "append": 4,
@@ -24,15 +24,15 @@ KINDS = {
     "chmod": 3,
     "fsync": 4,
 }
-"""How often each is tried, in proportion."""
+"""The relative frequency of each operation."""
 
 
 def adopted(found: Tree) -> Files:
-    """What is there, to go on with; without what could not be read and without contents."""
+    """Builds the model to continue from, leaving out unreadable entries and file contents."""
     files = Files()
     for path, entry in sorted(found.items()):  # a folder comes before what is in it
         if not entry.error and _has_folder(files, path):
-            number = -entry.inode  # those of operations are above zero
+            number = -entry.inode  # operation numbers are positive
             files.files.setdefault(number, File(entry.content is None, entry.mode))
             files.names[files.key(path)] = number
     return files
@@ -47,7 +47,7 @@ def _has_folder(files: Files, path: str) -> bool:
 
 
 def choose(files: Files, number: int, chance: random.Random) -> Operation:
-    """Names that were used once are made again by renames only: what comes back is seen."""
+    """Returns a random operation. Only renames reuse a name, so a name that reappears is detected."""
     paths = files.paths()
     plain = [path for path, at in paths.items() if not files.files[at].is_folder]
     folders = [path for path, at in paths.items() if files.files[at].is_folder]

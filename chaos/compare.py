@@ -1,4 +1,4 @@
-"""What is found in a writer's folder against what must be there. Pure."""
+"""Compares the contents of a writer's folder with the expected state. Pure."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from chaos.scan import TWICE, Entry, Tree
 
 @dataclass
 class Comparison:
-    """Finds out which file each name leads to, for a name or a file may be as it was before."""
+    """Determines which file each name refers to, because a name or file may be in an earlier state."""
 
     expected: Expected
     found: Tree
     files: dict[str, int] = field(default_factory=dict)
-    """By path."""
+    """File numbers by path."""
     folders: dict[int, list[str]] = field(default_factory=lambda: {ROOT: [""]})
     """Where each folder was found: one whose rename may be undone can have both names."""
     findings: list[Finding] = field(default_factory=list)
@@ -78,7 +78,7 @@ class Comparison:
             yield from of_content(path, file.writes, parse(entry.content), perhaps, before)
 
     def _missing(self) -> Iterator[Finding]:
-        """Of each folder that could be read: names that must be there, and files that must be somewhere."""
+        """Finds the required names and files that are missing from the readable folders."""
         somewhere = set(self.files.values())
         for folder, name in sorted(self.expected.keys()):
             places = self.folders.get(folder, [])
@@ -93,8 +93,8 @@ class Comparison:
                 yield Finding(Kind.LOST, path, "the file has neither its old nor its new name")
 
     def adopt(self, *, partial: bool) -> None:
-        """Goes on with what was found, as the writer does; what was wrong is not told again. `partial`: what
-        was not found may be there."""
+        """Continues from the observed state, as the writer does, so that no finding is reported twice.
+        `partial`: entries that were not found may still exist."""
         for folder, name in () if partial else sorted(self.expected.keys()):
             places = self.folders.get(folder, [])
             if places and not any(place + name in self.found for place in places):

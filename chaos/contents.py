@@ -1,17 +1,17 @@
-"""What writers write: blocks that tell the number of their write, so that a file's content explains itself.
+"""File contents: each block holds the number of its write, so a file shows which writes it contains.
 
-Pure, and by Python alone: the writers' pods run it too.
+Pure, and needs only plain Python, because the writers' pods run it too.
 """
 
 from __future__ import annotations
 
 BLOCK = 8
-"""Bytes, the digits of a write's number. A page and a sector hold a whole number of them."""
+"""The block size in bytes: the digits of a write's number. It divides the page and sector sizes."""
 HOLE = "0"
 """Zeros that nobody wrote."""
 
 Run = tuple[str, int]
-"""A write's number, or what else is there, and how many blocks of it follow each other."""
+"""A write's number, or other content, and the count of consecutive blocks that hold it."""
 
 
 def blocks(write: int, count: int) -> bytes:
@@ -23,7 +23,7 @@ def blocks(write: int, count: int) -> bytes:
 
 
 def runs(content: bytes) -> tuple[Run, ...]:
-    """Nothing is left out: different contents have different runs.
+    """Run-length encodes the content without loss: different contents have different runs.
 
     >>> runs(blocks(17, 3) + bytes(16) + blocks(4, 1) + b"0000")
     (('17', 3), ('0', 2), ('4', 1), ('?30303030', 1))

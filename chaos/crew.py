@@ -1,5 +1,5 @@
-"""The clients: pods that change files through the claim and log what was acknowledged on their machine, where
-the log outlives them. Each machine has a writer, in a folder of its own, and a rival of those elsewhere."""
+"""The clients: pods that change files through the claim and log what was acknowledged. The logs are on the
+machines and outlive the pods. Each machine has a writer with its own folder, and a rival in a shared one."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ CLAIM = "glusterfs-cluster"
 VOLUME = "/mnt/volume"
 ANSWER_SECONDS = 60
 HOME = "var/lib/chaos"
-"""On a machine: the program and the log."""
+"""The folder on each machine that holds the program and the logs."""
 TAIL = 100_000
-"""Bytes of a log that have its last answer."""
+"""The number of bytes at the end of a log that are searched for the last answer."""
 
 
 def install(home: Path) -> None:
@@ -69,7 +69,7 @@ class Client:
         return self._log.read_text()
 
     def answered(self) -> float:
-        """When an operation was answered last."""
+        """Returns the time of the last answered operation."""
         text = self._log.read_bytes()[-TAIL:].decode(errors="replace") if self._log.exists() else ""
         return max((at for line in journal.lines(text) for at in journal.answered(line)), default=0.0)
 
@@ -97,7 +97,7 @@ def _apply(lab: Lab, name: str, machine: int, command: Sequence[str]) -> None:
             {"name": "files", "persistentVolumeClaim": {"claimName": CLAIM}},
             {"name": "home", "hostPath": {"path": f"/{HOME}"}},
         ],
-        "tolerations": [{"operator": "Exists"}],  # it goes on when its machine is back
+        "tolerations": [{"operator": "Exists"}],  # the pod resumes when its machine is back
         "terminationGracePeriodSeconds": 30,
     }
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
@@ -115,7 +115,7 @@ class Crew:
         return *self.writers, *self.rivals
 
     def hung(self, since: float) -> list[str]:
-        """Names of those that get no answer any more, after `ANSWER_SECONDS`."""
+        """Returns the clients that got no answer after `since`, waiting up to `ANSWER_SECONDS`."""
 
         def silent() -> list[str]:
             return [client.name for client in self.all if client.answered() < since]
@@ -125,13 +125,12 @@ class Crew:
         return silent()
 
     def stop(self) -> None:
-        """Each ends after the operation under way."""
+        """Stops the clients. Each finishes its current operation first."""
         names = [client.name for client in self.all]
         self.lab.kubectl("delete", "pod", *names, "--ignore-not-found", "--timeout=120s")
 
     def found(self) -> list[Tree]:
-        """What the folder of each writer holds, and the one of the rivals, as a pod sees them that wrote none
-        of it."""
+        """Scans each writer's folder and then the rivals' folder, from a new pod that wrote nothing."""
         name = "chaos-reader"
         _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"])
         try:
@@ -145,7 +144,7 @@ class Crew:
 
 @contextmanager
 def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Crew]:
-    """Clients at work. No copy moves to their machines meanwhile."""
+    """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there."""
     crew = Crew(lab, *(tuple(Client(lab, machine, run, kind) for machine in machines) for kind in Kind))
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
@@ -157,6 +156,6 @@ def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Crew]:
         wait_for("all clients are at work", lambda: all(client.answered() for client in crew.all), 120)
         yield crew
     finally:
-        with suppress(LabError):  # one that hangs does not end
+        with suppress(LabError):  # a hung client does not stop
             crew.stop()
         lab.kubectl("uncordon", *names)

@@ -1,4 +1,4 @@
-"""What each kind of fault does to the lab: it begins, lasts as long as the block, and ends."""
+"""The faults, as context managers. Each lasts as long as its `with` block."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from lab.faults import Program
 from lab.waiting import wait_for
 
 Deed = Callable[[Storage, Sequence[Copy], int], AbstractContextManager[None]]
-"""Is given the copies of a set, and which of them is hit."""
+"""Takes the copies of a set and the index of the one to hit."""
 MachineDeed = Callable[[Lab, int], AbstractContextManager[None]]
 
 BRICK = ("-x", "glusterfsd")
@@ -29,12 +29,12 @@ CONTAINERD = ("-x", "containerd")
 
 
 def signal(lab: Lab, machine: int, name: str, process: Sequence[str]) -> None:
-    """To the processes of one machine: pkill sees no others there. Raises LabError if there is none."""
+    """Signals the matching processes of one machine only. Raises LabError if there is none."""
     lab.node_exec(machine, ["pkill", f"--signal={name}", *process])
 
 
 def kills(process: Sequence[str]) -> MachineDeed:
-    """Whoever keeps the process starts it again."""
+    """Returns a fault that kills the process. Its supervisor restarts it."""
 
     @contextmanager
     def deed(lab: Lab, machine: int) -> Iterator[None]:
@@ -51,7 +51,7 @@ def stops(process: Sequence[str]) -> MachineDeed:
         try:
             yield
         finally:
-            with suppress(LabError):  # it was killed meanwhile, or all of its machine was
+            with suppress(LabError):  # the process or its machine was killed meanwhile
                 signal(lab, machine, "CONT", process)
 
     return deed
@@ -60,7 +60,7 @@ def stops(process: Sequence[str]) -> MachineDeed:
 @contextmanager
 def without_power(lab: Lab, machines: Sequence[int], *, soft: bool = False) -> Iterator[None]:
     try:
-        # All cables first: no copy takes a write alone while the others are dead already.
+        # Disconnect all machines first, so that no copy accepts a write after the others lost power.
         for machine in machines:
             lab.cut(machine)
         for machine in machines:
@@ -74,8 +74,8 @@ def without_power(lab: Lab, machines: Sequence[int], *, soft: bool = False) -> I
 
 @contextmanager
 def without_network(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """A client beside a copy that is cut off would write to that one while others write to the rest: with two
-    copies this splits the data (docs/failures.md). So it hits a copy without one."""
+    """Disconnects a copy whose machine has no client. Such a client would write to the isolated copy while
+    others write to the rest, which causes split-brain with two copies (docs/failures.md)."""
     machine = _without_client(storage, copies, hit)
     storage.lab.cut(machine)
     try:
@@ -98,7 +98,7 @@ def without_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator
 
 @contextmanager
 def read_only_disk(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """As a file system makes itself after an error, until it is mounted anew. What was not synced is lost."""
+    """Makes the file system read-only until it is remounted, as an error does. Unsynced data is lost."""
     copy = copies[hit]
     _, _, mounted = storage.lab.disk_root(copy.node).partition("/root")
     storage.lab.node_exec(copy.machine, ["mount", "-o", "remount,abort", mounted])
@@ -117,7 +117,7 @@ def without_pod(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[
 
 @contextmanager
 def drained(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """Of gluster's pods alone: what uses the volume there stays."""
+    """Evicts only the gluster pods from the machine. Pods that use the volume stay."""
     machine = f"kn{copies[hit].machine}"
     try:
         storage.lab.kubectl(
@@ -130,12 +130,12 @@ def drained(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None
 
 
 def _uncordoned(lab: Lab, machine: str) -> bool:
-    """The API server may be silent at the moment."""
+    """Tries to uncordon the machine. The API server may be paused at the moment."""
     return holds(lambda: bool(lab.kubectl("uncordon", machine)))
 
 
 def silences(name: str) -> MachineDeed:
-    """A program of the control plane."""
+    """Returns a fault that pauses a program of the control plane."""
 
     @contextmanager
     def deed(lab: Lab, _: int) -> Iterator[None]:
@@ -193,11 +193,11 @@ ENDS = {
     "client killed": End.CLIENT,
     "power of a client": End.CLIENT,
 }
-"""Faults that take along what was in memory only."""
+"""Faults that lose data that was only in memory."""
 
 
 def end_all(lab: Lab) -> None:
-    """Also what a fault has left whose end failed. Raises LabError."""
+    """Ends all faults, including those whose cleanup failed. Raises LabError."""
     for name in (API_SERVER, DNS):
         if Program(lab.registry, name).paused():
             Program(lab.registry, name).resume()
@@ -205,5 +205,5 @@ def end_all(lab: Lab) -> None:
     for node in lab.nodes():
         lab.power_on(node.number)
         lab.mend(node.number)
-        with suppress(LabError):  # to all processes of the machine; its shell is none of those that it tells
+        with suppress(LabError):  # signals all processes of the machine except the shell itself
             lab.node_exec(node.number, ["sh", "-c", "kill -CONT -1"])

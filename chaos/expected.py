@@ -1,8 +1,8 @@
-"""What must be in a writer's folder by all that was acknowledged, and what may differ from it. Pure.
+"""The expected state of a writer's folder after all acknowledged operations, and allowed deviations. Pure.
 
-What may differ has two reasons: an operation failed, so nobody knows whether it was done; or something lost
-its memory (`promise.Risk`), so that what was not synced may be undone. Both last until a later operation on
-the same name or file is acknowledged.
+A deviation has one of two causes. A failed operation may or may not have taken effect. Or a part lost its
+memory (`promise.Risk`), so unsynced changes may be undone. Both apply until a later operation on the same
+name or file is acknowledged.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from chaos.files import ROOT, Born, Effect, File, Files, Key, Moded, Named, Oper
 from chaos.promise import Risk
 
 Options = dict[Key, set[int | None]]
-"""What else a name may lead to."""
+"""The other files that each name may refer to."""
 
 
 @dataclass(frozen=True)
@@ -25,7 +25,7 @@ class Change:
     at: float
     effect: Named | Moded | Written
     names: frozenset[int | None] = frozenset()
-    """What the name led to before."""
+    """The files that the name may have referred to before."""
     modes: frozenset[int] = frozenset()
     writes: frozenset[str] = frozenset()
     born: bool = False
@@ -34,19 +34,19 @@ class Change:
 
 @dataclass(frozen=True)
 class Doubt:
-    """The names of an operation that failed, and the files that they lead or led to."""
+    """The names in a failed operation, and the files that they refer or referred to."""
 
     names: Options
     files: frozenset[int | None]
     gone: frozenset[int | None]
-    """Files that may be nowhere."""
+    """Files that may not exist under any name."""
 
 
 @dataclass
 class Expected:
     files: Files = field(default_factory=Files)
     names: Options = field(default_factory=dict)
-    """What may be undone."""
+    """The alternatives for names whose changes may be undone."""
     doubts: list[Doubt] = field(default_factory=list)
     modes: dict[int, set[int]] = field(default_factory=dict)
     writes: dict[int, set[str]] = field(default_factory=dict)
@@ -54,23 +54,23 @@ class Expected:
     unborn: set[int] = field(default_factory=set)
     """Files whose creation may be undone."""
     past: dict[Key, int] = field(default_factory=dict)
-    """What a name led to last."""
+    """The file that each name last referred to."""
     replaced: dict[int, set[str]] = field(default_factory=dict)
     """By file: writes that others replaced."""
     changes: list[Change] = field(default_factory=list)
 
     def options(self, key: Key) -> list[int | None]:
-        """What a name may lead to: first what was acknowledged."""
+        """Returns the files that a name may refer to, the acknowledged one first."""
         also = [self.names.get(key, set()), *(doubt.names.get(key, set()) for doubt in self.doubts)]
         others = set[int | None]().union(*also) - {first := self.files.names.get(key)}
         return [first, *sorted(others, key=lambda number: (number is None, number or 0))]
 
     def may_be_gone(self, number: int) -> bool:
-        """Whether a file may be nowhere at all."""
+        """Whether a file is allowed to have no name at all."""
         return number in self.unborn or any(number in doubt.gone for doubt in self.doubts)
 
     def keys(self) -> set[Key]:
-        """All names that are, or may be."""
+        """Returns all names that exist or may exist."""
         return {*self.files.names, *self.names, *(key for doubt in self.doubts for key in doubt.names)}
 
     def acknowledged(self, operation: Operation, asked: float, at: float) -> None:
@@ -119,7 +119,7 @@ class Expected:
                 self.replaced.setdefault(number, set()).update(old_writes)
 
     def _synced(self, number: int) -> None:
-        """Contents of a file, or the names in a folder. Attributes are not promised."""
+        """Marks a file's contents or a folder's names as durable. Attributes are not guaranteed."""
 
         def covered(change: Change) -> bool:
             match change.effect:
@@ -134,7 +134,7 @@ class Expected:
         self.writes.pop(number, None)
 
     def failed(self, operation: Operation) -> None:
-        """Each of its effects may have come true, or may yet."""
+        """Records a failed operation. Each of its effects may have happened, or may happen later."""
         effects = self.files.effects(operation)
         named = [effect for effect in effects if isinstance(effect, Named)]
         if named:
@@ -153,7 +153,7 @@ class Expected:
                     self.writes.setdefault(number, set()).update(self._touched(effect))
 
     def risk(self, risk: Risk) -> None:
-        """What was not synced may be undone from now on."""
+        """Allows the unsynced changes in the risk's period to be undone from now on."""
         for change in self.changes:
             since = risk.contents_since if isinstance(change.effect, Written) else risk.names_since
             if since < change.at and change.asked < risk.until:
@@ -171,13 +171,13 @@ class Expected:
                 self.writes.setdefault(number, set()).update(change.writes)
 
     def stranger(self, file: File) -> int:
-        """A number for a file that should not be there."""
+        """Registers an unexpected file and returns its number."""
         number = min(ROOT, *self.files.files) - 1
         self.files.files[number] = file
         return number
 
     def is_there(self, key: Key, number: int | None) -> None:
-        """What was seen is what the next operations find; what it was instead may come again."""
+        """Adopts the observed target of a name for later operations. The previous target may reappear."""
         old = self.files.names.get(key)
         if old == number:
             return

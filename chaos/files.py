@@ -1,7 +1,7 @@
-"""A writer's folder as a small file system: names lead to files, and an operation has effects on both.
+"""Models a writer's folder as a small file system: names refer to files, and operations affect both.
 
-Names and files are apart because a cut can undo the one without the other, and because a folder that is
-renamed takes all that is in it along. Pure, and by Python alone: the writers' pods run it too.
+Names and files are separate because a power cut can undo one without the other, and because renaming a folder
+moves all its contents. Pure, and needs only plain Python, because the writers' pods run it too.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Key = tuple[int, str]
 
 
 class Operation(NamedTuple):
-    """One system call, or the few that an application makes of one intent."""
+    """One system call, or a few that form one logical operation."""
 
     number: int
     """Counts a writer's operations; also the number of the file that a `create` or `mkdir` makes."""
@@ -31,7 +31,7 @@ class Operation(NamedTuple):
     to: str = ""
     """The new name of a rename or link."""
     value: int = 0
-    """The mode of a chmod; of what writes, how many blocks."""
+    """The mode for a chmod, or the number of blocks for a write."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Born:
 
 @dataclass(frozen=True)
 class Named:
-    """The name leads to that file now, or to none."""
+    """The name now refers to that file, or to none."""
 
     key: Key
     number: int | None
@@ -67,7 +67,7 @@ class Written:
     number: int
     write: Run
     over: bool
-    """In the place of all that was there."""
+    """Whether the write replaces the whole content."""
 
 
 Effect = Born | Named | Moded | Written
@@ -79,7 +79,7 @@ class Files:
     files: dict[int, File] = field(default_factory=lambda: {ROOT: File(True, FOLDER_MODE)})
 
     def at(self, path: str) -> int:
-        """The number of what a path leads to. Raises KeyError if there is nothing."""
+        """Returns the number of the file at `path`. Raises KeyError if there is none."""
         number = ROOT
         for name in path.split("/") if path else ():
             number = self.names[number, name]
@@ -91,7 +91,7 @@ class Files:
         return self.at(folder), name
 
     def paths(self) -> dict[str, int]:
-        """All that is there, a folder before what is in it."""
+        """Returns all file numbers by path, each folder before its contents."""
         inside: dict[int, list[tuple[str, int]]] = {}
         for (folder, name), number in sorted(self.names.items()):
             inside.setdefault(folder, []).append((name, number))
@@ -106,7 +106,7 @@ class Files:
         return found
 
     def effects(self, operation: Operation) -> tuple[Effect, ...]:
-        """What it changes if it succeeds. Raises KeyError if it names what is not there."""
+        """Returns the effects of the operation if it succeeds. Raises KeyError for a missing path."""
         number, kind, path, to, value = operation
         if kind == "create":
             new = File(False, FILE_MODE)

@@ -35,10 +35,10 @@ class Finding:
 def of_content(
     path: str, wanted: tuple[Run, ...], found: tuple[Run, ...], perhaps: Set[str], before: Set[str]
 ) -> Iterator[Finding]:
-    """How a content differs from the one that was acknowledged.
+    """Yields the differences between a file's content and what was acknowledged.
 
-    `perhaps`: writes that may be there, in part or as zeros, or not at all. `before`: writes that were there
-    until others replaced them.
+    `perhaps`: writes that may be complete, partial, zeroed or missing. `before`: writes that were
+    overwritten.
     """
     if perhaps:
         wanted, found = (

@@ -1,4 +1,4 @@
-"""The logs of all rivals as rounds that a checker of linearizability can judge. Pure."""
+"""Converts the logs of all rivals to rounds for a linearizability checker. Pure."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from chaos.scan import Tree
 
 DONE, REFUSED, UNKNOWN = "done", "refused", "unknown"
 NOBODY_KNOWS = -1
-"""Stands for each file whose maker had no answer."""
+"""Stands for any file whose creation was not acknowledged."""
 LOST = -2
-"""Stands for a file that is nowhere: no operation made it."""
+"""Stands for a missing file. No operation creates a file with this number."""
 PLACES = (*NAMES, LOCK)
 
 Round = dict[str, object]
-"""As lab/tools/linearizable reads it."""
+"""The input format of lab/tools/linearizable."""
 
 
 @dataclass(frozen=True)
@@ -26,18 +26,18 @@ class Answered:
     """One operation. Times are seconds of the monotonic clock."""
 
     rival: int
-    """From 1."""
+    """Numbered from 1."""
     asked: Asked
     since: float
     until: float | None = None
-    """None: it had no answer, or an error, so it was done or not, or will be."""
+    """None after an error or without an answer: the operation may have taken effect, or may do so later."""
     answer: str = UNKNOWN
     inode: int = 0
-    """Of a file that it made."""
+    """The inode of the file that the operation created."""
 
 
 def read(rival: int, text: str) -> Iterator[Answered]:
-    """Of one rival's log. A lock ends with its process at the latest."""
+    """Parses one rival's log. Adds missing unlocks, because a lock ends with its process at the latest."""
     answered = list(_answered(rival, journal.lines(text)))
     for one, following in zip_longest(answered, answered[1:]):
         yield one
@@ -62,8 +62,8 @@ def _answered(rival: int, lines: Iterable[dict[str, object]]) -> Iterator[Answer
 
 
 def rounds(logs: Iterable[str], found: Tree, without: Sequence[tuple[float, float]] = ()) -> list[Round]:
-    """`logs`: of all rivals. `found`: what their folder holds when nothing is under way any more. `without`:
-    times of which nothing is promised; a round that was then under way is left out."""
+    """Groups the operations in all rivals' `logs` by round. `found`: the final contents of their folder.
+    `without`: periods without guarantees; rounds that overlap them are omitted."""
     by_round: dict[int, list[Answered]] = {}
     makers: dict[int, int] = {}
     for one in (one for rival, log in enumerate(logs, 1) for one in read(rival, log)):
@@ -83,7 +83,7 @@ def _overlaps(operations: Sequence[Answered], since: float, until: float) -> boo
 
 
 def _renames(one: Answered, other: Answered) -> bool:
-    """Whether it renamed what the other one had, and at the same time."""
+    """Whether `one` may have renamed the file that `other` was working on at the same time."""
     renamed = one.asked.kind in ("take", "move") and one.answer != REFUSED
     return renamed and one.asked.name == other.asked.name and _overlaps([one], other.since, other.until or 0)
 
@@ -91,7 +91,7 @@ def _renames(one: Answered, other: Answered) -> bool:
 def _operations(
     number: int, operations: Sequence[Answered], makers: Mapping[int, int], files: Mapping[str, int]
 ) -> Iterator[Round]:
-    """With what was seen in the end."""
+    """Yields the operations of a round, followed by the final observation of each name."""
     began = min(one.since for one in operations)
     ended = max(one.until or one.since for one in operations)
 

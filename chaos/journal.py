@@ -1,4 +1,4 @@
-"""The log of a writer, as values. Pure."""
+"""Parses the log of a writer. Pure."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from chaos.files import Operation
 from chaos.scan import Tree, parse
 
 LEAST_PAUSE = 1.0
-"""Seconds without an acknowledged operation that are told as a pause."""
+"""This many seconds without an acknowledged operation are reported as a pause."""
 
 
 @dataclass(frozen=True)
@@ -19,7 +19,7 @@ class Tried:
     """An operation; times are seconds of the monotonic clock."""
 
     at: float
-    """When it was answered; when the writer went on, for one that never was."""
+    """When the operation was answered or, if it never was, when the writer continued."""
     operation: Operation
     asked: float
     error: str = ""
@@ -41,7 +41,7 @@ def read(text: str) -> tuple[Event, ...]:
 
 
 def lines(text: str) -> Iterator[dict[str, object]]:
-    """Of JSON, with a time. What a power cut left half written is left out."""
+    """Yields the JSON lines that have a timestamp. Skips lines that a power cut truncated."""
     for line in text.splitlines():
         try:
             found = json.loads(line)
@@ -52,7 +52,7 @@ def lines(text: str) -> Iterator[dict[str, object]]:
 
 
 def answered(line: dict[str, object]) -> Iterator[float]:
-    """When, if that is what the line tells, and it is no error."""
+    """Yields the line's time if it records an answer other than an error."""
     if "ok" in line or line.get("answer") in ("done", "refused"):
         yield float(str(line["at"]))
 
@@ -81,7 +81,7 @@ def succeeded(event: Event) -> bool:
 
 
 def pauses(events: Sequence[Event], since: float, until: float) -> tuple[tuple[float, float], ...]:
-    """Begin and end of each time in which nothing was acknowledged."""
+    """Returns the start and end of each period in which nothing was acknowledged."""
     answers = [event.at for event in events if succeeded(event)]
     times = [since, *(at for at in answers if since < at < until), until]
     return tuple((a, b) for a, b in itertools.pairwise(times) if b - a >= LEAST_PAUSE)

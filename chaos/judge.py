@@ -1,4 +1,4 @@
-"""Asks Porcupine whether what several machines did to the same names has an order."""
+"""Uses Porcupine to check that the operations of several machines on the same names are linearizable."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from lab.run import run
 from lab.tools import programs
 
 SECONDS = 1200.0
-"""For all rounds. One that takes more than 20 s is given up as undecided."""
+"""The timeout for all rounds. A round that takes more than 20 s counts as undecided."""
 
 
 @dataclass(frozen=True)
 class Judgement:
     rounds: int
     broken: tuple[str, ...] = ()
-    """Rounds whose answers no order explains."""
+    """Rounds that are not linearizable."""
     undecided: tuple[str, ...] = ()
-    """Too much had no answer in them."""
+    """Rounds with too many unanswered operations to decide."""
     page: str = ""
-    """HTML that shows the first broken one."""
+    """HTML that shows the first broken round."""
 
 
 def judge(rounds: Sequence[Round], say: Callable[[str], None]) -> Judgement:

@@ -1,4 +1,4 @@
-"""Carries out the faults of each lane, one after the other, while the other lanes do the same."""
+"""Runs the lanes in parallel, and the faults of each lane in sequence."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from chaos.schedule import Planned
 from lab.errors import LabError
 
 LOOK_SECONDS = 2.0
-"""Between two looks at whether the next fault may begin."""
+"""The interval between checks of whether the next fault may begin."""
 
 
 @dataclass
@@ -25,12 +25,12 @@ class Happened:
     since: float
     """Just before it began."""
     begun: float = 0.0
-    """It surely had."""
+    """When the fault had certainly begun."""
     until: float = 0.0
     well: float | None = None
-    """When all that it touched was as before; None if the run ended earlier."""
+    """When everything affected had recovered; None if the run ended earlier."""
     error: str = ""
-    """What of it could not be done."""
+    """Why the fault could not be injected or ended."""
 
 
 @dataclass
@@ -39,7 +39,7 @@ class Runner:
     plans: Iterator[Planned]
     deed: Callable[[Planned], AbstractContextManager[None]]
     well: Callable[[float], bool]
-    """Whether the next fault may begin; is given when the last one ended."""
+    """Takes the time at which the last fault ended, and returns whether the next may begin."""
     happened: list[Happened] = field(default_factory=list)
 
     def run(self, over: Event, say: Callable[[str], None] = lambda line: None) -> None:
@@ -77,8 +77,8 @@ class Runner:
 def run(
     runners: Sequence[Runner], seconds: float, say: Callable[[str], None] = lambda line: None
 ) -> list[Happened]:
-    """Returns when the last fault has ended. One runner that fails ends all, and its error is raised. `say`
-    hears of each fault that has ended."""
+    """Returns when the last fault has ended. If a runner fails, all stop and its error is raised. `say` is
+    called after each fault."""
     over = Event()
     with ThreadPoolExecutor(len(runners)) as pool:
         lanes = [pool.submit(runner.run, over, say) for runner in runners]

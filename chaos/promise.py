@@ -1,6 +1,6 @@
-"""What docs/failures.md ("When power goes") and docs/clients.md allow to be lost, as times. Pure.
+"""The periods whose changes may be lost under docs/failures.md ("When power goes") and docs/clients.md.
 
-Everything else that was acknowledged must be there.
+Every other acknowledged change must survive. Pure.
 """
 
 from __future__ import annotations
@@ -10,20 +10,20 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 NAMES_SECONDS = 10.0
-""""The last seconds" of names and attributes: a journal is written every 5 s, which takes a moment itself."""
+"""The "last seconds" for names and attributes. The journal is written every 5 s, which itself takes time."""
 CONTENTS_SECONDS = 45.0
-"""Linux writes contents that nobody synced after 30 s, and looks for them every 5 s."""
+"""Linux writes back unsynced contents after 30 s, and checks for them every 5 s."""
 
 
 class Durability(StrEnum):
-    """The setting."""
+    """The values of the `durability` setting."""
 
     SYNCED = "synced"
     ACKNOWLEDGED = "acknowledged"
 
 
 class End(StrEnum):
-    """What ended and took something along that was in memory only."""
+    """The kinds of failure that lose data that was only in memory."""
 
     COPY = "a copy lost power"
     SET = "all copies of a set lost power"
@@ -33,13 +33,13 @@ class End(StrEnum):
 
 @dataclass(frozen=True)
 class Ended:
-    """From the last moment at which it surely lived to the first at which it surely did not."""
+    """A failure. The part was certainly up at `since` and certainly down at `until`."""
 
     since: float
     until: float
     what: End
     writer: str = ""
-    """Whose client it was."""
+    """The writer whose client failed."""
 
 
 @dataclass(frozen=True)
@@ -48,12 +48,12 @@ class Risk:
 
     until: float
     names_since: float
-    """Names and attributes; `until` where none may be undone."""
+    """The start of the period for names and attributes. Equals `until` if none may be undone."""
     contents_since: float
 
 
 def risks(durability: Durability, ended: Iterable[Ended], writer: str) -> Iterator[Risk]:
-    """For one writer, in order."""
+    """Yields the risks for one writer in time order."""
     for end in sorted(ended, key=lambda end: end.until):
         contents = end.since - CONTENTS_SECONDS
         if end.what is End.CLIENT:
@@ -63,4 +63,4 @@ def risks(durability: Durability, ended: Iterable[Ended], writer: str) -> Iterat
             yield Risk(end.until, end.since - NAMES_SECONDS, contents)
         elif end.what is End.SET:
             yield Risk(end.until, end.until, contents)
-        # One copy alone: the others tell it what it lacks.
+        # A single copy that loses power is no risk: it heals from the others.

@@ -1,4 +1,4 @@
-"""What a run has shown: as JSON, and as a page with the timeline. Pure."""
+"""The results of a run, as JSON and as a page with the timeline. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class WriterReport:
     acknowledged: dict[str, int]
     failed: dict[str, int]
     pauses: tuple[tuple[float, float], ...]
-    """Begin and end of each time without an acknowledged operation."""
+    """The start and end of each period without an acknowledged operation."""
     findings: list[tuple[float, str]]
     """Promises that were not kept, with the time at which this was seen."""
 
@@ -58,13 +58,13 @@ class Report:
     faults: Sequence[Happened]
     writers: Sequence[WriterReport]
     shared: Judgement
-    """Of the names that several machines changed."""
+    """The verdict on the names that several machines changed."""
     differences: tuple[str, ...] = ()
-    """What `kubectl gluster scrub` says of copies that are not alike."""
+    """The output of `kubectl gluster scrub` if copies differ."""
 
     @property
     def well(self) -> bool:
-        """All that was promised is so."""
+        """Whether all promises were kept."""
         broken = any(writer.findings for writer in self.writers) or self.differences or self.shared.broken
         return self.healthy_after is not None and not broken
 
@@ -83,7 +83,7 @@ class Report:
 
 
 def as_json(report: Report) -> str:
-    """All but the page of the shared names."""
+    """Returns the report as JSON, without the HTML page about the shared names."""
     said = {"well": report.well, "summary": report.summary(), **asdict(report)}
     del said["shared"]["page"]
     return json.dumps(said, indent=2) + "\n"

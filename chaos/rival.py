@@ -1,10 +1,10 @@
-"""Changes a few names that others change, too, and logs each answer. By Python alone: it runs in a pod.
+"""Competes with other clients for a few file names and logs each result. Runs in a pod, on plain Python.
 
     python3 -m chaos.rival FOLDER LOG SEED
 
-All rivals work in the same folder. Every few seconds all take new names, by the monotonic clock, which the
-machines of a lab share: so a checker can judge each round alone. The log has a line of JSON for each thing:
-`ask` before an operation, `answer` after it. It ends after the operation under way when it gets SIGTERM.
+All rivals work in the same folder. Every few seconds they switch to new names, timed by the monotonic clock
+that a lab's machines share, so a checker can judge each round separately. The log has one JSON line per
+event: `ask` before an operation, `answer` after it. On SIGTERM the rival finishes its operation and exits.
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ ROUND_SECONDS: Final = 4
 REST: Final = 0.05
 """Seconds between operations, at most."""
 REST_AFTER_ERROR: Final = 0.5
-"""What has no answer may come true at any later time: many of them would fit any history."""
+"""An operation with an unknown result may take effect at any later time. Many would fit any history."""
 NAMES: Final = "abcdefghijkl"
 LOCK: Final = "lock"
 KINDS: Final = {"make": 4, "take": 2, "drop": 1, "move": 2, "lock": 2}
-"""How often each is tried, in proportion."""
+"""The relative frequency of each operation."""
 REFUSED: Final = ("EEXIST", "ENOENT", "EAGAIN")
-"""Answers, not errors: somebody else was faster."""
+"""These are valid results, not failures: another rival was faster."""
 
 
 class Asked(NamedTuple):
@@ -51,7 +51,7 @@ class Rival:
         self.folder, self.log, self.me = folder, log, me
         self.chance = random.Random(me)
         self.touched: dict[str, float] = {}
-        """When it used a name last. For a moment after that its machine may believe what was true then."""
+        """When this rival last used each name. Its machine may cache that state for a moment."""
         self.stopped = False
 
     def run(self) -> None:
@@ -63,7 +63,7 @@ class Rival:
             time.sleep(self.chance.random() * REST)
 
     def tries(self, number: int, now: int) -> int:
-        """The number of the last operation that it took."""
+        """Tries a random operation. Returns the last operation number that it used."""
         kind = self.chance.choices(list(KINDS), list(KINDS.values()))[0]
         at = time.monotonic()
         fresh = [name for name in NAMES if at - self.touched.get(name, 0) > STALE]
@@ -87,7 +87,7 @@ class Rival:
         return os.path.join(self.folder, f"{now}-{name}")
 
     def perform(self, asked: Asked) -> int:
-        """The inode of a file that it made. Raises OSError."""
+        """Runs the operation. Returns the inode of the created file, or 0. Raises OSError."""
         path = self.path(asked.round, asked.name)
         if asked.kind == "make":
             file = os.open(path, os.O_CREAT | os.O_EXCL | os.O_WRONLY, 0o644)
@@ -102,12 +102,12 @@ class Rival:
         return 0
 
     def locks(self, number: int, now: int) -> int:
-        """And gives the lock up after a moment, if it gets it."""
+        """Tries to take the lock, and releases it after a moment. Returns the last operation number."""
         self.log.say(ask=Asked(number, now, "lock", LOCK))
         try:
             file = os.open(self.path(now, LOCK), os.O_CREAT | os.O_RDWR, 0o644)
         except OSError as error:
-            self.failed(error, refused=())  # it did not come to the lock
+            self.failed(error, refused=())  # the lock was never attempted
             return number
         try:
             fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -1,4 +1,4 @@
-"""One run: writers write, faults come, all faults end, the cluster heals, and the verdict is found."""
+"""One run: starts the writers, injects faults, waits for the cluster to heal, and checks the result."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from lab.waiting import wait_for
 
 WRITERS = 2
 HEALTHY_SECONDS = 600.0
-"""For a cluster to become healthy after the last fault."""
+"""The time that the cluster has to become healthy after the last fault."""
 
 Say = Callable[[str], None]
 
 
 def run(lab: Lab, seconds: float, seed: str, say: Say) -> Report:
-    """On a lab with a healthy cluster and a machine without a brick. Raises LabError if there is none."""
+    """Runs random faults. Raises LabError unless the cluster is healthy and some machine has no brick."""
 
     def faults(clients: crew.Crew) -> Sequence[Happened]:
         storage = Storage(lab)
@@ -102,21 +102,21 @@ def under_writers(
 def judged(
     rivals: Sequence[crew.Client], found: Tree | None, without: Sequence[tuple[float, float]], say: Say
 ) -> Judgement:
-    """Whether what the rivals did to the same names has an order. `found`: None where nothing was read."""
+    """Checks whether the rivals' operations are linearizable. `found` is None if nothing was read."""
     if found is None:
         return Judgement(rounds=0)
     return judge(history.rounds((rival.log() for rival in rivals), found, without), say)
 
 
 def ends(happened: Sequence[Happened]) -> Iterator[Ended]:
-    """What took along something that was in memory only."""
+    """Yields the faults that lost data that was only in memory."""
     for one in happened:
         if what := deeds.ENDS.get(one.kind):
             yield Ended(one.since, one.begun, what, one.lane)
 
 
 def without_a_set(happened: Sequence[Happened]) -> Iterator[tuple[float, float]]:
-    """From when to when no copy of some set served, or a client may not have been back there."""
+    """Yields the periods in which all copies of a set were down, or a client may not have reconnected."""
     for one in happened:
         if deeds.ENDS.get(one.kind) is End.SET:
             yield one.since, math.inf if one.well is None else one.well

@@ -1,6 +1,6 @@
-"""What a folder holds now, as values that can be logged and compared.
+"""Reads the contents of a folder as values that can be logged and compared.
 
-By Python alone: the writers' pods run it too. As a program it prints the answer as JSON:
+Needs only plain Python, because the writers' pods run it too. As a program it prints the result as JSON:
 
     python3 -m chaos.scan FOLDER
 """
@@ -18,26 +18,26 @@ from chaos.contents import runs, text
 
 
 class Entry(NamedTuple):
-    """A name that was found, and what it leads to."""
+    """A directory entry and the file that it refers to."""
 
     mode: int = 0
     inode: int = 0
-    """Names of the same file have the same."""
+    """Equal for all hard links to a file."""
     content: str | None = None
-    """As `contents.text` has it; None for a folder."""
+    """In the format of `contents.text`; None for a folder."""
     error: str = ""
     """Why it could not be read; then nothing else is known."""
 
 
 TWICE = "listed more than once"
-"""An error of its own: the folder has that name twice."""
+"""The error for a name that its folder lists twice."""
 
 Tree = dict[str, Entry]
-"""By path below the folder."""
+"""Entries by path, relative to the folder."""
 
 
 def scan(folder: str) -> Tree:
-    """Raises OSError if the folder itself cannot be read; what else cannot is an entry with an error."""
+    """Raises OSError if the folder itself is unreadable. Other read errors are recorded in the entries."""
     found: Tree = {}
     _scan(folder, "", found)
     return found
@@ -47,7 +47,7 @@ def _scan(folder: str, below: str, found: Tree) -> None:
     names = os.listdir(folder)
     for name in sorted(set(names)):
         path = os.path.join(folder, name)
-        if names.count(name) > 1:  # by GlusterFS, where two replica sets have it
+        if names.count(name) > 1:  # GlusterFS lists a name twice if two replica sets have it
             found[below + name] = Entry(error=TWICE)
             continue
         try:
@@ -72,7 +72,7 @@ def name_of(error: OSError) -> str:
 
 
 def parse(found: dict[str, list[object]]) -> Tree:
-    """Of JSON."""
+    """Converts decoded JSON to a tree."""
     return {path: Entry(*entry) for path, entry in found.items()}  # type: ignore[arg-type]
 
 

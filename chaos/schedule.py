@@ -1,4 +1,4 @@
-"""Which faults come one after the other in a lane. Pure: the same seed gives the same.
+"""Plans the sequence of faults in a lane. Pure: the same seed gives the same sequence.
 
 Faults of different lanes overlap, those of one lane do not.
 """
@@ -17,7 +17,7 @@ class Lane(StrEnum):
     CLIENT = "client"
     """The machine of a writer. The next fault begins when the writer writes again."""
     CONTROL = "control"
-    """What neither reads nor writes files, so that it may fail at any time."""
+    """Components that neither read nor write files, and so may fail at any time."""
 
 
 KINDS = {
@@ -53,20 +53,20 @@ KINDS = {
 HOLD = (3.0, 20.0)
 """Seconds that a fault lasts. After 50 s without its machine a pod would move to another."""
 REST = (1.0, 10.0)
-"""Seconds before the next one."""
+"""Seconds before the next fault."""
 
 
 @dataclass(frozen=True)
 class Planned:
     kind: str
     victim: int
-    """Chooses the copy or machine: its place among those that there are, modulo their number."""
+    """The index of the copy or machine to hit, modulo their number."""
     rest: float
     hold: float
 
 
 def planned(lane: Lane, seed: str) -> Iterator[Planned]:
-    """Without end. Each kind comes once before any comes again."""
+    """Yields faults forever. Each kind occurs once before any is repeated."""
     chance = random.Random(seed)
     while True:
         for kind in chance.sample(KINDS[lane], len(KINDS[lane])):

@@ -1,7 +1,7 @@
-"""Every short sequence of operations on a small folder, for cuts at its end: as B3 does it for file systems
+"""Enumerates all short operation sequences on a small folder, to cut the power after each. This follows B3
 (Mohan et al., "Finding Crash-Consistency Bugs with Bounded Black-Box Crash Testing", OSDI 2018).
 
-By Python alone: it runs on a client's machine. Prints the answers of each sequence as JSON:
+Needs only plain Python, because it runs on a client's machine. Prints the results of each sequence as JSON:
 
     python3 -m chaos.sequences FOLDER start|run NUMBER...
 """
@@ -21,7 +21,7 @@ from chaos.scan import name_of
 from chaos.writer import perform
 
 MOST: Final = 3
-"""Operations in a sequence, beside the fsync at its end."""
+"""The maximum number of operations in a sequence, not counting the final fsync."""
 START: Final = (
     Operation(1, "create", "a", value=1),
     Operation(2, "create", "b", value=512),
@@ -29,7 +29,7 @@ START: Final = (
     Operation(4, "create", "d/c", value=1),
     Operation(5, "mkdir", "g"),
 )
-"""What each folder holds before, synced."""
+"""The initial, synced contents of each folder."""
 CHANGES: Final = (
     Operation(0, "create", "n", value=8),
     Operation(0, "append", "a", value=8),
@@ -50,7 +50,7 @@ Sequence = tuple[Operation, ...]
 
 
 def sequences() -> Iterator[Sequence]:
-    """All that can succeed, each without an fsync, with one of the last file, and with one of its folder."""
+    """Yields each valid sequence without an fsync, with one of the last file, and with one of its folder."""
     for length in range(1, MOST + 1):
         for chosen in itertools.product(CHANGES, repeat=length):
             numbered = tuple(one._replace(number=n) for n, one in enumerate(chosen, len(START) + 1))
@@ -65,7 +65,7 @@ def sequences() -> Iterator[Sequence]:
 
 
 def _after(chosen: Sequence) -> Files | None:
-    """What is there then; None if an operation among them fails."""
+    """Returns the state after the operations, or None if one of them would fail."""
     files = Files()
     for operation in (*START, *chosen):
         made = operation.to if operation.kind == "link" else operation.path
@@ -81,7 +81,7 @@ def _after(chosen: Sequence) -> Files | None:
 
 
 def run(operations: Sequence) -> list[tuple[float, float, str]]:
-    """In the present folder: when each was asked and answered, and its error, which ends the sequence."""
+    """Runs operations in the working directory until one fails. Returns each one's start, end and error."""
     said = list[tuple[float, float, str]]()
     for operation in operations:
         asked, error = time.monotonic(), ""

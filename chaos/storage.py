@@ -19,7 +19,7 @@ from lab.run import run
 from lab.stack import SAMPLE_APP
 
 SECONDS = 120.0
-"""For one answer: a command of gluster waits for a machine that is away."""
+"""The timeout of one command. A gluster command waits for machines that are down."""
 SCRUB_SECONDS = 900.0
 
 
@@ -45,7 +45,7 @@ class Storage:
             raise LabError(f"kubectl gluster status: {error}") from error
 
     def differences(self) -> tuple[str, ...]:
-        """What `kubectl gluster scrub` says where the copies are not alike, line by line. Raises LabError."""
+        """Returns the output lines of `kubectl gluster scrub` if the copies differ. Raises LabError."""
         done = self._command(SCRUB_SECONDS, "scrub")
         return tuple(f"{done.stdout}{done.stderr}".splitlines()) if done.returncode else ()
 
@@ -54,9 +54,9 @@ class Storage:
         return copies(self.status())
 
     def in_sync(self, number: int) -> bool:
-        """Whether a set lacks nothing: by the sidecars, and by the bricks themselves, who know it first.
+        """Whether a set is in sync according to both the sidecars and the bricks, which know it first.
 
-        These are asked last: it takes the lock of the pool.
+        The bricks are queried last, because that takes the pool's lock.
         """
         members = self.sets()[number]
         if not all(copy.in_sync for copy in members):
@@ -69,7 +69,7 @@ class Storage:
         return Durability.ACKNOWLEDGED if on else Durability.SYNCED
 
     def gluster(self, *words: str) -> str:
-        """From any pod that is Ready. Raises LabError."""
+        """Runs a gluster command in any Ready pod. Raises LabError."""
         command = [str(self.lab.paths.bin / "gluster"), "--mode=script", *words]
         return run(command, env=self._environment(), timeout=SECONDS)
 
@@ -81,8 +81,8 @@ class Storage:
         return f"kn{machine}" in places.split()
 
     def _command(self, seconds: float, *words: str) -> subprocess.CompletedProcess[str]:
-        """`kubectl gluster`. Its exit status tells how the cluster is, so it is no error. Raises LabError if
-        it does not end in time."""
+        """Runs `kubectl gluster`. Its exit status reports the cluster's health and is not treated as an
+        error. Raises LabError on a timeout."""
         command = [str(self.lab.paths.bin / "kubectl-gluster"), *words]
         try:
             return subprocess.run(
@@ -96,7 +96,7 @@ class Storage:
 
 
 def copies(status: dict[str, Any]) -> list[list[Copy]]:
-    """Raises LabError while one has no machine, and where there is no volume."""
+    """Returns the copies of each set. Raises LabError if a copy has no machine or there is no volume."""
     found = [[_copy(copy) for copy in one["copies"]] for one in status.get("sets", ())]
     if not found:
         raise LabError(f"no replica set is known: {status.get('summary')}")
@@ -111,7 +111,7 @@ def _copy(said: dict[str, Any]) -> Copy:
 
 
 def holds(condition: Callable[[], bool]) -> bool:
-    """False also while nobody can tell: the API server or a machine may be away."""
+    """Evaluates the condition. Returns False if that fails: the API server or a machine may be down."""
     try:
         return condition()
     except (LabError, ET.ParseError):
@@ -119,6 +119,6 @@ def holds(condition: Callable[[], bool]) -> bool:
 
 
 def free_machines(lab: Lab, sets: Sequence[Sequence[Copy]]) -> list[int]:
-    """Without a brick."""
+    """Returns the ready machines that have no brick."""
     taken = {copy.machine for one in sets for copy in one}
     return [number for number in lab.ready() if number not in taken]

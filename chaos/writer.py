@@ -1,12 +1,11 @@
-"""Changes a folder of its own without end, and logs what was acknowledged. By Python alone: it runs in a pod.
+"""Keeps changing its own folder and logs what was acknowledged. Runs in a pod, on plain Python.
 
     python3 -m chaos.writer FOLDER LOG SEED
 
-The log has a line of JSON for each thing, with the seconds of the monotonic clock, which all machines of a
-lab share: `ask` before an operation, `ok` or `error` after it, `look` with all that the folder holds. An
-operation that failed may have been done or not, so the writer looks before it goes on, and also when it
-starts: it may have been killed in the middle of one. It ends after the operation under way when it gets
-SIGTERM.
+The log has one JSON line per event, timed in seconds of the monotonic clock that a lab's machines share:
+`ask` before an operation, `ok` or `error` after it, and `look` with the folder's contents. A failed operation
+may have taken effect, so the writer scans the folder before it continues. It also scans at startup, because
+it may have been killed during an operation. On SIGTERM it finishes its operation and exits.
 """
 
 from __future__ import annotations
@@ -25,9 +24,9 @@ from chaos.files import FILE_MODE, FOLDER_MODE, Operation
 from chaos.scan import Tree, name_of, scan
 
 REST = 0.02
-"""Seconds between operations, at most, on average half of it: the machine has other work, too."""
+"""The longest pause between operations in seconds, twice the average. It leaves time for other work."""
 STALE = 1.5
-"""Seconds for which a client may show names and attributes as they were (docs/clients.md)."""
+"""Seconds for which a client may show stale names and attributes (docs/clients.md)."""
 PATIENCE = 60.0
 """Seconds after which the writer goes on although some of its folder cannot be read."""
 
@@ -39,10 +38,10 @@ class Log:
 
     def __post_init__(self) -> None:
         self.file = os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
-        os.write(self.file, b"\n")  # a life before may have ended in the middle of a line
+        os.write(self.file, b"\n")  # the previous process may have died in the middle of a line
 
     def say(self, **what: object) -> None:
-        """One write a line: it is there whatever happens to this process next."""
+        """Logs a line with a single write, so that it survives whatever happens to this process next."""
         line = json.dumps({"at": round(time.monotonic(), 3), **what}, separators=(",", ":"))
         os.write(self.file, f"{line}\n".encode())
 
@@ -59,7 +58,7 @@ class Log:
 
 
 def perform(operation: Operation) -> None:
-    """In the present folder. Raises OSError."""
+    """Runs the operation in the working directory. Raises OSError."""
     number, kind, path, to, value = operation
     if kind == "create":
         _write(path, os.O_CREAT | os.O_EXCL, number, value)
@@ -90,7 +89,7 @@ def _write(path: str, flags: int, number: int, count: int) -> None:
         while left:
             left = left[os.write(file, left) :]
     finally:
-        os.close(file)  # which tells of writes that failed late
+        os.close(file)  # reports delayed write errors
 
 
 def _sync(path: str) -> None:
@@ -123,7 +122,7 @@ class Writer:
                 time.sleep(self.chance.random() * REST)
 
     def tried(self, operation: Operation) -> bool:
-        """Whether it was acknowledged."""
+        """Runs and logs the operation. Returns whether it was acknowledged."""
         self.log.say(ask=operation)
         try:
             perform(operation)
@@ -134,7 +133,7 @@ class Writer:
         return True
 
     def look(self) -> Tree:
-        """Once the folder can be read; the present folder leads to it then, also on a mount that is new."""
+        """Scans the folder once it is readable. Changes into it first, because the mount may be new."""
         began, said = time.monotonic(), ""
         while not self.stopped:
             time.sleep(STALE)

@@ -1,4 +1,4 @@
-"""What exists: a storage cluster as Pulumi declares it. What happens in it is the sidecar's business."""
+"""Declares the resources of a storage cluster in Pulumi. The sidecars operate the cluster."""
 
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import GlusterClaim

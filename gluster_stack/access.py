@@ -1,5 +1,4 @@
-"""What the sidecars may do in Kubernetes: no verb without a reason, and next to nothing outside of their
-namespace."""
+"""The sidecars' RBAC permissions. Each verb has a reason, and almost none applies outside their namespace."""
 
 from __future__ import annotations
 
@@ -20,24 +19,24 @@ from gluster_stack.args import ClusterReference, GlusterClusterArgs
 from gluster_stack.late import when_known
 
 NAME: Final = "gluster-sidecar"
-"""Of the ServiceAccount, the Role and the RoleBinding."""
+"""The name of the ServiceAccount, the Role and the RoleBinding."""
 
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
     (
         "",
         "pods",
         (
-            "list",  # who is there, how old, at which address: the order of seniority, the hosts file
-            "watch",  # ... and to be told of changes instead of asking
-            "delete",  # one of an older template is replaced by its controller
+            "list",  # ages and addresses, for the order of seniority and the hosts file
+            "watch",  # ... without polling
+            "delete",  # so that the controller replaces a pod with an outdated template
         ),
     ),
     (
         "",
         "replicationcontrollers",
         (
-            "list",  # which template a node's pod shall have, and what its disk may hold
-            "watch",  # ... and to be told of changes instead of asking
+            "list",  # which template a node's pod should have, and what its disk may hold
+            "watch",  # ... without polling
         ),
     ),
     (
@@ -45,7 +44,7 @@ RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
         "persistentvolumeclaims",
         (
             "list",  # what a node's disk may hold
-            "watch",  # ... and to be told of changes instead of asking
+            "watch",  # ... without polling
         ),
     ),
     (
@@ -53,20 +52,20 @@ RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
         "configmaps",
         (
             "list",  # members, plan and status
-            "watch",  # ... and to be told of changes instead of asking
-            "get",  # the plan before a finalizer is lifted, and the notes before one is written
+            "watch",  # ... without polling
+            "get",  # the plan before a finalizer is removed, and the notes before one is written
             "patch",  # a node's report, `settled`, the finalizer
-            "create",  # a member that is missing: somebody deleted it, or a destroy that was interrupted
-            "delete",  # ... which nobody wants, so that it goes once its node is drained
+            "create",  # a missing member, deleted by hand or by an interrupted destroy
+            "delete",  # ... if it is not wanted, so that it disappears once its node is drained
         ),
     ),
     (
         "coordination.k8s.io",
         "leases",
         (
-            "get",  # who acts
+            "get",  # which sidecar is the leader
             "update",  # to take, renew and release it as a compare-and-swap
-            "create",  # should somebody have deleted it
+            "create",  # in case it was deleted
         ),
     ),
     (
@@ -74,25 +73,25 @@ RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
         "endpointslices",
         (
             "get",  # whether the clients' addresses are right
-            "patch",  # to mend them
+            "patch",  # to correct them
         ),
     ),
     (
         "",
         "events",
         (
-            "create",  # what is done, refused or waited for shows where people look (law 9)
+            "create",  # to report actions, refusals and waits where operators look (law 9)
         ),
     ),
 )
 """API group, resource, verbs."""
 
 _UNNAMED: Final = ("list", "watch", "create")
-"""Verbs that Kubernetes cannot limit to objects of a name, or not together with a label."""
+"""Verbs that RBAC cannot restrict by object name, at least not together with a label selector."""
 
 
 def only(cluster_name: str) -> dict[str, str]:
-    """The one object of a resource that the sidecars may change."""
+    """Returns, by resource, the name of the only object that the sidecars may change."""
     return {"leases": LEASE_NAME, "endpointslices": endpoint_slice_name(cluster_name)}
 
 
@@ -111,9 +110,9 @@ def named(
 def declare_access(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """What must be there before a sidecar starts, and until the last one has gone."""
+    """Declares what must exist before the first sidecar starts and until the last one stops."""
     granted = grant(f"{name}-sidecar", NAME, RULES, args, opts, only(args.cluster_name))
-    # Who may connect to glusterd and the bricks, and whom to tell what the volume is like.
+    # Machines decide who may connect to glusterd and the bricks; volumes, which claims get Events.
     users, machines = layout.users_role(args.namespace), layout.machines_role(args.namespace)
     reads = [*let_see(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
     if args.access == MACHINES:
@@ -129,7 +128,7 @@ def let_see(
     args: GlusterClusterArgs,
     opts: pulumi.ResourceOptions,
 ) -> tuple[pulumi.Resource, ...]:
-    """Lets an account read resources that belong to no namespace; `verbs` by resource."""
+    """Lets an account read cluster-scoped resources. `verbs` maps each resource to its verbs."""
     metadata = meta.ObjectMetaArgs(name=role_name, labels=layout.cluster_labels(args.cluster_name))
     rules = [
         rbac.PolicyRuleArgs(api_groups=[""], resources=[what], verbs=[*may]) for what, may in verbs.items()
@@ -169,7 +168,7 @@ def let_tell(
     role = when_known(layout.events_role, cluster.namespace)
     return rbac.RoleBinding(
         f"{name}-events",
-        # One for each claim: claims of one namespace come and go by themselves.
+        # One binding per claim, because claims in a namespace are created and deleted independently.
         metadata=meta.ObjectMetaArgs(
             name=when_known("{}-{}".format, role, claim),
             namespace=namespace,
@@ -192,9 +191,9 @@ def grant(
     opts: pulumi.ResourceOptions,
     names: Mapping[str, str] = MappingProxyType({}),
 ) -> tuple[pulumi.Resource, ...]:
-    """A ServiceAccount that may do what `rules` say (API group, resource, verbs) in the namespace.
+    """Declares a ServiceAccount with the permissions `rules` (API group, resource, verbs) in the namespace.
 
-    `name` is Pulumi's of all three objects, `account_name` Kubernetes' own. `names`: as for `named`.
+    All three objects are called `name` in Pulumi and `account_name` in Kubernetes. For `names`, see `named`.
     """
     labels = layout.cluster_labels(args.cluster_name)
     metadata = meta.ObjectMetaArgs(name=account_name, namespace=args.namespace, labels=labels)
@@ -220,7 +219,7 @@ def allow(
     opts: pulumi.ResourceOptions,
     after: Sequence[pulumi.Resource] = (),
 ) -> tuple[pulumi.Resource, ...]:
-    """A Role of the namespace, and its binding to an account, which comes `after`."""
+    """Declares a Role and binds it to an account. The binding depends on `after`."""
     labels = layout.cluster_labels(args.cluster_name)
     metadata = meta.ObjectMetaArgs(name=role_name, namespace=args.namespace, labels=labels)
     role = rbac.Role(name, metadata=metadata, rules=rules, opts=opts)
@@ -235,10 +234,10 @@ def allow(
 
 
 def _declare_lease(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> coordination.Lease:
-    """The one sidecar that may change the cluster holds it. Declared, so that destroy takes it along."""
+    """Declares the leader's Lease, so that a destroy deletes it."""
     return coordination.Lease(
         f"{name}-actor",
-        # No labels: a sidecar renews it by replacing it whole, and would take them off.
+        # No labels: a sidecar renews the Lease by replacing it, which would remove them.
         metadata=meta.ObjectMetaArgs(name=LEASE_NAME, namespace=args.namespace),
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["spec"])),
     )

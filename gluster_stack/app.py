@@ -1,4 +1,4 @@
-"""An application that uses the volume, to look at and to copy from."""
+"""A sample application that uses the volume and serves as a template."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def declare_sample_app(
     after: Sequence[pulumi.Resource],
     opts: pulumi.ResourceOptions,
 ) -> apps.Deployment:
-    """An ordinary Deployment: without privileges, without settings, with the claim named `claim`."""
+    """Declares an ordinary, unprivileged Deployment that needs no settings and mounts `claim`."""
     app = core.ContainerArgs(
         name="app",
         image=args.image,
@@ -45,13 +45,13 @@ def declare_sample_app(
             core.VolumeMountArgs(
                 name=_VOLUME,
                 mount_path=MOUNT_POINT,
-                # Should the client on this machine die, the next one's mount reaches this container, too.
+                # If the client on this machine dies, the new client's mount reaches this container too.
                 mount_propagation="HostToContainer",
             ),
             core.VolumeMountArgs(name="tmp", mount_path="/tmp"),
         ],
         readiness_probe=_check(period=5, failures=1),
-        # For what propagation cannot mend: a container that is started again gets the mount that is there.
+        # Covers what mount propagation cannot fix: a restarted container gets the current mount.
         liveness_probe=_check(period=10, failures=3),
         resources=core.ResourceRequirementsArgs(requests={"cpu": "20m", "memory": "32Mi"}),
     )
@@ -92,7 +92,7 @@ def _check(*, period: int, failures: int) -> core.ProbeArgs:
 
 
 def _affinity(args: GlusterClusterArgs) -> core.AffinityArgs:
-    """Away from bricks, but not at any price: in a small cluster every machine has one."""
+    """Prefers machines without a brick. It is no requirement: in a small cluster every machine has one."""
     term = core.WeightedPodAffinityTermArgs(weight=100, pod_affinity_term=gluster_pods())
     return core.AffinityArgs(
         node_affinity=fitting(args),

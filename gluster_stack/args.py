@@ -1,6 +1,6 @@
-"""What a person may say of a storage cluster. What of it makes no sense is said in `checks`.
+"""The arguments of a storage cluster. `checks` validates them.
 
-The defaults stand here; Pulumi.yaml repeats them (a test keeps the two equal).
+The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the two equal.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from gluster_stack import layout
 
 
 def _texts(**values: str) -> Any:
-    """A field that holds texts by name; `values` are its default."""
+    """Returns a field for a mapping of strings, with `values` as its default."""
     return field(default_factory=lambda: MappingProxyType(values))
 
 
@@ -28,32 +28,32 @@ class GlusterClusterArgs:
     """A storage cluster.
 
     A field of type `pulumi.Input` takes an Output, such as the name of an image that the same program builds.
-    What is declared depends on all others, so they must be known in a preview.
+    All other fields determine which resources are declared, so they must be known in a preview.
     """
 
     project: pulumi.Input[str] = ""
     """Google Cloud project of the disks; must be given unless `storage_class` is."""
     zone: str = ""
-    """Google's zone of the disks and of the machines that use them; not read where `zones` names some."""
+    """Google Cloud zone of the disks and of the machines that use them; ignored if `zones` is set."""
     zones: Sequence[str] = ()
     """Zones of one region over which the copies of a file are spread."""
     storage_class: str = ""
-    """StorageClass that provides the nodes' disks; empty for disks of Google's, declared here."""
+    """StorageClass that provides the nodes' disks. If empty, the stack declares Google persistent disks."""
     node_count: int = 2
-    """Nodes; a multiple of `replication`, each on a machine of its own."""
+    """Number of nodes, a multiple of `replication`. Each runs on its own machine."""
     spare_count: int = 0
-    """Nodes beyond `node_count` that wait to take the place of one that stays away."""
+    """Number of spare nodes beyond `node_count`. A spare replaces a node that stays down."""
     replication: int = 2
     """Copies of every file."""
     arbiter: bool = False
     """The third of three copies holds names and attributes only."""
     grace_seconds: int = 1800
-    """Seconds that a node may stay away before a spare takes its place."""
+    """Seconds that a node may stay away before a spare replaces it."""
     environment: str = "test"
     """Value of the pods' label `environment`."""
     namespace: str = "default"
     create_namespace: bool = False
-    """The namespace is the cluster's own, and is deleted with it."""
+    """Creates the namespace, and deletes it with the storage cluster."""
     cluster_name: str = "glusterfs-cluster"
     """Name of the clients' Service."""
     cluster_port: int = 1
@@ -65,33 +65,33 @@ class GlusterClusterArgs:
     """Whether connections between machines are encrypted: `tls`, or not (`none`)."""
     certificate_authority: str = ""
     """Secret in the namespace, with `tls.crt` and `tls.key` of the authority that signs the machines'
-    certificates; empty for one that the cluster makes."""
+    certificates. If empty, the cluster creates its own authority."""
     volume_name: str = "data"
     brick_name: str = "data"
     """A node's disk is mounted at `/<brick_name>`."""
     profile: str = "general"
-    """Volume options for a kind of use, one of `PROFILES`."""
+    """Preset of volume options for a workload, one of `PROFILES`."""
     volume_options: Mapping[str, Any] = _texts()
-    """Options of the volume; they win over those of the profile and of `durability`."""
+    """Options of the volume. They override those of the profile and of `durability`."""
     durability: str = "synced"
-    """What survives a power cut: what was synced, or names and attributes as they were `acknowledged`, too.
-    The price of the second is in docs/performance.md."""
+    """What survives a power cut: only what was `synced`, or also all `acknowledged` changes to names and
+    attributes. docs/performance.md shows what the latter costs."""
     disk_size_gb: int = 1000
     disk_type: str = "pd-balanced"
-    """Google's type of new disks; those that exist keep theirs, and so for the next three."""
+    """Google's type of new disks. Existing disks keep their type, IOPS, throughput and key."""
     disk_iops: int = 0
     """Operations a second that a new disk is provisioned with; 0 for Google's default."""
     disk_throughput: int = 0
-    """The same of MB a second."""
+    """MB a second that a new disk is provisioned with; 0 for Google's default."""
     disk_key: pulumi.Input[str] = ""
-    """Key of Cloud KMS by which new disks are encrypted; empty for one of Google's."""
+    """Cloud KMS key that encrypts new disks; empty for a Google-managed key."""
     disk_labels: Mapping[str, pulumi.Input[str]] = _texts()
-    """Labels of the disks at Google, beside the stack's own."""
+    """Labels of the disks at Google, in addition to the stack's own."""
     disk_prefix: str = layout.DISK_PREFIX
     """Node n's disk is `<disk_prefix>-node-<n>-disk`, unique in project and zone."""
     file_system: str = "ext4"
     protect_disks: bool = True
-    """Pulumi refuses to delete anything by which data could be lost."""
+    """Makes Pulumi refuse any deletion that could lose data."""
     snapshot_hours: int = 0
     """Hours between two snapshots of each disk, 24 at most; 0 for none."""
     snapshot_days: int = 14
@@ -101,11 +101,11 @@ class GlusterClusterArgs:
     image_pull_secrets: Sequence[pulumi.Input[str]] = ()
     """Names of Secrets in the namespace by which the machines may pull the image."""
     architectures: Sequence[str] = ()
-    """Of the machines that can run the image, such as amd64; empty where all can."""
+    """CPU architectures that can run the image, such as amd64; empty if all machines can."""
     sleep_seconds: int = 5
     unhealthy_seconds: int = 15
     sample_app: bool = False
-    """Declares an application that uses the volume, to look at and to copy from."""
+    """Declares a sample application that uses the volume and serves as a template."""
     status_page: bool = False
     """Runs a pod that serves the status page, which `kubectl gluster page` then opens."""
     node_selector: Mapping[str, pulumi.Input[str]] = _texts()
@@ -113,21 +113,21 @@ class GlusterClusterArgs:
     client_node_selector: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels that a machine must have for its pods to be able to mount the volume."""
     cluster_domain: str = CLUSTER_DOMAIN
-    """Ending of the names of Services in this Kubernetes cluster."""
+    """DNS suffix of the Services in this Kubernetes cluster."""
     kubelet_folder: str = KUBELET_FOLDER
-    """Where the machines' kubelets keep their own."""
+    """Root directory of the kubelet on the machines."""
     tolerations: Sequence[Mapping[str, Any]] = ()
-    """Taints of machines that may get one all the same, as in a pod's manifest."""
+    """Tolerations of the nodes' pods, as in a pod's manifest."""
     priority_class: pulumi.Input[str] = ""
-    """Of the nodes' pods; empty for one of our own, above pods that name none."""
+    """Priority class of the nodes' pods. If empty, the stack creates one above pods without a class."""
     glusterd_requests: Mapping[str, Any] = _texts(cpu="100m", memory="256Mi")
-    """What a machine must have left for glusterd and its bricks."""
+    """Resource requests of glusterd and its bricks."""
     glusterd_limits: Mapping[str, Any] = _texts()
-    """What they may use at most; a brick that exceeds its memory is killed."""
+    """Resource limits of glusterd and its bricks. A brick that exceeds the memory limit is killed."""
     sidecar_requests: Mapping[str, Any] = _texts(cpu="20m", memory="64Mi")
     sidecar_limits: Mapping[str, Any] = _texts()
     monitoring: str = "none"
-    """Who scrapes the metrics and raises the alerts, one of `checks.MONITORING`."""
+    """System that scrapes the metrics and raises the alerts, one of `checks.MONITORING`."""
     monitoring_labels: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels by which a Prometheus selects the objects that `monitoring` creates."""
 
@@ -162,25 +162,25 @@ class GlusterClusterArgs:
         )
 
     def zone_names(self) -> tuple[str, ...]:
-        """In the order of the nodes; one empty name where a node may be in any zone."""
+        """Returns the zones in node order, or one empty name if a node may be in any zone."""
         return tuple(self.zones) or ("" if self.storage_class else self.zone,)
 
     def options(self) -> dict[str, str]:
-        """The volume's options as texts: of durability and profile, and the person's over them."""
+        """Returns the options of durability and profile as strings, overridden by `volume_options`."""
         given = {key: _option(value) for key, value in self.volume_options.items()}
         return {**DURABILITY[self.durability], **PROFILES[self.profile], **given}
 
 
 def _option(value: object) -> str:
-    """GlusterFS says `on` and `off` where `pulumi config set --path` makes a truth value of a word."""
+    """Formats a value. Booleans, which `pulumi config set --path` produces, become `on` and `off`."""
     return ("on" if value else "off") if isinstance(value, bool) else str(value)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterReference:
-    """A storage cluster that exists: three of its arguments, with the same defaults.
+    """Identifies an existing storage cluster by three of its arguments, with the same defaults.
 
-    `GlusterCluster.reference` is that of a cluster in the same program.
+    For a cluster in the same program, use `GlusterCluster.reference`.
     """
 
     namespace: pulumi.Input[str] = "default"
@@ -190,7 +190,7 @@ class ClusterReference:
     volume_name: pulumi.Input[str] = "data"
     """Name of the GlusterFS volume."""
     after: Sequence[pulumi.Resource] = ()
-    """What claims need; it is deleted after them."""
+    """Resources that claims depend on. They are deleted after the claims."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -200,13 +200,13 @@ class GlusterClaimArgs:
     namespace: pulumi.Input[str]
     """Namespace of the claim, and of the pods that use it."""
     claim: pulumi.Input[str] = ""
-    """Name by which pods use the claim; empty for that of the Pulumi resource."""
+    """Name by which pods use the claim. Defaults to the name of the Pulumi resource."""
     cluster: ClusterReference = ClusterReference()
-    """The storage cluster; without it the one that has all defaults."""
+    """The storage cluster. Defaults to the one with the default namespace and names."""
     directory: pulumi.Input[str] = ""
-    """Folder of the volume to show; empty for the whole volume."""
+    """Folder of the volume to mount; empty for the whole volume."""
     make_directory: bool = False
-    """Makes the folder (owner root, mode 0755) where it does not exist."""
+    """Creates the folder (owner root, mode 0755) if it does not exist."""
     read_only: bool = False
     mount_options: Sequence[str] = ()
     """Options of `mount.glusterfs`, such as `acl`."""

@@ -1,7 +1,6 @@
-"""What of a storage cluster's settings makes no sense, said before anything is declared.
+"""Validates the settings of a storage cluster before anything is declared.
 
-Values that the sidecar reads too are checked by the sidecar's own readers, so both sides refuse the
-same.
+The sidecar's own parsers check the values that it also reads, so both sides reject the same values.
 """
 
 from __future__ import annotations
@@ -23,12 +22,12 @@ from gluster_stack.quantity import quantity
 
 MAX_NODES: Final = 1000
 LONGEST_SOCKET: Final = 107
-"""Characters of its path, on Linux."""
+"""The maximum length of a Unix socket's path on Linux."""
 PULL_POLICIES: Final = ("IfNotPresent", "Always", "Never")
 MONITORING: Final = ("none", "prometheus-operator", "google")
 _SYSTEM_FOLDER = re.compile("bin|boot|dev|etc|lib(32|64|x32)?|proc|root|run|sbin|sys|tmp|usr|var")
 _EVERYWHERE = re.compile("default|kube-.*")
-"""Namespaces that Kubernetes makes itself, or keeps for itself."""
+"""Namespaces that Kubernetes creates or reserves."""
 _LABEL_KEY = re.compile(
     r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
 )
@@ -44,21 +43,21 @@ _TOLERATION: Final[Mapping[str, tuple[str, ...] | type]] = {
     "tolerationSeconds": int,
 }
 LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Input[" in str(item.type))
-"""Fields that take Outputs: in place of a text, or of items in a list or an object."""
+"""Fields that accept Outputs, in place of a string or of items in a list or mapping."""
 
 Check = Callable[[Any], str | None]
-"""Why a value cannot be."""
+"""Returns why a value is invalid, or None if it is valid."""
 
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """A value that cannot be."""
+    """An invalid value."""
 
     field: str
     value: object
     why: str
     mend: object
-    """A value that would do."""
+    """A valid value to suggest."""
 
 
 def shown(value: object) -> str:
@@ -73,7 +72,7 @@ def shown(value: object) -> str:
 
 
 def problems(args: GlusterClusterArgs) -> list[Problem]:
-    """All that is wrong, in the order of the fields. Outputs are left to `problem`."""
+    """Returns all problems in field order. Skips Outputs, which `problem` checks once they are known."""
     found: list[Problem] = []
     for item in fields(args):
         value = getattr(args, item.name)
@@ -90,7 +89,7 @@ def problems(args: GlusterClusterArgs) -> list[Problem]:
 
 
 def problem(args: GlusterClusterArgs, name: str, value: object) -> list[Problem]:
-    """What is wrong with the value by itself, as that of a field of `args`; one at most."""
+    """Checks `value` in isolation as the field `name` of `args`. Returns at most one problem."""
     own = disks.way(args).CHECKS.get(name) or _OWN.get(name)
     kind, words = _kind(name)
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
@@ -108,7 +107,7 @@ def default(name: str) -> Any:
 
 
 def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
-    """What is wrong only in company; pairs of which one is wrong by itself are not looked at."""
+    """Finds invalid combinations of fields. Skips those with a field that is already invalid."""
     if not wrong & {"node_count", "replication"} and args.node_count % args.replication:
         why = f"must be a multiple of replication ({args.replication}): nodes join and leave in whole sets"
         yield Problem("node_count", args.node_count, why, layout.next_full(args.node_count, args.replication))
@@ -154,7 +153,7 @@ def _kind(name: str) -> tuple[type | tuple[type, ...], str]:
 
 
 EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
-"""Of what must be given."""
+"""Example values for required fields."""
 
 
 def _mend(name: str) -> object:
@@ -245,7 +244,7 @@ _WORD: Final = {str: "a text", int: "a whole number"}
 
 
 def _toleration(item: Mapping[str, Any]) -> str | None:
-    """What the API server would refuse, in its sense."""
+    """Returns why the API server would reject the toleration, or None."""
     exists, key = item.get("operator") == "Exists", item.get("key", "")
     if exists and item.get("value"):
         return "with the operator Exists there is no value"

@@ -1,4 +1,4 @@
-"""The volume for pods: a PersistentVolume and the claim by which they name it."""
+"""The PersistentVolume and the claim through which pods mount the volume."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from gluster_stack.late import when_known
 TYPE: Final = "gluster-stack:index:GlusterClaim"
 
 CAPACITY: Final = "1Gi"
-"""A word that Kubernetes wants and nobody keeps: `df` in the pod and the kubelet's statistics tell what
-there is. It must not follow the number of nodes, or growth would change what exists."""
+"""Kubernetes requires a capacity, but nothing enforces it: `df` in the pod and the kubelet's statistics show
+the real size. It must not depend on the number of nodes, or growth would change existing objects."""
 
 _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 
@@ -30,8 +30,8 @@ _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 class GlusterClaim(pulumi.ComponentResource):
     """A claim in any namespace, for the volume of a storage cluster or one folder of it.
 
-    The volume behind it belongs to this claim alone and is kept when the claim goes: its files are the
-    storage cluster's. `opts` may name the provider; pods that use the claim should depend on it.
+    Each claim has its own PersistentVolume. The files belong to the storage cluster and remain when the claim
+    is deleted. `opts` may name the provider. Pods that use the claim should depend on it.
     """
 
     # The outputs; see `GlusterCluster`.
@@ -41,7 +41,7 @@ class GlusterClaim(pulumi.ComponentResource):
     """Namespace of the claim."""
 
     def __init__(self, name: str, args: GlusterClaimArgs, opts: pulumi.ResourceOptions | None = None) -> None:
-        """Raises RunError with one line for a value that cannot be, as soon as it is known."""
+        """Raises RunError with one line for an invalid value, as soon as the value is known."""
         cluster = args.cluster
 
         def label(field: str, value: pulumi.Input[str]) -> pulumi.Input[str]:
@@ -71,7 +71,7 @@ class GlusterClaim(pulumi.ComponentResource):
                 ),
                 csi=core.CSIPersistentVolumeSourceArgs(
                     driver=when_known(contract.driver_name, cluster.namespace),
-                    # The claim is in it: two volumes of one handle cannot be in one pod.
+                    # Includes the claim's name, because a pod cannot mount two volumes with one handle.
                     volume_handle=when_known("{}/{}".format, namespace, claim),
                     volume_attributes=shown,
                     read_only=args.read_only or None,
@@ -106,7 +106,7 @@ def _label(name: str, field: str, value: str) -> str:
 def _attributes(
     name: str, volume: str, directory: str, make_directory: bool, mount_options: Sequence[str]
 ) -> dict[str, str]:
-    """What the driver is told of the volume."""
+    """Returns the volume attributes for the driver."""
     attributes = {request.VOLUME: volume}
     if directory:
         attributes[request.DIRECTORY] = directory

@@ -22,7 +22,7 @@ def declare_client_entry(
     service = core.Service(
         f"{name}-clients",
         metadata=meta.ObjectMetaArgs(name=args.cluster_name, namespace=args.namespace, labels=labels),
-        # No selector: "Ready" is not yet "serves the volume", so the sidecars say who is behind it.
+        # No selector: a Ready pod may not serve the volume yet, so the sidecars set the endpoints.
         spec=core.ServiceSpecArgs(
             cluster_ip="None",
             ports=[core.ServicePortArgs(name=_PORT_NAME, port=args.cluster_port, protocol="TCP")],
@@ -41,8 +41,8 @@ def declare_client_entry(
             name=endpoint_slice_name(args.cluster_name),
             namespace=args.namespace,
             labels=slice_labels,
-            # Its endpoints are always another's: without this, Pulumi could not take over a slice that it
-            # does not know it created.
+            # Another field manager always owns the endpoints. Without this, Pulumi could not adopt a slice
+            # that is missing from its state.
             annotations={"pulumi.com/patchForce": "true"},
         ),
         address_type="IPv4",

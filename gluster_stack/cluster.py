@@ -1,4 +1,4 @@
-"""A storage cluster as one Pulumi component; reads like its table of contents."""
+"""A storage cluster as one Pulumi component. The constructor lists all of its parts."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ TYPE: Final = "gluster-stack:index:GlusterCluster"
 
 
 class GlusterCluster(pulumi.ComponentResource):
-    """`args.node_count` nodes, the volume over them, a claim for it, and a sample app that uses that.
+    """`args.node_count` nodes, their volume, a claim for it, and an optional sample app that uses the claim.
 
-    Of the providers in `opts` it uses those for `kubernetes` and `gcp`. The former must let
-    ConfigMaps change in place, as `kubernetes_provider` makes it; without one it makes its own.
+    Uses the `kubernetes` and `gcp` providers in `opts`. The Kubernetes provider must update ConfigMaps in
+    place, as the one from `kubernetes_provider` does. If none is given, the component creates its own.
     """
 
-    # The outputs. Pulumi's component host takes all annotations here for some, so nothing else has one.
+    # Pulumi's component host treats every annotation here as an output, so only outputs are annotated.
     volume_name: pulumi.Output[str]
     """Name of the GlusterFS volume."""
     cluster_service: pulumi.Output[str]
@@ -55,7 +55,7 @@ class GlusterCluster(pulumi.ComponentResource):
     mount_command: pulumi.Output[str]
     """How to mount the volume from a machine with a GlusterFS client."""
     status_command: pulumi.Output[str]
-    """How to look at the state of the whole cluster."""
+    """Command that shows the state of the cluster."""
 
     def __init__(
         self,
@@ -65,10 +65,10 @@ class GlusterCluster(pulumi.ComponentResource):
         *,
         say: Say | None = None,
     ) -> None:
-        """Raises RunError, before anything is declared, with one line for each value that is wrong. What is
-        wrong with an Output is said in the same way once it is known.
+        """Raises RunError, before anything is declared, with one line for each invalid value. An invalid
+        Output is reported in the same way once it is known.
 
-        `say` makes that line of a problem, for a program whose settings have names of their own.
+        `say` formats a problem as such a line, for programs that have their own names for the settings.
         """
         title, say = f"GlusterCluster {name} cannot be declared:", say or _say
         refuse(title, problems(args), say)
@@ -93,7 +93,7 @@ class GlusterCluster(pulumi.ComponentResource):
         clients = declare_client_entry(name, args, child)
         storage = disks.way(args).declare_disks(name, args, foundation, child)
         mark = mark_of(args)
-        # `providers`, for they hand it on; what they are made of inherits the protection.
+        # Nodes are components, so they take `providers`. Their children inherit the protection.
         whole = pulumi.ResourceOptions(parent=self, providers=[provider], protect=args.protect_disks)
         common = Common(
             *(name, args, mark, foundation, storage, guard, shared),
@@ -108,8 +108,8 @@ class GlusterCluster(pulumi.ComponentResource):
             namespace=args.namespace,
             cluster_name=args.cluster_name,
             volume_name=args.volume_name,
-            # The settled object, too: a destroy then stops at a claim that pods still use, before it takes
-            # the plan or anything else from them.
+            # Includes the settled object, so that a destroy stops at a claim that pods still use before it
+            # deletes the plan or anything else that they need.
             after=[*driver, settled, *clients],
         )
         self.claim = GlusterClaim(
@@ -138,7 +138,7 @@ class GlusterCluster(pulumi.ComponentResource):
         self.register_outputs(self.outputs())
 
     def outputs(self) -> dict[str, pulumi.Output[Any]]:
-        """All of them, by the names that a stack exports them with."""
+        """Returns all outputs under the names that a stack exports."""
         return {camel_case(name): getattr(self, name) for name in GlusterCluster.__annotations__}
 
 

@@ -1,7 +1,7 @@
 """The only reader of the stack's configuration.
 
-Everything that is wrong is reported together, one line each, before anything is declared: key,
-value, what is wrong with it, and the command that mends it.
+Reports all errors together, before anything is declared. Each line has the key, the value, what is wrong with
+it, and the command that fixes it.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from gluster_stack.checks import Problem, default, problems, shown
 
 CONTEXT_KEY: Final = "kubeContext"
 _GOOGLE: Final = ("project", "zone")
-"""Fields that are read from the keys of Pulumi's provider for Google, which people set anyway."""
+"""Fields that are read from the configuration of Pulumi's Google provider, which users set anyway."""
 
 
 @dataclass(frozen=True, slots=True)
 class StackConfig:
-    """All that the program is told from outside."""
+    """The program's complete configuration."""
 
     cluster: GlusterClusterArgs
     kube_context: str | None
@@ -67,7 +67,7 @@ def camel_case(name: str) -> str:
 
 
 def keys() -> dict[str, Any]:
-    """All keys of ours with their defaults, as Pulumi.yaml must declare them."""
+    """Returns the stack's own keys with their defaults, as Pulumi.yaml must declare them."""
     found = {camel_case(f.name): default(f.name) for f in fields(GlusterClusterArgs) if f.name not in _GOOGLE}
     return {**found, CONTEXT_KEY: ""}
 
@@ -82,7 +82,7 @@ def _text(name: str, own: pulumi.Config) -> str | None:
 
 
 def _parse(text: str, like: object) -> Any:
-    """The value in the type of its default. Raises ValueError with what it must be."""
+    """Parses `text` as the type of `like`. Raises ValueError, which names the expected form."""
     if isinstance(like, bool):
         if text not in ("true", "false"):
             raise ValueError("must be true or false")
@@ -103,12 +103,12 @@ def _parse(text: str, like: object) -> Any:
 
 
 def line(problem: Problem) -> str:
-    """What is wrong with a setting of the stack's, and the command that mends it."""
+    """Describes what is wrong with a stack setting, with the command that fixes it."""
     return _line(_key(problem.field, pulumi.Config()), problem.value, problem.why, problem.mend)
 
 
 def _line(key: str, value: object, why: str, mend: object) -> str:
-    """An empty text is how a setting that was never set arrives."""
+    """Formats one error line. An empty value means that the setting was never set."""
     short = key.split(":")[1] if not key.startswith("gcp:") else key
     if isinstance(mend, Mapping):
         command = f"pulumi config set --path {shlex.quote(short + '.KEY')} VALUE"
@@ -122,7 +122,7 @@ def _line(key: str, value: object, why: str, mend: object) -> str:
 
 
 def _hidden(key: str) -> str:
-    """A word instead of a value that is kept encrypted."""
+    """Returns a placeholder for the value if the key is a secret, otherwise an empty string."""
     secret = runtime_config.is_config_secret(key) or key in runtime_config.get_config_secret_keys_env()
     return "[secret]" if secret else ""
 

@@ -16,7 +16,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.reasons import Object
 
 MEGABYTES_A_SECOND: Final = 50
-"""That data moves with, as `membership.DRAIN_MINUTES` takes it. No sidecar measures it."""
+"""The assumed speed of data migration, as in `membership.DRAIN_MINUTES`. No sidecar measures it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,12 +28,12 @@ class Cost:
 
 @dataclass(frozen=True, slots=True)
 class Reported:
-    """What the sidecars say in their ConfigMaps."""
+    """The state that the sidecars report in their ConfigMaps."""
 
     sets: Sequence[Sequence[int | None]]
     """Nodes of each replica set; None for a host that is not ours."""
     disks: Mapping[int, Disk]
-    """Of each member."""
+    """The disk usage of each member."""
     planned: frozenset[int] | None
     """Nodes that the last `up` asked for; None before the first."""
 
@@ -48,7 +48,7 @@ class Reported:
 
 
 def reported(maps: Sequence[Object]) -> Reported:
-    """Raises ValueError or one of `kubectl.NONSENSE` for what no sidecar writes."""
+    """Parses the ConfigMaps. Raises ValueError or one of `kubectl.NONSENSE` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
     for item in maps:
         data = item.get("data") or {}
@@ -67,7 +67,7 @@ def reported(maps: Sequence[Object]) -> Reported:
 
 
 def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
-    """Of an `up` with `args`; None if it moves no data."""
+    """Returns the cost of an `up` with `args`, or None if it moves no data."""
     nodes = args.nodes()
     wanted = {node.number for node in nodes if not node.spare}
     if not now.sets:

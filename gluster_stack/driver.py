@@ -1,7 +1,7 @@
-"""The CSI driver on every machine: what lets any pod name a claim and get the volume.
+"""The CSI driver on every machine, which lets any pod mount the volume through a claim.
 
-Two DaemonSets, because a client must not end with what is upgraded: the plugin rolls by itself and
-holds nothing; the holder of the FUSE processes is replaced on a machine only when its pod is deleted.
+There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts and rolls
+automatically. The holder of the FUSE processes is replaced on a machine only when its pod is deleted.
 """
 
 from __future__ import annotations
@@ -32,19 +32,19 @@ _HOLDER_READS: Final = (
     *("pod_labels", "cluster_name", "namespace", "cluster_domain", "kubelet_folder"),
     *("access", "client_networks"),
 )
-"""The settings that each needs; any other would roll it for nothing."""
+"""The settings that each DaemonSet needs. Any other would cause needless rollouts."""
 
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
-    ("", "pods", ("list", "watch")),  # where the members are: names that resolve without cluster DNS
+    ("", "pods", ("list", "watch")),  # the members' addresses, to resolve names without cluster DNS
     ("discovery.k8s.io", "endpointslices", ("list", "watch")),  # ... and which of them serve the volume
 )
-"""API group, resource, verbs: of the holder. The plugin has no account."""
+"""The holder's permissions: API group, resource, verbs. The plugin has no service account."""
 
 
 def declare_driver(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """What must be there for as long as a pod uses a claim. `after`: the priority class, if it is ours."""
+    """Declares what must exist while any pod uses a claim. `after`: the priority class, if we create it."""
     labels = layout.cluster_labels(args.cluster_name)
     driver = storage.CSIDriver(
         f"{name}-driver",
@@ -53,10 +53,10 @@ def declare_driver(
             attach_required=False,
             pod_info_on_mount=True,  # for Events on the pod
             volume_lifecycle_modes=["Persistent"],
-            # Never the kubelet: it would change every file of what many share, at each pod's start. The
-            # driver gives the pod's folder to the group instead (VOLUME_MOUNT_GROUP).
+            # The kubelet would change every file of a shared volume at each pod start. Instead, the driver
+            # assigns the pod's folder to the group (VOLUME_MOUNT_GROUP).
             fs_group_policy="None",
-            # A FUSE file system has one label for all that is in it, of the policy (fusefs_t).
+            # The SELinux policy gives all files of a FUSE file system one label (fusefs_t).
             se_linux_mount=False,
         ),
         opts=opts,
@@ -72,7 +72,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         image=args.image,
         image_pull_policy=args.image_pull_policy,
         args=list(HOLDER_COMMAND),
-        # With the machine's processes in sight tini is not the first of them, and reaps by this only.
+        # In the host's PID namespace tini is not PID 1, so it reaps only as a subreaper.
         env=[
             *environment(args.settings(), _HOLDER_READS),
             core.EnvVarArgs(name="TINI_SUBREAPER", value="true"),
@@ -84,14 +84,14 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             ),
             encryption.mount(),
         ],
-        # No limit of memory: to end it is to end the I/O of every pod here. No liveness probe either.
+        # No memory limit and no liveness probe: killing the holder stops the I/O of every pod here.
         resources=core.ResourceRequirementsArgs(requests={"cpu": "50m", "memory": "128Mi"}),
     )
     spec = core.PodSpecArgs(
         service_account_name=HOLDER,
-        # Bricks are on the machines' network, and a client must outlive the pod network's trouble.
+        # Bricks are on the host network, and a client must survive failures of the pod network.
         host_network=True,
-        # A client asks /proc for the groups of whoever opens a file: it must see the pods' processes there.
+        # A client reads the caller's groups from /proc, so it must see the pods' processes.
         host_pid=True,
         dns_policy="ClusterFirstWithHostNet",
         priority_class_name=args.priority_class or layout.priority_class(args.namespace),
@@ -119,7 +119,7 @@ def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         args=list(PLUGIN_COMMAND),
         env=[*environment(args.settings(), _PLUGIN_READS), machine],
         security_context=core.SecurityContextArgs(
-            # Root, for the sockets' folders are root's; it mounts nothing.
+            # Runs as root, because root owns the socket folders. It mounts nothing.
             allow_privilege_escalation=False,
             read_only_root_filesystem=True,
             capabilities=core.CapabilitiesArgs(drop=["ALL"]),
@@ -161,8 +161,8 @@ def _daemon_set(
     opts: pulumi.ResourceOptions,
 ) -> apps.DaemonSet:
     labels = {**layout.cluster_labels(args.cluster_name), "name": name}
-    # Pulumi would wait for every machine, so that one which is down or cannot run the image fails each `up`;
-    # and, of the holder, for a rollout that nobody makes.
+    # Pulumi would wait for every machine, so one that is down or cannot run the image would fail each `up`.
+    # It would also wait for a rollout of the holder, which never starts.
     annotations = {"pulumi.com/skipAwait": "true"}
     return apps.DaemonSet(
         resource,

@@ -23,7 +23,7 @@ def is_wanted(args: GlusterClusterArgs) -> bool:
 def declare_keys(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """The Secrets, empty, and the rights to fill and to read them; nothing where connections are plain."""
+    """Declares the empty Secrets and the permissions to fill and read them, if encryption is on."""
     if not is_wanted(args):
         return ()
     own = [CLIENT_CERTIFICATE, *([] if args.certificate_authority else [AUTHORITY])]
@@ -52,8 +52,8 @@ def _may(verb: str, *secrets: str) -> rbac.PolicyRuleArgs:
 
 
 def volume() -> core.VolumeArgs:
-    """Of a pod with clients: their key outlives a restart of the container, but is on no disk. Also where
-    connections are plain, for such a pod stays when that changes."""
+    """Returns the in-memory volume that keeps the clients' key across container restarts. It exists without
+    encryption too, because a pod with clients is not replaced when encryption is turned on."""
     return core.VolumeArgs(name=_VOLUME, empty_dir=core.EmptyDirVolumeSourceArgs(medium="Memory"))
 
 

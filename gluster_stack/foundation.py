@@ -1,9 +1,9 @@
-"""What a storage cluster was made with and keeps: a change of it is refused before anything is touched.
+"""Refuses a change to the immutable settings of a storage cluster before any resource is touched.
 
-A program cannot see what the last one said. So the first `up` writes it into an object of its own whose
-data later ones ignore; what comes back is the first word, known in a preview too. All else depends on
-the comparison, so where it fails nothing is made, changed or deleted. The disks ignore such changes by
-themselves as well, should that object ever be lost.
+A Pulumi program cannot see the settings of its last run. So the first `up` writes them to a ConfigMap, and
+later runs ignore changes to its data. They get the original values back, even in a preview. The other
+resources depend on the comparison, so nothing is created, changed or deleted if it fails. The disks also
+ignore such changes, in case the ConfigMap is lost.
 """
 
 from __future__ import annotations
@@ -39,14 +39,14 @@ KEPT: Final[Mapping[str, str]] = {
     "disk_prefix": "the disks would be replaced by empty ones",
     "file_system": "a disk keeps the one it was first mounted with",
 }
-"""Fields that stay as they are, and why."""
+"""The immutable fields, each with the reason."""
 
 EARLIER: Final[Mapping[str, str]] = {
     "storage_class": "",
     "cluster_domain": CLUSTER_DOMAIN,
     "create_namespace": "false",
 }
-"""What releases meant that did not write a field down."""
+"""The implied values of fields that earlier releases did not record."""
 
 Say = Callable[[Problem], str]
 
@@ -58,11 +58,11 @@ def refuse(title: str, found: Sequence[Problem], say: Say) -> None:
 
 
 def kept(args: GlusterClusterArgs) -> dict[str, Any]:
-    """The fields of `KEPT` as texts; the project may be an Output."""
+    """Returns the fields of `KEPT` as strings. The project may be an Output."""
     values: dict[str, Any] = {name: getattr(args, name) for name in KEPT}
     values["zones"] = list(args.zones if args.storage_class else args.zone_names())
     if args.storage_class:
-        values["project"] = ""  # whatever Google's provider is told
+        values["project"] = ""  # regardless of how Google's provider is configured
     return {
         key: value if isinstance(value, str | pulumi.Output) else json.dumps(value)
         for key, value in values.items()
@@ -70,8 +70,8 @@ def kept(args: GlusterClusterArgs) -> dict[str, Any]:
 
 
 def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem]:
-    """What is not as it was. A field that an earlier release did not write down may be anything, unless it is
-    known what that release meant."""
+    """Returns a problem for each immutable field that changed. A field that an earlier release did not record
+    may have any value, unless it is in `EARLIER`."""
     if before:
         before = {**EARLIER, **before}
     found = []
@@ -79,7 +79,7 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
     # Where the disks come from decides what the other fields mean.
     for name in ["storage_class"] if "storage_class" in different else different:
         old: Any = before[name] if isinstance(getattr(args, name), str) else json.loads(before[name])
-        # One zone is said by its own setting.
+        # A single zone has its own setting.
         field = "zone" if name == "zones" and not args.zones and not args.storage_class else name
         mend = old[0] if field == "zone" else old
         why = f"the cluster was made with {json.dumps(mend)} and keeps it ({KEPT[name]}); a new value"
@@ -92,7 +92,7 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
 def declare_foundation(
     name: str, args: GlusterClusterArgs, title: str, say: Say, opts: pulumi.ResourceOptions
 ) -> pulumi.Output[pulumi.Resource]:
-    """Something to depend on: it fails where a setting has changed that must not."""
+    """Returns a dependency that fails if an immutable setting has changed."""
     first = core.ConfigMap(
         f"{name}-foundation",
         metadata=meta.ObjectMetaArgs(

@@ -1,9 +1,9 @@
-"""What makes the API server refuse to delete a node's controller or claim while its disk may hold data.
+"""Makes the API server refuse to delete a node's controller or claim while its disk may hold data.
 
-Pulumi deletes what its state says, and the state may be wrong: old, edited, from before an interrupted `up`.
-The sidecars know what is on the disks and write it on both objects (`contract.BRICKS_ANNOTATION`); a policy
-of Kubernetes reads it at the moment of the deletion.
-A refused deletion changes nothing, where a finalizer would leave an object that can never be used again.
+Pulumi deletes according to its state, which may be stale, edited, or from before an interrupted `up`. The
+sidecars know what is on the disks and record it on both objects (`contract.BRICKS_ANNOTATION`). An admission
+policy reads the annotation on each deletion.
+A refused deletion changes nothing, whereas a finalizer would leave an object that can never be used again.
 """
 
 from __future__ import annotations
@@ -28,18 +28,18 @@ HOLDS_DATA: Final = (
     f"has(oldObject.metadata.annotations) && '{BRICKS_ANNOTATION}' in oldObject.metadata.annotations"
     f" && {_BRICKS} != ''"
 )
-"""In CEL, of an object that is to be deleted."""
+"""A CEL condition on the object that is being deleted."""
 
 LOST_ANNOTATION: Final = f"{DOMAIN}/disk-lost"
-"""An operator sets it on the claim of a disk that is lost for good, such as one in a dead machine: a new disk
-takes a new claim. Google's disks are replaced behind the claim."""
+"""An operator sets it on the claim of a permanently lost disk, such as one in a dead machine, because a new
+disk needs a new claim. Google's disks are replaced without a new claim."""
 NOT_LOST: Final = f"!('{LOST_ANNOTATION}' in oldObject.metadata.annotations)"
 
 
 def declare_guard(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """The policy and its binding; what it guards must be deleted before them."""
+    """Declares the policy and its binding. The guarded objects must be deleted before them."""
     labels = layout.cluster_labels(args.cluster_name)
     guarded = f"{HOLDS_DATA} && {NOT_LOST}" if args.storage_class else HOLDS_DATA
     spec = admission.ValidatingAdmissionPolicySpecArgs(
@@ -64,7 +64,7 @@ def declare_guard(
 
 
 def _message(args: GlusterClusterArgs) -> str:
-    """In CEL. Shown by whatever tool asked for the deletion."""
+    """Returns the refusal message in CEL. The tool that requested the deletion shows it."""
     ways = (
         " of the volume: to drain the node, lower nodeCount and run `pulumi up`; to end the whole cluster,"
         " run `pulumi destroy`. If no sidecar lives to release it: " + release_command(args)
@@ -75,7 +75,7 @@ def _message(args: GlusterClusterArgs) -> str:
 
 
 def release_command(args: GlusterClusterArgs) -> str:
-    """Takes the guard off every object of the cluster, where no sidecar lives."""
+    """Returns the command that removes the guard from all objects, for use when no sidecar is running."""
     label = f"{CLUSTER_LABEL}={args.cluster_name}"
     return f"kubectl annotate pvc,rc -n {args.namespace} -l {label} {BRICKS_ANNOTATION}-"
 
@@ -83,8 +83,8 @@ def release_command(args: GlusterClusterArgs) -> str:
 def declare_node_rights(
     own: str, args: GlusterClusterArgs, node: layout.Node, volume: str | None, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Lets the sidecars write on the node's controller and claim, and free its volume, if it has one of its
-    own; by name, for who may change any controller may run anything."""
+    """Lets the sidecars patch the node's controller and claim, and free its volume if the stack declares one.
+    The rules name the objects, because permission to patch any controller allows running anything."""
     labels = layout.node_labels(node, args.cluster_name)
     subjects = [rbac.SubjectArgs(kind="ServiceAccount", name=access.NAME, namespace=args.namespace)]
 
@@ -92,7 +92,7 @@ def declare_node_rights(
         return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[role]))
 
     metadata = meta.ObjectMetaArgs(name=node.controller, namespace=args.namespace, labels=labels)
-    # `patch`: which bricks on the node's disk may hold data.
+    # `patch`: to record which bricks on the node's disk may hold data.
     role = rbac.Role(
         f"{own}-hold",
         metadata=metadata,
@@ -109,7 +109,7 @@ def declare_node_rights(
     if volume is None:
         return role, bound
     whole = meta.ObjectMetaArgs(name=volume, labels=labels)
-    # `get`: whether it still names a claim that has gone; `patch`: so that it does not.
+    # `get`: to see whether the volume still refers to a deleted claim. `patch`: to clear the reference.
     volume_role = rbac.ClusterRole(
         f"{own}-volume",
         metadata=whole,

@@ -1,7 +1,7 @@
-"""The components as programs in other languages get them, through Pulumi's component host (`plugin/`).
+"""Offers the components to programs in other languages, through Pulumi's component host (`plugin/`).
 
-Pulumi reads the inputs and outputs from annotations as they stand in memory, so this module does
-without `from __future__ import annotations`, and the inputs are made of the fields of the arguments.
+Pulumi reads inputs and outputs from runtime annotations, so this module does not use `from __future__ import
+annotations`. The input types are built from the fields of the argument classes.
 """
 
 from collections.abc import Mapping, Sequence
@@ -25,7 +25,7 @@ VERSION: Final = "0.1.0"
 
 
 def _known(hint: Any) -> Any:
-    """The type in words that Pulumi's analyzer knows."""
+    """Converts a type hint to one that Pulumi's analyzer understands."""
     if hint is ClusterReference:
         return _inputs(hint)
     kinds: dict[Any, Any] = {Mapping: dict, Sequence: list}
@@ -36,11 +36,11 @@ def _known(hint: Any) -> Any:
 def _inputs(args: type) -> type:
     # Not `get_type_hints`, which fails on the forward reference in `pulumi.Input`.
     hints = get_annotations(args, eval_str=True)
-    # Other languages have `dependsOn` for what `ClusterReference.after` says.
+    # Other languages use `dependsOn` instead of `ClusterReference.after`.
     known = {item.name: _known(hints[item.name]) for item in fields(args) if item.name != "after"}
     needed = {item.name for item in fields(args) if _is_needed(item)}
     annotations = {name: hint if name in needed else hint | None for name, hint in known.items()}
-    # Under the arguments' own name: from there Pulumi takes the descriptions.
+    # Keeps the name and module of the argument class, because Pulumi reads the descriptions there.
     return type(args.__name__, (), {"__annotations__": annotations, "__module__": args.__module__})
 
 
@@ -53,9 +53,9 @@ ClaimInputs: Final = _inputs(GlusterClaimArgs)
 
 
 class GlusterCluster(cluster.GlusterCluster):
-    """GlusterFS on Kubernetes: disks, nodes, a volume that sidecars form and keep, and its clients' entry."""
+    """GlusterFS on Kubernetes: disks, nodes, a volume that sidecars manage, and a Service for clients."""
 
-    __module__ = cluster.__name__  # from there Pulumi takes the descriptions of the outputs
+    __module__ = cluster.__name__  # Pulumi reads the descriptions of the outputs there
     __annotations__ = get_annotations(cluster.GlusterCluster, eval_str=True)
 
     def __init__(
@@ -64,9 +64,9 @@ class GlusterCluster(cluster.GlusterCluster):
         args: ClusterInputs,  # type: ignore[valid-type]
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        """`args` is what Pulumi has read: a dict by the names of the fields.
+        """Pulumi passes `args` as a dict keyed by field name.
 
-        Raises InputPropertiesError, which reaches a program in any language, for values that are wrong.
+        Raises InputPropertiesError for invalid values. That error reaches programs in any language.
         """
         whole = GlusterClusterArgs(**_whole(args))
         if wrong := problems(whole):
@@ -93,7 +93,7 @@ class GlusterClaim(claim.GlusterClaim):
 
 
 class Host(ComponentProvider):
-    """Tells Pulumi what is wrong with inputs in its own terms, and not by a traceback of ours."""
+    """Reports invalid inputs as Pulumi errors instead of tracebacks."""
 
     def construct(
         self,
@@ -120,7 +120,7 @@ def _details(problem: Problem) -> InputPropertyErrorDetails:
 
 
 def _whole(value: Any) -> Any:
-    """All numbers come as floats; those in objects nobody has made whole yet."""
+    """Converts whole floats to ints, recursively. Pulumi passes all numbers inside objects as floats."""
     if isinstance(value, Mapping):
         return {key: _whole(item) for key, item in value.items()}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""Reads objects of Kubernetes by `kubectl`, which has the credentials of Pulumi's provider."""
+"""Reads Kubernetes objects with `kubectl`, which has the same credentials as Pulumi's provider."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from gluster_stack.reasons import Object
 ANSWER_SECONDS: Final = 10
 
 NONSENSE: Final = (LookupError, TypeError, AttributeError)
-"""What an object of an unknown form raises."""
+"""The exceptions that reading a malformed object raises."""
 
 
 class Unreadable(Exception):
-    """Kubernetes cannot be asked; the text says why, on one line."""
+    """A read from Kubernetes failed. The message gives the reason on one line."""
 
 
 @dataclass(frozen=True, slots=True)
 class Kubectl:
     program: str
-    """Its whole path: only so does Python start it on macOS without a fork, of which gRPC would complain."""
+    """The full path. Without it Python forks to start the program on macOS, and gRPC warns of forks."""
     context: str | None
 
     def items(self, path: str, query: Mapping[str, str]) -> Sequence[Object]:
-        """Of a list. Raises Unreadable."""
+        """Returns the items of a list request. Raises Unreadable."""
         choice = [f"--context={self.context}"] if self.context else []
         command = [self.program, *choice, "get", "--raw", f"{path}?{urlencode(query)}"]
         try:

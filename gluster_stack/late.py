@@ -1,4 +1,4 @@
-"""Values that a program knows late: Outputs of other resources, where an argument is a `pulumi.Input`."""
+"""Handles late values: Outputs of other resources, passed where an argument is a `pulumi.Input`."""
 
 from __future__ import annotations
 
@@ -23,23 +23,23 @@ def is_late(value: object) -> bool:
 
 
 def when_known(function: Callable[..., Result], *values: Any) -> pulumi.Input[Result]:
-    """`function` of the values: at once if all are known, else an Output."""
+    """Applies `function` to the values. Returns the result if all are known, otherwise an Output."""
     if not is_late(values):
         return function(*values)
     return pulumi.Output.all(*values).apply(lambda known: function(*known))
 
 
 def known_part(value: Any) -> Any:
-    """A list or an object without its items that are known late."""
+    """Returns a list or mapping without its late items."""
     if isinstance(value, Mapping):
         return {key: item for key, item in value.items() if not is_late(item)}
     return [item for item in value if not is_late(item)] if isinstance(value, list | tuple) else value
 
 
 def checked(args: Args, check: Callable[[str, Any], None]) -> Args:
-    """`args`, a dataclass, with Outputs that fail if `check` raises for the field and value once it is known.
+    """Returns the dataclass `args` with Outputs that fail if `check(field, value)` raises once they resolve.
 
-    An item of a list or an object is checked as one that has no other.
+    An item of a list or mapping is checked as a collection that holds only that item.
     """
     values = {item.name: getattr(args, item.name) for item in fields(args)}  # type: ignore[arg-type]
     late = {name: _checked(value, partial(check, name)) for name, value in values.items() if is_late(value)}

@@ -1,8 +1,8 @@
-"""Arithmetic of a storage cluster: which nodes there are, and what everything of theirs is called.
+"""Computes the nodes of a storage cluster and the names of their objects. Pure.
 
-Pure. Names that the sidecar reads too come from `gluster_sidecar.contract`; those below are the
-stack's own. A node's names depend on its number and the namespace alone, never on how many nodes
-there are: that is what makes growth touch nothing that exists.
+Names that the sidecar also reads come from `gluster_sidecar.contract`; only the stack uses the others. A
+node's names depend on its number and the namespace, never on the number of nodes. That is why growth changes
+no existing node.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from typing import Final
 from gluster_sidecar import contract
 
 DISK_PREFIX: Final = "gluster-persistent-storage"
-"""Of the disks' names in the original."""
+"""The prefix of the disk names in the original project."""
 
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """One GlusterFS node and the names of what it is made of."""
+    """One GlusterFS node and the names of its objects."""
 
     number: int
     namespace: str
@@ -53,10 +53,10 @@ def nodes(
     zones: Sequence[str] = ("",),
     disk_prefix: str = DISK_PREFIX,
 ) -> tuple[Node, ...]:
-    """Nodes 1 to `count` and the spares after them; a node is never renumbered.
+    """Returns nodes 1 to `count`, followed by the spares. A node is never renumbered.
 
-    Zones go round by the number alone, so that growth moves nobody: any `len(zones)` nodes in a row
-    are in different zones, and with them the copies of a set, which are nodes in a row.
+    Zones are assigned round-robin by node number, so growth moves no node. Any `len(zones)` consecutive nodes
+    are in different zones, and a replica set consists of consecutive nodes.
     """
     return tuple(
         Node(number, namespace, zones[(number - 1) % len(zones)], number > count, disk_prefix)
@@ -65,7 +65,7 @@ def nodes(
 
 
 def replica_sets(count: int, replication: int) -> tuple[tuple[int, ...], ...]:
-    """Numbers of the nodes that a first `up` puts into one replica set each."""
+    """Returns the node numbers of each replica set that a first `up` creates."""
     numbers = tuple(range(1, count + 1))
     return tuple(numbers[i : i + replication] for i in range(0, count, replication))
 
@@ -90,17 +90,17 @@ def machines_role(namespace: str) -> str:
 
 
 def users_role(namespace: str) -> str:
-    """As `machines_role`: lets the sidecars see which claims the volume has."""
+    """Names the cluster role that lets the sidecars see the volume's claims."""
     return f"{namespace}-gluster-users"
 
 
 def page_role(namespace: str) -> str:
-    """As `machines_role`: lets the status page see machines and claims."""
+    """Names the cluster role that lets the status page see machines and claims."""
     return f"{namespace}-gluster-page"
 
 
 def events_role(namespace: str) -> str:
-    """As `machines_role`: lets Events be created, wherever it is bound."""
+    """Names the cluster role that allows creating Events wherever it is bound."""
     return f"{namespace}-gluster-events"
 
 
@@ -130,25 +130,25 @@ def disk_name(number: int, prefix: str) -> str:
 
 
 def volume_handle(project: str, zone: str, disk: str) -> str:
-    """A disk as the driver `pd.csi.storage.gke.io` calls it."""
+    """Returns the ID of a disk for the driver `pd.csi.storage.gke.io`."""
     return f"projects/{project}/zones/{zone}/disks/{disk}"
 
 
 def shared_labels(environment: str) -> Mapping[str, str]:
-    """Labels by which the sidecars find all pods of the cluster; the original's."""
+    """Returns the labels by which the sidecars find all pods of the cluster, as in the original project."""
     return {"role": "gluster", "environment": environment}
 
 
 def selector(node: Node, environment: str) -> Mapping[str, str]:
-    """Labels that only this node's pod has; the original's."""
+    """Returns the labels that select only this node's pod, as in the original project."""
     return {"name": contract.pod_label_name(node.number), **shared_labels(environment)}
 
 
 def cluster_labels(cluster_name: str) -> dict[str, str]:
-    """On every object of the storage cluster."""
+    """Returns the labels of every object of the storage cluster."""
     return {contract.CLUSTER_LABEL: cluster_name}
 
 
 def node_labels(node: Node, cluster_name: str) -> dict[str, str]:
-    """On every object of one node."""
+    """Returns the labels of every object of one node."""
     return {**cluster_labels(cluster_name), contract.NODE_LABEL: str(node.number)}

@@ -1,9 +1,9 @@
-"""The objects by which stack and sidecars agree on who is a member (`gluster_sidecar.contract`).
+"""The objects through which the stack and the sidecars agree on membership (`gluster_sidecar.contract`).
 
-Order is everything here. Pulumi updates before it deletes: on a shrink the plan changes first, which begins
-the drain, and `up` waits for it at the settled object. Then Pulumi deletes dependents first: the member goes
-before its controller, and its finalizer holds it until the node's data is elsewhere. On a destroy the plan
-goes before the members, which tells the sidecars that nothing is to be moved.
+The order matters. Pulumi updates before it deletes: on a shrink the plan changes first, which starts the
+drain, and `up` waits for it at the settled object. Pulumi then deletes dependents first: the member is
+deleted before its controller, and its finalizer holds it until the node's data has moved. On a destroy the
+plan is deleted before the members, which tells the sidecars not to move any data.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ JOIN_MINUTES: Final = 20
 """A machine may have to fetch the image and attach the disk first."""
 
 DRAIN_MINUTES: Final = 360
-"""Moving 1 TB at 50 MB/s. Running out loses nothing: the drain goes on, and the next `up` waits again."""
+"""Enough to move 1 TB at 50 MB/s. After a timeout the drain continues, and the next `up` waits again."""
 
 DRAIN_TIMEOUT: Final = f"{DRAIN_MINUTES // 60}h"
-"""The value of the last `up` counts when an object is deleted, so it must be long from the first."""
+"""A deletion uses the timeout that the previous `up` stored, so it must be long from the start."""
 
 ROLL_MINUTES: Final = 10
-"""For each node: its pod is made anew, and what was written meanwhile is healed."""
+"""The time per node to recreate its pod and heal the writes that it missed."""
 
 
 def wait_for(jsonpath: str, value: pulumi.Input[str] | None = None) -> dict[str, pulumi.Input[str]]:
@@ -44,7 +44,7 @@ def wait_for(jsonpath: str, value: pulumi.Input[str] | None = None) -> dict[str,
 
 
 def declare_status(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> core.ConfigMap:
-    """The whole cluster in one document; without data, for the sidecars write all of it."""
+    """Declares the status of the whole cluster. It has no data here, because the sidecars write all of it."""
     labels = {**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.STATUS)}
     marks = {contract.ENCRYPTION_ANNOTATION: contract.ENCRYPTED} if encryption.is_wanted(args) else None
     return core.ConfigMap(
@@ -57,7 +57,7 @@ def declare_status(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOpt
 
 
 def declare_observed(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> core.ConfigMap:
-    """The leader's last observations. Declared, so that a destroy takes it along."""
+    """Declares the ConfigMap for the leader's last observations, so that a destroy deletes it."""
     labels = layout.cluster_labels(args.cluster_name)
     return core.ConfigMap(
         f"{name}-observed",
@@ -73,9 +73,9 @@ def declare_member(
     after: Sequence[pulumi.Resource],
     opts: pulumi.ResourceOptions,
 ) -> core.ConfigMap:
-    """Node `node` exists; to delete this takes until it is drained. `after`: what must outlive the drain.
+    """Declares a member, whose deletion blocks until the node is drained. `after` must outlive the drain.
 
-    Nothing is waited for here, or the plan, which names the new nodes, would wait for nodes that wait for it.
+    Creation waits for nothing. Otherwise the plan and the new nodes that it names would wait for each other.
     """
     data = {str(MemberKey.NODE): str(node.number)}
     return core.ConfigMap(
@@ -116,15 +116,15 @@ def declare_plan(
     members: Sequence[core.ConfigMap],
     opts: pulumi.ResourceOptions,
 ) -> core.ConfigMap:
-    """What is wanted. Nothing is waited for here: an update whose wait is interrupted is not in Pulumi's
-    state, and what the API says then differs from what Pulumi believes."""
+    """Declares the desired state. It waits for nothing: an update whose wait is interrupted is missing from
+    Pulumi's state, which then differs from the API server's."""
     return core.ConfigMap(
         f"{name}-plan",
         metadata=meta.ObjectMetaArgs(
             name=contract.PLAN_NAME,
             namespace=args.namespace,
             labels={**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.PLAN)},
-            # A plan that Pulumi does not know it created may say something else than this one.
+            # An existing plan that is missing from Pulumi's state may have conflicting values.
             annotations={"pulumi.com/patchForce": "true"},
         ),
         data=plan_data(args, template_mark),
@@ -144,7 +144,7 @@ def declare_settled(
     plan: core.ConfigMap,
     opts: pulumi.ResourceOptions,
 ) -> core.ConfigMap:
-    """Where `up` waits until the cluster is as the plan asks: joined, rolled, and drained of what leaves."""
+    """Declares the object at which `up` waits until nodes have joined, rolled and drained as planned."""
     mark = when_known(contract.settled_mark, plan_data(args, template_mark))
     create, update = settle_minutes(args)
     return core.ConfigMap(

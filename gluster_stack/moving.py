@@ -1,4 +1,4 @@
-"""How far a drain is, from what the sidecars of the leaving nodes report of their disks. Pure."""
+"""Computes the progress of a drain from the disk usage that the leaving nodes report. Pure."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Moving:
     _said: str = ""
 
     def news(self, now: Reported, args: GlusterClusterArgs) -> str:
-        """Says how much has moved, if that is known and new. Each set counts once, as in the preview."""
+        """Returns a progress line, or "" if unknown or unchanged. Each set counts once, as in a preview."""
         going = [now.sets[index] for index in now.leaving_sets(args)]
         held = [removal.held(now.disks_of(one)) for one in going]
         if not now.sets or None in held:

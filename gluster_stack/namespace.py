@@ -1,7 +1,7 @@
-"""A namespace that belongs to the storage cluster alone.
+"""A dedicated namespace for the storage cluster.
 
-Who may create pods in the storage cluster's namespace can use its sidecars' service account. Nobody does so
-by accident where no other application lives.
+Anyone who may create pods in the storage cluster's namespace can use the sidecars' service account. That does
+not happen by accident if no other application runs there.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 
 POD_SECURITY: Final = {f"pod-security.kubernetes.io/{mode}": "privileged" for mode in ("enforce", "warn")}
-"""The nodes and the clients are privileged pods on the machines' network, which Kubernetes refuses in a
-namespace of any other level. A cluster may have another level for namespaces that name none."""
+"""Nodes and clients are privileged pods on the host network, which every other Pod Security level rejects. A
+cluster may apply a stricter level to unlabelled namespaces."""
 
 
 def declare_namespace(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Empty unless `create_namespace` is set.
+    """Declares the namespace if `create_namespace` is set.
 
-    A new name of it is refused by the foundation. Pulumi would replace the namespace before that, and so
-    delete all that is in it; hence it ignores the name.
+    The foundation refuses a new name. But Pulumi would replace the namespace before that check and delete
+    everything in it, so changes to the name are ignored here.
     """
     if not args.create_namespace:
         return ()

@@ -1,4 +1,4 @@
-"""One node: its disk, the volume and claim that lead to it, its Service, its controller."""
+"""One node: its disk, PersistentVolume, claim, Service and controller."""
 
 from __future__ import annotations
 
@@ -30,21 +30,21 @@ class Common:
     """What all nodes of a storage cluster share."""
 
     name: str
-    """The storage cluster's, in Pulumi."""
+    """The storage cluster's name in Pulumi."""
     args: GlusterClusterArgs
     template_mark: pulumi.Input[str]
     foundation: pulumi.Output[pulumi.Resource]
-    """Before anything: it fails where a setting has changed that must not."""
+    """The dependency of all resources. It fails if an immutable setting has changed."""
     disks: Disks
     guard: Sequence[pulumi.Resource]
-    """What keeps claims and controllers from being deleted; it must outlive them."""
+    """The resources that protect claims and controllers from deletion. They must outlive both."""
     shared: Sequence[pulumi.Resource]
-    """What must be there before a sidecar starts."""
+    """The resources that must exist before a sidecar starts."""
     never_smaller: pulumi.ResourceHook
 
 
 class GlusterNode(pulumi.ComponentResource):
-    """Node `node.number`. Nothing of it depends on another node or on their number."""
+    """Node `node.number`. None of its resources depends on another node or on the number of nodes."""
 
     disk: Disk
     member: core.ConfigMap
@@ -79,7 +79,7 @@ class GlusterNode(pulumi.ComponentResource):
 
     def _declare_claim(self, after: Sequence[pulumi.Resource]) -> core.PersistentVolumeClaim:
         args, disk = self._args, self.disk
-        # Pulumi would wait for a volume, and one that the class provides may wait for the pod.
+        # Pulumi would wait until the claim is bound, but the class may wait for the pod first.
         waits = None if disk.volume else wait_for(".status.phase")
         return core.PersistentVolumeClaim(
             self._name,
@@ -98,7 +98,7 @@ class GlusterNode(pulumi.ComponentResource):
         )
 
     def _declare_service(self) -> core.Service:
-        """Its DNS name is the node's name in the pool, ready or not: it must resolve while it heals."""
+        """The Service's DNS name is the node's name in the pool. It must also resolve during a heal."""
         return core.Service(
             self._name,
             metadata=self._metadata(),

@@ -1,7 +1,7 @@
 """The status page in the cluster, for `kubectl gluster page`.
 
-There is no Service: the page answers only who comes from within its pod, as `kubectl port-forward` does. So
-who may read it is a matter of Kubernetes' own rights, and no pod beside it can.
+There is no Service. The page answers only connections from inside its pod, such as those of `kubectl
+port-forward`. So Kubernetes RBAC decides who may read it, and other pods cannot.
 """
 
 from __future__ import annotations
@@ -23,21 +23,21 @@ from gluster_stack.scheduling import fitting
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.page")
 USER: Final = 65534
-"""Nobody: it needs no file of its own."""
+"""The user `nobody`: the page needs no files of its own."""
 
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
     ("", "configmaps", ("get", "list", "watch")),  # what the sidecars report
-    ("", "pods", ("list", "watch")),  # where they run, and who uses claims of this namespace
+    ("", "pods", ("list", "watch")),  # where they run, and which pods use claims of this namespace
     ("", "events", ("list",)),  # what happened
-    ("coordination.k8s.io", "leases", ("get",)),  # who leads
+    ("coordination.k8s.io", "leases", ("get",)),  # which sidecar is the leader
 )
-"""API group, resource, verbs. It changes nothing."""
+"""API group, resource, verbs. The page only reads."""
 
 
 def declare_page(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> apps.Deployment:
-    """One pod that reads, and keeps the curves of the last hours."""
+    """Declares one pod that reads the cluster's state and keeps the graphs of the last hours."""
     granted = grant(f"{name}-page", contract.PAGE, RULES, args, opts)
     seen = let_see(
         f"{name}-page",

@@ -1,7 +1,7 @@
 """The pod of a node: glusterd and its sidecar.
 
-Holds nothing that changes when the cluster grows: no number of nodes, no list of peers, no other
-node's name. A template that changed would ask for a roll of every node.
+The template contains nothing that changes when the cluster grows: no node count, no list of peers, no other
+node's name. A changed template would roll every node.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from gluster_stack.scheduling import fitting
 
 DAEMON_COMMAND: Final = ("python3", "-m", "gluster_sidecar.daemon")
 SIDECAR_COMMAND: Final = ("python3", "-m", "gluster_sidecar")
-"""Arguments of the image's entry point, an init that reaps."""
+"""Arguments for the image's entry point, an init process that reaps zombies."""
 
 STOP_SECONDS: Final = 30
 HEALTH: Final = "health"
@@ -32,15 +32,15 @@ _DISK: Final = "disk"
 _RUN: Final = "run"
 _SCRATCH: Final = "scratch"
 WRITTEN: Final = {"/tmp": "tmp", "/var/log/glusterfs": "log"}
-"""Folders in which the `gluster` command leaves files, and what they are called in the volume that is mounted
-there. The sidecar bounds the logs (`world.logs`); a limit of the volume's size would evict the pod."""
+"""The folders that the `gluster` command writes to, and their subpaths in the scratch volume. The sidecar
+limits the logs (`world.logs`), because a size limit on the volume would evict the pod."""
 
 
 def pod_template(
     args: GlusterClusterArgs, node: layout.Node, mark: pulumi.Input[str], zone: str = ""
 ) -> core.PodTemplateSpecArgs:
-    """`mark` is `mark_of(args)`: by it the sidecars see which pods are outdated. `zone`: the only one where
-    the pod may run, if any."""
+    """`mark` is `mark_of(args)`, which the sidecars use to find outdated pods. `zone`, if given, restricts
+    the pod to that zone."""
     labels = {**layout.selector(node, args.environment), **layout.node_labels(node, args.cluster_name)}
     return core.PodTemplateSpecArgs(
         metadata=meta.ObjectMetaArgs(labels=labels, annotations={contract.TEMPLATE_ANNOTATION: mark}),
@@ -49,13 +49,13 @@ def pod_template(
 
 
 def mark_of(args: GlusterClusterArgs) -> pulumi.Input[str]:
-    """Mark of what all nodes' templates share: that of a node which cannot be."""
+    """Returns the mark that all nodes' templates share. It is computed for node 0, which never exists."""
     template = _plain(pod_template(args, layout.Node(0, args.namespace), ""))
     return when_known(contract.template_mark, template)
 
 
 def _plain(value: Any) -> Any:
-    """Arguments of the SDK as plain values and Outputs."""
+    """Converts the SDK's argument objects to plain values and Outputs."""
     if isinstance(value, Mapping):
         return {str(key): _plain(item) for key, item in value.items()}
     if isinstance(value, list | tuple):
@@ -77,7 +77,7 @@ def _pod(args: GlusterClusterArgs, node: layout.Node, zone: str) -> core.PodSpec
         enable_service_links=False,
         node_selector=dict(args.node_selector) or None,
         tolerations=[_toleration(item) for item in args.tolerations] or None,
-        # Storage that is preempted takes down all that mounts it.
+        # Preempting a storage pod affects every pod that mounts the volume.
         priority_class_name=args.priority_class or layout.priority_class(args.namespace),
         affinity=_affinity(args, zone),
         termination_grace_period_seconds=STOP_SECONDS,
@@ -123,7 +123,7 @@ with a variable that it does not know."""
 
 
 def environment(settings: Settings, only: Collection[str] | None = None) -> list[core.EnvVarArgs]:
-    """The sidecar's variables; `only` those of the named fields."""
+    """Returns the sidecar's environment variables, limited to the fields in `only` if given."""
     unsaid = {f.name for f in fields(Settings) if f.name in UNSAID and getattr(settings, f.name) == f.default}
     names = {f.name for f in fields(Settings) if only is None or f.name in only} - unsaid
     wanted = {variable_of(Settings, name) for name in names}
@@ -136,14 +136,14 @@ def variable_of(kind: type[Settings] | type[Identity], name: str) -> str:
 
 
 def from_field(variable: str, path: str) -> core.EnvVarArgs:
-    """A variable with a field of the pod, with nothing left for the API server to complete: what it completes
-    is its creator's, and Pulumi could not take over an object that it does not know it created."""
+    """Returns a variable that holds a field of the pod. It leaves no default to the API server: defaulted
+    fields belong to their creator, so Pulumi could not adopt an object that is missing from its state."""
     source = core.ObjectFieldSelectorArgs(api_version="v1", field_path=path)
     return core.EnvVarArgs(name=variable, value_from=core.EnvVarSourceArgs(field_ref=source))
 
 
 def _identity(node: layout.Node) -> list[core.EnvVarArgs]:
-    """Which node this pod is: said by the manifest, not guessed from addresses."""
+    """Returns the variables that identify the node and pod, so that nothing is guessed from addresses."""
     return [
         core.EnvVarArgs(name=variable_of(Identity, "node"), value=str(node.number)),
         from_field(variable_of(Identity, "pod_name"), "metadata.name"),
@@ -152,7 +152,7 @@ def _identity(node: layout.Node) -> list[core.EnvVarArgs]:
 
 
 def _affinity(args: GlusterClusterArgs, zone: str) -> core.AffinityArgs:
-    """One node a machine: two copies on one machine would be lost together, and ports are the machine's."""
+    """Allows one node per machine: two copies there would be lost together, and host ports would clash."""
     return core.AffinityArgs(
         node_affinity=fitting(args, zone),
         pod_anti_affinity=core.PodAntiAffinityArgs(
@@ -177,7 +177,7 @@ def _mounts(args: GlusterClusterArgs, *, read_only: bool) -> list[core.VolumeMou
 
 
 def _port(name: str, number: int) -> core.ContainerPortArgs:
-    """Named as the machine's port too, so that the scheduler refuses a second user of it."""
+    """Declares the port as a host port too, so that the scheduler prevents conflicts."""
     return core.ContainerPortArgs(name=name, container_port=number, host_port=number, protocol="TCP")
 
 
@@ -210,14 +210,14 @@ def _sidecar(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
             *(core.VolumeMountArgs(name=_SCRATCH, mount_path=p, sub_path=s) for p, s in WRITTEN.items()),
         ],
         security_context=core.SecurityContextArgs(
-            # Root, for glusterd's socket and the pod's hosts file are root's; but next to no powers.
+            # Runs as root, which owns glusterd's socket and the hosts file, but with almost no capabilities.
             allow_privilege_escalation=False,
             read_only_root_filesystem=True,
             seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
             capabilities=core.CapabilitiesArgs(
                 drop=["ALL"],
-                # Folders in a brick's .glusterfs have mode 0600: not even their owner may enter them,
-                # and without it the pending heals are unknown. Seen on glusterd 10.3: nothing else is needed.
+                # Needed to read the pending heals: folders in a brick's .glusterfs have mode 0600, so not
+                # even their owner may enter them. On glusterd 10.3 no other capability was needed.
                 add=["DAC_READ_SEARCH"],
             ),
         ),

@@ -1,4 +1,4 @@
-"""Rules of the API server for each request (ValidatingAdmissionPolicy, in every cluster since 1.30)."""
+"""Helpers for ValidatingAdmissionPolicy, which every cluster has since Kubernetes 1.30."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def declare_policy(
     spec: admission.ValidatingAdmissionPolicySpecArgs,
     opts: pulumi.ResourceOptions,
 ) -> tuple[pulumi.Resource, ...]:
-    """The policy and its binding. `name` is known in the whole Kubernetes cluster."""
+    """Declares a policy and its binding. `name` must be unique in the Kubernetes cluster."""
     metadata = meta.ObjectMetaArgs(name=name, labels=labels)
     policy = admission.ValidatingAdmissionPolicy(resource, metadata=metadata, spec=spec, opts=opts)
     binding = admission.ValidatingAdmissionPolicyBinding(
@@ -36,7 +36,7 @@ def only_in(namespace: str) -> meta.LabelSelectorArgs:
 def rule(
     resources: list[str], operations: list[str], scope: str = "Namespaced"
 ) -> admission.NamedRuleWithOperationsArgs:
-    """Of requests about resources of the core group."""
+    """Returns a rule that matches requests for resources of the core API group."""
     return admission.NamedRuleWithOperationsArgs(
         api_groups=[""],
         api_versions=["v1"],

@@ -1,4 +1,4 @@
-"""Says in a preview what a growth or shrink costs, by what the sidecars report. Pulumi does not know that."""
+"""Shows in a preview what growing or shrinking costs, based on the sidecars' reports."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from gluster_stack.kubectl import NONSENSE, Kubectl, Unreadable
 
 
 def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | None = None) -> None:
-    """`context`: that of the cluster's Kubernetes provider. What cannot be read fails no preview."""
+    """Logs the cost. `context` is the Kubernetes provider's. A failed read does not fail the preview."""
     if not pulumi.runtime.is_dry_run():
         return
 
@@ -23,7 +23,7 @@ def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | N
         if found:
             (pulumi.log.info if found.possible else pulumi.log.warn)(found.text, cluster)
 
-    # Pulumi ends no program before its outputs are there; meanwhile the program goes on.
+    # Pulumi waits for all outputs before it ends the program, which continues in the meantime.
     found: pulumi.Output[Cost | None] = pulumi.Output.from_input(asyncio.to_thread(_find, args, context))
     found.apply(say)
 

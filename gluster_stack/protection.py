@@ -1,4 +1,4 @@
-"""What keeps data from being deleted by a mistake in a command or in a setting."""
+"""Protects data from deletion by a mistaken command or setting."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ NAME: Final = "gluster-protection"
 def declare_protection(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> core.ConfigMap:
-    """Depends on everything, so a destroy begins with it; protected, it ends there too.
+    """Declares a ConfigMap that depends on everything. A destroy starts there, and stops if it is protected.
 
-    Pulumi refuses to delete a protected resource only when it comes to it. Without this, a destroy of a
-    protected cluster would first have deleted what may be deleted: the sample app, the plan.
+    Pulumi refuses to delete a protected resource only when it reaches it. Without this ConfigMap, a destroy
+    of a protected cluster would first delete the unprotected resources, such as the sample app and the plan.
     """
     return core.ConfigMap(
         f"{name}-protection",
@@ -39,7 +39,7 @@ def declare_protection(
 
 
 def refuse_smaller(name: str, say: Say) -> pulumi.ResourceHook:
-    """For the claims: a disk does not shrink. Kubernetes would say so too, but not what to do."""
+    """Returns a hook that refuses to shrink a claim. Kubernetes refuses too, but suggests no fix."""
 
     def compare(change: pulumi.ResourceHookArgs) -> None:
         before, after = _requested(change.old_inputs), _requested(change.new_inputs)

@@ -13,9 +13,9 @@ def kubernetes_provider(
     *,
     kubeconfig: pulumi.Input[str] | None = None,
 ) -> kubernetes.Provider:
-    """A provider for the cluster of `context`, or of the kubeconfig's current context.
+    """Returns a provider for the cluster of `context`, or of the kubeconfig's current context.
 
-    `kubeconfig` is the text of one, for a cluster that the same program makes.
+    `kubeconfig` is the content of a kubeconfig file, for a cluster that the same program creates.
     """
     return kubernetes.Provider(
         name,
@@ -23,8 +23,8 @@ def kubernetes_provider(
         kubeconfig=kubeconfig,
         # Without it each growth would REPLACE the plan, and a plan that is gone means teardown.
         enable_config_map_mutable=True,
-        # A stack stays on its cluster: a kubeconfig that is written anew, or a context that is
-        # renamed, must not replace the provider and with it everything that holds data.
+        # A stack stays on its cluster. A regenerated kubeconfig or a renamed context must not replace the
+        # provider, and with it everything that holds data.
         cluster_identifier=f"{pulumi.get_project()}/{pulumi.get_stack()}",
         opts=opts,
     )

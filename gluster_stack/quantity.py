@@ -1,4 +1,4 @@
-"""Kubernetes' amounts of things as numbers. Pure."""
+"""Parses Kubernetes quantities. Pure."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _UNITS: Final[dict[str | None, Decimal]] = {
 
 
 def quantity(text: str) -> Decimal | None:
-    """None for a text that is no amount.
+    """Returns the value, or None if the text is not a quantity.
 
     >>> quantity("500m") < quantity("1") < quantity("1Ki")
     True

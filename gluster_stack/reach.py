@@ -28,7 +28,7 @@ CONTROLLERS: Final = [
     "system:serviceaccount:kube-system:replication-controller",
     "system:kube-controller-manager",
 ]
-"""Who creates the pods of a ReplicationController, with and without `--use-service-account-credentials`."""
+"""The users that create a controller's pods, with and without `--use-service-account-credentials`."""
 _METADATA: Final = ("metadata.?labels", "metadata.?ownerReferences", "metadata.?finalizers")
 
 
@@ -85,8 +85,8 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
 
 
 def _of_node_pods(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
-    """Sidecars and clients find a node by the labels of its pod. A copy of them would redirect its
-    traffic."""
+    """Sidecars and clients find a node by the labels of its pod. Another pod with the same labels would
+    receive the node's traffic."""
     label = f"metadata.?labels[?'{NODE_LABEL}']"
     prefix = controller_name(0).removesuffix("0")
     by_its_controller = (

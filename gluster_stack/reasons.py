@@ -1,4 +1,4 @@
-"""Why pods of the storage cluster are not ready, from what Kubernetes says of them. Pure."""
+"""Explains why pods of the storage cluster are not ready, from what Kubernetes reports. Pure."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Trouble:
     cause: Cause
     why: str
     machines: tuple[str, ...] = ()
-    """Of a DaemonSet's pods: where."""
+    """The machines of the affected pods, if the subject is a DaemonSet."""
 
     def __str__(self) -> str:
         """
@@ -44,7 +44,7 @@ class Trouble:
 _IMAGE: Final = frozenset({"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"})
 _START: Final = frozenset({"CreateContainerConfigError", "CreateContainerError", "RunContainerError"})
 _VOLUME: Final = ("FailedAttachVolume", "FailedMapVolume", "FailedMount", "FailedCreatePodSandBox")
-"""Reasons of Events; the first says most."""
+"""Event reasons, the most informative first."""
 _CLAIM: Final = ("ProvisioningFailed", "VolumeMismatch")
 PRIVILEGED: Final = "pod-security.kubernetes.io/enforce=privileged"
 """Label of a namespace that may have pods on the machines' network."""
@@ -59,14 +59,14 @@ def are_well(pods: Sequence[Object], controllers: Sequence[str]) -> bool:
 def troubles(
     pods: Sequence[Object], claims: Sequence[Object], events: Sequence[Object], controllers: Sequence[str]
 ) -> tuple[Trouble, ...]:
-    """One for each subject and cause. `events`: warnings of the namespace; `controllers`: names of those that
-    shall have pods."""
+    """Returns one trouble per subject and cause. `events`: the namespace's warnings. `controllers`: the names
+    of the controllers that should have pods."""
     said = _Events(events)
     found = [*_of_claims(claims, said), *_of_controllers(pods, said, controllers)]
     unbound = {trouble.subject for trouble in found if trouble.cause is Cause.CLAIM}
     for pod in pods:
         trouble = _of_pod(pod, said)
-        # That its claim has no volume is the cause, and that no machine takes it the consequence.
+        # If the claim is unbound, the scheduling failure is only a consequence.
         if trouble and not (trouble.cause is Cause.SCHEDULING and trouble.subject in unbound):
             found.append(trouble)
     return _merged(found)
@@ -77,7 +77,7 @@ class _Events:
         self._newest_first = sorted(events, key=_time, reverse=True)
 
     def last(self, uid: str, reasons: Sequence[str], part: str = "") -> str:
-        """The newest message of the first reason that has one with `part` in it, on one line; else empty."""
+        """Returns the newest message that contains `part`, on one line, or "". Tries `reasons` in order."""
         for reason in reasons:
             for event in self._newest_first:
                 if event["involvedObject"].get("uid") == uid and event.get("reason") == reason:
@@ -87,7 +87,7 @@ class _Events:
         return ""
 
     def refusal(self, controller: str) -> Object | None:
-        """The newest Event that says why it cannot create a pod."""
+        """Returns the newest Event that explains why the controller cannot create a pod."""
         for event in self._newest_first:
             about = event["involvedObject"]
             if event.get("reason") == "FailedCreate" and about.get("name") == controller:
@@ -114,7 +114,7 @@ def _of_claims(claims: Sequence[Object], said: _Events) -> Iterator[Trouble]:
 
 
 def _of_controllers(pods: Sequence[Object], said: _Events, controllers: Sequence[str]) -> Iterator[Trouble]:
-    """A refusal is shown for an hour: it counts only while there is no pod."""
+    """A FailedCreate Event remains for an hour, so it counts only while the controller has no pod."""
     there = {owner_of(pod)["name"] for pod in pods}
     for name in controllers:
         event = None if name in there else said.refusal(name)
@@ -128,7 +128,7 @@ def _of_controllers(pods: Sequence[Object], said: _Events, controllers: Sequence
 
 
 def _of_pod(pod: Object, said: _Events) -> Trouble | None:
-    """None for one that is ready, has ended or is being deleted, and where nothing tells why."""
+    """Returns None if the pod is ready, has succeeded or is being deleted, or if no cause is found."""
     status, owner = pod.get("status") or {}, owner_of(pod)
     if _is_ready(pod) or "deletionTimestamp" in pod["metadata"] or status.get("phase") == "Succeeded":
         return None
@@ -140,7 +140,7 @@ def _of_pod(pod: Object, said: _Events) -> Trouble | None:
 
 
 def _causes(pod: Object, status: Object, said: _Events) -> Iterator[tuple[Cause, str]]:
-    """The first is the one to tell."""
+    """Yields possible causes. The first is the one to report."""
     uid = pod["metadata"]["uid"]
     scheduled = _condition(status, "PodScheduled")
     containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
@@ -166,7 +166,7 @@ def _of_container(pod: Object, container: Object, said: _Events) -> Iterator[tup
     reason = waiting.get("reason")
     message = _line(waiting.get("message")) or reason
     if reason in _IMAGE:
-        # The state says at times no more than that the machine will try again.
+        # Sometimes the state only says that the kubelet will retry.
         why = said.last(meta["uid"], ("Failed",), image).removeprefix(f'Failed to pull image "{image}": ')
         yield Cause.IMAGE, f"the image {image} cannot be pulled: {why or message}"
     if reason in _START:
@@ -186,19 +186,19 @@ def _condition(status: Object, name: str) -> Object:
 
 
 def owner_of(pod: Object) -> Object:
-    """Itself, if nothing controls it."""
+    """Returns the pod's first owner reference, or its own metadata if it has no owner."""
     meta: Object = pod["metadata"]
     return next(iter(meta.get("ownerReferences") or ()), meta)
 
 
 def _machine(pod: Object) -> str:
-    """Without its name for a DaemonSet's pod: `Trouble.machines` has it."""
+    """Describes the pod's machine. Omits the name for a DaemonSet's pod: `Trouble.machines` has it."""
     everywhere = owner_of(pod).get("kind") == "DaemonSet"
     return "the machine" if everywhere else f"machine {pod['spec'].get('nodeName')}"
 
 
 def _merged(found: Sequence[Trouble]) -> tuple[Trouble, ...]:
-    """Those of the same subject and cause are one, with the words of the first and the machines of all."""
+    """Merges troubles with the same subject and cause, keeping the first message and all machines."""
     merged: dict[tuple[str, Cause], Trouble] = {}
     for trouble in found:
         first = merged.setdefault((trouble.subject, trouble.cause), trouble)

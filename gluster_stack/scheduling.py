@@ -1,5 +1,4 @@
-"""Where pods may run, and what keeps the nodes' pods there: a budget for drains, a priority above ordinary
-pods."""
+"""Where pods may run, and the disruption budget and priority class that protect the nodes' pods."""
 
 from __future__ import annotations
 
@@ -17,19 +16,19 @@ from gluster_stack.args import GlusterClusterArgs
 
 BUDGET_NAME: Final = "gluster"
 PRIORITY: Final = 1_000_000
-"""Pods that name no class have 0; Kubernetes' own begin at two thousand millions."""
+"""Pods without a class have priority 0. The system classes of Kubernetes start at two billion."""
 
 
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
 OS_KEY: Final = "kubernetes.io/os"
 ZONE_KEY: Final = "topology.kubernetes.io/zone"
 NO_MACHINES: Final = {"type": "virtual-kubelet", "eks.amazonaws.com/compute-type": "fargate"}
-"""Labels of what Kubernetes calls a node, and what cannot mount anything."""
+"""Labels of virtual Kubernetes nodes, which cannot mount anything."""
 
 
 def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs | None:
-    """Machines that can run the image, in the zone if one is named. None for any that takes the pod: Google
-    keeps pods off its Arm and Windows machines by taints."""
+    """Selects the machines that can run the image, in `zone` if given. Returns None if no restriction is
+    needed: Google keeps pods off its Arm and Windows machines with taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], ZONE_KEY: [zone] if zone else []}
     if args.storage_class or args.architectures:
         wanted[OS_KEY] = ["linux"]
@@ -37,7 +36,7 @@ def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs |
 
 
 def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
-    """Machines whose pods can mount the volume, for pods that tolerate all taints."""
+    """Selects the machines that can mount the volume. Meant for pods that tolerate all taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}
     unwanted = {key: [value] for key, value in NO_MACHINES.items()}
     return _only([*_expressions("In", wanted), *_expressions("NotIn", unwanted)])
@@ -63,14 +62,14 @@ def _only(expressions: list[core.NodeSelectorRequirementArgs]) -> core.NodeAffin
 def declare_scheduling(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """What must be there before a node's pod is made."""
+    """Declares the budget and the priority class, which must exist before a node's pod is created."""
     labels = layout.cluster_labels(args.cluster_name)
     budget = policy.PodDisruptionBudget(
         f"{name}-budget",
         metadata=meta.ObjectMetaArgs(name=BUDGET_NAME, namespace=args.namespace, labels=labels),
         spec=policy.PodDisruptionBudgetSpecArgs(
-            # A pod is Ready when its brick has caught up: a drain of the machines, one after the other,
-            # waits for the heals in between and never takes the second copy.
+            # A pod is Ready when its brick is in sync. So draining machines one by one waits for the heals in
+            # between and never takes a second copy down.
             max_unavailable=1,
             selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
         ),

@@ -1,9 +1,9 @@
-"""Says why `up` waits: what Kubernetes tells of the storage cluster's pods, beside the node concerned.
+"""Explains why `up` waits, by showing what Kubernetes reports about a pod next to the affected node.
 
-Pulumi's provider shows of a controller no more than that it has no available pod, and in its last error that
-time is up. Pulumi's hooks for errors would know that moment, but they hide why a destroy fails, which runs no
-program. So a thread asks `kubectl`, which has the kubeconfig and the credentials of the provider. It begins
-when an `up` has lasted for a while, holds nothing up, and ends with the program.
+Pulumi's provider only shows that a controller has no available pod, and finally that the wait timed out.
+Pulumi's error hooks would run at that moment, but they hide why a destroy fails, because a destroy runs no
+program. So a thread polls `kubectl`, which has the provider's kubeconfig and credentials. The thread starts
+when an `up` has run for a while, blocks nothing, and ends with the program.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ from gluster_stack.reasons import Cause, Object, Trouble, are_well, owner_of, tr
 
 LOOK_SECONDS: Final = 10.0
 LOOKS: Final = 3
-"""What was seen so often is said. Much passes by itself while a pod starts."""
+"""A trouble is reported after this many observations, because many are transient while a pod starts."""
 LAST_SECONDS: Final = 60 * POD_MINUTES - 30.0
-"""After so long Pulumi is about to give a node up, and the reason is said again, as an error."""
+"""After this time Pulumi's wait for a node is about to time out, and the reason is repeated as an error."""
 REPEAT_SECONDS: Final = 60.0
 """The reason is repeated this long before the wait for the settled object can time out."""
 
@@ -47,7 +47,7 @@ Log = Callable[[str, pulumi.Resource], None]
 
 
 def show(text: str, resource: pulumi.Resource) -> None:
-    """Until the next such text: Pulumi's summary does not repeat it."""
+    """Shows a status line until the next one replaces it. Pulumi's summary does not repeat it."""
     pulumi.log.info(text, resource, ephemeral=True)
 
 
@@ -61,7 +61,7 @@ class Message:
 
 @dataclass(slots=True)
 class Waiting:
-    """What was seen of the pods since this `up` began."""
+    """The observations of the pods since this `up` began."""
 
     args: GlusterClusterArgs
     read: Read
@@ -69,7 +69,7 @@ class Waiting:
     """Controllers and ConfigMaps that Pulumi does not wait for any more, as `NAMESPACE/NAME`."""
     _seen: Counter[tuple[str, Cause]] = field(default_factory=Counter)
     _since: dict[str, float] = field(default_factory=dict)
-    """When a controller was first seen to have a pod, or none for a reason."""
+    """When each controller was first observed with a pod or with a trouble."""
     _given_up: set[str] = field(default_factory=set)
     _repeated: set[int] = field(default_factory=set)
     """The timeouts, in minutes, before which the reason was repeated."""
@@ -77,7 +77,7 @@ class Waiting:
     _moving: Moving = field(default_factory=Moving)
 
     def look(self, now: float) -> Iterator[Message]:
-        """What is to be said, each reason once. `now`: seconds of a steady clock."""
+        """Observes the cluster and yields messages, each reason once. `now`: monotonic seconds."""
         try:
             yield from self._unsettled(now)
             pods = self._read("pods")
@@ -95,7 +95,7 @@ class Waiting:
             name, key = trouble.subject, (trouble.subject, trouble.cause)
             self._seen[key] += 1
             if self._seen[key] == LOOKS:
-                # A pod that runs may only have to heal.
+                # A running pod may just be healing.
                 log = pulumi.log.info if trouble.cause is Cause.PROBE else pulumi.log.warn
                 yield Message(log, str(trouble), name)
             waited = now - self._since.setdefault(name, now)
@@ -107,7 +107,7 @@ class Waiting:
     # These raise Unreadable, ValueError, or one of NONSENSE.
 
     def _read(self, kind: str, label: str = "") -> Sequence[Object]:
-        """Of the storage cluster."""
+        """Lists the storage cluster's objects of one kind."""
         labels = ",".join(filter(None, (f"{CLUSTER_LABEL}={self.args.cluster_name}", label)))
         return self.read(f"/api/v1/namespaces/{self.args.namespace}/{kind}", {"labelSelector": labels})
 
@@ -162,9 +162,9 @@ def say_why(
     *,
     every: float = LOOK_SECONDS,
 ) -> None:
-    """From now on until the program ends. `context`: that of the cluster's Kubernetes provider.
+    """Reports why `up` waits, until the program ends. `context` is that of the Kubernetes provider.
 
-    Nothing is said in a preview, nor where there is no `kubectl`.
+    Does nothing in a preview or without `kubectl`.
     """
     program = shutil.which("kubectl")
     if program is None or pulumi.runtime.is_dry_run():
@@ -180,7 +180,7 @@ def say_why(
     loop, variables = asyncio.get_running_loop(), contextvars.copy_context()
 
     def follow() -> None:
-        with contextlib.suppress(RuntimeError):  # of a loop that is closed: the program has ended
+        with contextlib.suppress(RuntimeError):  # raised by a closed loop: the program has ended
             while loop.is_running():
                 for message in waiting.look(time.monotonic()):
                     place = places.get(message.subject, cluster)

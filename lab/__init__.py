@@ -1,6 +1,6 @@
-"""A Kubernetes and a Google Cloud for one machine: real parts, in network namespaces.
+"""Runs Kubernetes and a stand-in for Google Cloud on one host, from real components in network namespaces.
 
-`python -m lab up` starts it, `python -m lab down` leaves nothing but caches. Product code never
-imports this package. It is a test bed and no security boundary: pods of a lab can write to the
-machine's files through hostPath volumes.
+`python -m lab up` starts the lab, and `python -m lab down` removes everything except caches. Product code
+never imports this package. The lab is a test bed, not a security boundary: its pods can write to the host's
+files through hostPath volumes.
 """

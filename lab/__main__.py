@@ -1,4 +1,4 @@
-"""`python -m lab COMMAND`: a Kubernetes and a Google Cloud for one machine."""
+"""`python -m lab COMMAND`: Kubernetes and a stand-in for Google Cloud on one machine."""
 
 from __future__ import annotations
 

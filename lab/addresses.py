@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 HUB: Final = "10.77.0.1"
-"""The bridge in the hub: API server, DNS and the nodes' way to the service range."""
+"""The address of the hub's bridge: the API server, DNS, and the nodes' gateway to the service range."""
 NODE_NETWORK: Final = "10.77.0.0/24"
 POD_NETWORK: Final = "10.78.0.0/16"
 SERVICE_NETWORK: Final = "10.96.0.0/16"
@@ -44,16 +44,16 @@ def pod_range(node: int) -> str:
 
 @dataclass(frozen=True)
 class Link:
-    """The two ends of the pair that joins the machine's own network to the hub, a /30."""
+    """The addresses, in one /30, of the veth pair that connects the host's network to the hub."""
 
     machine: str
     hub: str
 
 
 def link_candidates(identity: str) -> Iterator[Link]:
-    """Every link-local /30 in an order of the lab's own, so that labs seldom try the same first.
+    """Yields every link-local /30. The order depends on the lab, so two labs rarely try the same one first.
 
-    169.254.169.x is left out: clouds answer there.
+    Skips 169.254.169.x, which clouds use for their own services.
     """
     blocks = [(a, b) for a in range(1, 255) if a != 169 for b in range(0, 256, 4)]
     first = int(identity.removeprefix("gl"), 16) % len(blocks)

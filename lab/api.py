@@ -1,6 +1,6 @@
-"""Asking the API server the few things that the lab itself wants to know, many times a second.
+"""A minimal client for the few API server queries that the lab makes many times a second.
 
-kubectl takes a tenth of a second of CPU for each question; this takes a hundredth.
+kubectl uses 0.1 s of CPU per query; this client uses 0.01 s.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from lab.addresses import API_PORT
 from lab.paths import Paths
 
 TIMEOUT = 5.0
-"""Seconds for one answer."""
+"""The timeout of one request, in seconds."""
 
 
 @dataclass(frozen=True)
@@ -24,7 +24,7 @@ class Api:
     host: str
 
     def get(self, path: str) -> Any:
-        """The JSON at the path; None when it cannot be had now."""
+        """Returns the JSON at the path, or None if the request fails."""
         status, body = self._ask(path)
         return json.loads(body) if status == 200 else None
 

@@ -1,9 +1,8 @@
-"""The control groups of a lab: one for each node, in which its pods' groups live.
+"""The lab's cgroups: one per node, which contains the cgroups of its pods.
 
-Hybrid and v1 machines have one tree a controller, and every path here stands for one in each tree. The
-branch for pure v2 machines (a usual Debian 12) could not be run where this was written: it follows
-the kernel's documentation of cgroup v2 (a group with controllers for its children has no processes
-of its own).
+Hybrid and v1 hosts have one hierarchy per controller, and every path here exists in each of them. The code
+for pure v2 hosts (a typical Debian 12) could not be run on the development machine. It follows the kernel's
+cgroup v2 documentation: a group that enables controllers for its children has no processes itself.
 """
 
 from __future__ import annotations
@@ -22,20 +21,20 @@ PURE: Final = (ROOT / "cgroup.controllers").exists()
 """Whether the machine has cgroup v2 and nothing else."""
 CONTROLLERS: Final = ("cpuset", "cpu", "io", "memory", "pids")
 WEIGHTS: Final = {"cpu.shares": 8 * 1024, "cpu.weight": 8 * 100}
-"""Of a whole lab in v1 and in v2: eight times the default. By default all its machines together got as much
-of busy processors as any one session beside them, and their pods failed their probes."""
+"""The CPU weight of an entire lab in v1 and v2: eight times the default. With the default, all its machines
+together got as much of a busy CPU as any single other session, and their pods failed their probes."""
 
 
 @dataclass(frozen=True)
 class Hierarchy:
-    """One mounted tree; `options` mount it again (empty for v2)."""
+    """One mounted hierarchy, with the `options` needed to mount it again (empty for v2)."""
 
     path: Path
     options: str
 
 
 def hierarchies(mountinfo: str | None = None) -> list[Hierarchy]:
-    """The trees below /sys/fs/cgroup. On hybrid machines the v2 tree has no controllers: left out."""
+    """Returns the hierarchies in /sys/fs/cgroup, except a hybrid host's v2 one, which has no controllers."""
     text = Path("/proc/self/mountinfo").read_text() if mountinfo is None else mountinfo
     found = []
     for line in text.splitlines():
@@ -50,7 +49,7 @@ def hierarchies(mountinfo: str | None = None) -> list[Hierarchy]:
 
 
 def _controllers(options: str) -> str:
-    """Mount options that name the tree.
+    """Returns the mount options that identify the hierarchy.
 
     >>> _controllers("rw,cpu,cpuacct"), _controllers("rw,xattr,name=systemd")
     ('cpu,cpuacct', 'none,name=systemd')
@@ -60,7 +59,7 @@ def _controllers(options: str) -> str:
 
 
 def ensure(lab_id: str, node: int) -> list[Path]:
-    """The node's group in every tree, made if missing."""
+    """Returns the node's cgroup in every hierarchy, creating it if necessary."""
     groups = []
     for tree in hierarchies():
         lab = tree.path / lab_id
@@ -69,7 +68,7 @@ def ensure(lab_id: str, node: int) -> list[Path]:
             _delegate(tree.path)
             _delegate(lab)
         elif "cpuset" in tree.options.split(","):
-            # An empty set of processors or memory takes no process.
+            # No process can join a cpuset that has no CPUs or no memory nodes.
             (lab / "cgroup.clone_children").write_text("1")
             for file in ("cpuset.cpus", "cpuset.mems"):
                 (lab / file).write_text((tree.path / file).read_text())
@@ -105,9 +104,9 @@ def pids(group: Path) -> list[int]:
 
 
 def remove(groups: list[Path], keep: bool = False) -> None:
-    """Removes the groups and all below, whose processes are dying or dead; `keep`: only what is below.
+    """Removes cgroups whose processes are exiting or gone, recursively. With `keep`, removes only subgroups.
 
-    Raises LabError for what is not gone after 10 s.
+    Raises LabError if any remain after 10 s.
     """
     stays = list[str]()
 

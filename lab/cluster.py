@@ -1,4 +1,4 @@
-"""A lab as one object: start it, end it, do to it what life does. Tests use this, and so do the commands."""
+"""The interface that tests and commands use to start a lab, remove it and inject faults."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Say = Callable[[str], None]
 
 
 class Lab:
-    """The lab of one state directory. Errors are `LabError`s of one line."""
+    """The lab of one state directory. Methods raise `LabError` with a one-line message."""
 
     def __init__(self, state: Path, settings: Settings | None = None) -> None:
         self.paths = Paths.of(state)
@@ -48,16 +48,16 @@ class Lab:
 
     @property
     def record(self) -> Record:
-        """Raises LabError if no lab was made here."""
+        """Raises LabError if the state directory holds no lab."""
         record = Record.read(self.paths.record)
         if record is None:
             raise LabError(f"there is no lab in {self.paths.state}: `make up` starts one")
         return record
 
     def up(self, say: Say = print) -> Mapping[str, str]:
-        """Starts what does not run and leaves alone what does; returns when every machine is Ready.
+        """Starts whatever is not running, and waits until every machine is Ready.
 
-        Says for each part of Pulumi whether it is real or stands in.
+        Returns whether each Pulumi component is real or a stand-in.
         """
         phases = Phases(say)
         machine.ensure(say)
@@ -69,7 +69,7 @@ class Lab:
             return supply.install_plugins(self.paths, ready)
 
     def down(self) -> None:
-        """Ends and removes everything but caches. Raises LabError with what it could not remove."""
+        """Stops and removes everything except caches. Raises LabError with a list of what remains."""
         with locked(self.paths.lock):
             down.down(self.paths)
 
@@ -92,7 +92,7 @@ class Lab:
         return record
 
     def node(self, number: int) -> Node:
-        """Raises LabError for a number that is none of a machine."""
+        """Raises LabError if no machine has this number."""
         record = self.record
         if not 1 <= number <= record.settings.nodes:
             raise LabError(f"there is no machine {number}: they are 1 to {record.settings.nodes}")
@@ -104,16 +104,16 @@ class Lab:
         return [self.node(n) for n in range(1, self.record.settings.nodes + 1)]
 
     def ready(self) -> list[int]:
-        """Numbers of the machines that are Ready in this run of theirs."""
+        """Returns the numbers of the machines that are Ready under their current boot id."""
         booted = Api(self.paths, self.record.link.hub).nodes_ready()
         return [n.number for n in self.nodes() if (boot := n.boot_id()) and booted.get(n.name) == boot]
 
     def power_off(self, number: int, *, soft: bool = False) -> None:
-        """Cuts a machine's power. `soft`: what was written and not synced stays."""
+        """Cuts a machine's power. With `soft`, unsynced writes survive."""
         faults.power_off(self.node(number), soft=soft)
 
     def power_on(self, number: int) -> None:
-        """Returns at once; `ready` tells when the machine is back."""
+        """Returns immediately; poll `ready` to see when the machine is back."""
         faults.power_on(self.node(number))
 
     def cut(self, number: int) -> None:
@@ -124,16 +124,16 @@ class Lab:
         faults.mend(self.node(number))
 
     def lose_disk(self, gluster_node: int) -> Path:
-        """Replaces the disk of a gluster node by a blank one. Raises LabError while a machine has it."""
+        """Replaces a gluster node's disk with a blank one. Raises LabError while it is mounted."""
         return faults.lose_disk(self.paths, gluster_node, self.holder(gluster_node))
 
     def holder(self, gluster_node: int) -> int | None:
-        """Number of the machine that has the disk of a gluster node attached; None if none has."""
+        """Returns the number of the machine that has a gluster node's disk mounted, or None."""
         disk = faults.find_disk(self.paths, gluster_node)
         return next((node.number for node in self.nodes() if faults.holds(node, disk)), None)
 
     def disk_root(self, gluster_node: int) -> str:
-        """A way from here to the root of a gluster node's disk. Raises LabError while no machine has it."""
+        """Returns a host path to the root of a gluster node's disk. Raises LabError if it is not mounted."""
         disk = faults.find_disk(self.paths, gluster_node)
         roots = (faults.disk_root(node, disk) for node in self.nodes())
         if (found := next(filter(None, roots), None)) is None:
@@ -151,7 +151,7 @@ class Lab:
         return run([*self.node(number).entry(), *argv])
 
     def kubectl(self, *words: str, stdin: str | None = None) -> str:
-        """Its output, as the cluster's administrator."""
+        """Runs kubectl as the cluster administrator and returns its output."""
         command = [str(self.paths.bin / "kubectl"), *words]
         return run(command, stdin=stdin, env={**os.environ, **self.environment()}, timeout=600)
 
@@ -162,7 +162,7 @@ class Lab:
 
 @dataclass
 class Phases:
-    """Says how long each part of a start took, in seconds."""
+    """Reports how long each startup phase took, in seconds."""
 
     say: Say
     began: float = field(default_factory=time.monotonic)
@@ -209,7 +209,7 @@ class Start:
         wait_for("all machines are Ready", self._all_ready, 180, self._not_ready)
         if any([node.load_image(self.supply) for node in nodes]):
             self.phases.done("the image had changed: loaded into the machines")
-        # Without it the first pod would be refused.
+        # The API server rejects pods until this service account exists.
         account = "/api/v1/namespaces/default/serviceaccounts/default"
         wait_for("the default service account exists", lambda: api.get(account) is not None, 30)
         self.lab.registry.check(n for n in self.lab.registry.names() if n not in {m.name for m in nodes})

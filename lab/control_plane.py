@@ -17,7 +17,7 @@ ETCD = "http://127.0.0.1:2379"
 API_SERVER = "kube-apiserver"
 DNS = "coredns"
 STORE = ("etcd", API_SERVER)
-"""What must answer before anything else can start."""
+"""The programs that must be ready before any other can start."""
 OTHERS = ("kube-controller-manager", "kube-scheduler", DNS)
 Say = Callable[[str], None]
 
@@ -31,7 +31,7 @@ class ControlPlane:
     api: Api
 
     def start_store(self, say: Say) -> None:
-        """Starts etcd and the API server where they do not run; `wait_ready` waits for them."""
+        """Starts etcd and the API server unless they are running; `wait_ready` waits for them."""
         self._start(STORE, say)
 
     def wait_ready(self) -> None:
@@ -49,7 +49,7 @@ class ControlPlane:
             self.registry.ensure(name, self.command(name), self.paths.hub, {}, say)
 
     def command(self, name: str) -> list[str]:
-        """How one of the programs is called."""
+        """Returns the command line of the named program."""
         kube = str(self.supply.kube)
         match name:
             case "etcd":
@@ -72,7 +72,7 @@ class ControlPlane:
             f"--listen-client-urls={ETCD}",
             f"--advertise-client-urls={ETCD}",
             "--listen-peer-urls=http://127.0.0.1:2380",
-            # 100,000 entries kept in memory by etcd 3.4's default are a big lab's whole history.
+            # By default etcd 3.4 keeps 100,000 entries in memory, the entire history of a large lab.
             "--snapshot-count=5000",
             "--logger=zap",
             "--log-level=warn",

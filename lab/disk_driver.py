@@ -1,7 +1,7 @@
-"""The driver of the cloud's disks: Google's parts stand in, Kubernetes' own parts are real.
+"""The CSI driver for cloud disks. Google's components are stand-ins; Kubernetes' components are real.
 
-The stand-in controller and the real external-attacher and external-resizer run in the hub, as on GKE
-they run beside the control plane; the stand-in node driver is a service of each machine.
+The stand-in controller and the real external-attacher and external-resizer run in the hub, just as they run
+next to the control plane on GKE. The stand-in node driver runs as a service on each machine.
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ class DiskDriver:
     registry: Registry
 
     def start(self, say: Callable[[str], None]) -> None:
-        """Starts the hub's parts where they do not run."""
+        """Starts the components in the hub that are not running."""
         environment = {**program_environment(self.paths), "KUBECONFIG": str(self._config)}
         for name, argv in self.commands().items():
             self.registry.ensure(name, argv, self.paths.hub, environment, say)
 
     def commands(self) -> dict[str, list[str]]:
-        """What runs in the hub, in the order of starting."""
+        """Returns the commands that run in the hub, in startup order."""
         address = f"--csi-address={self.paths.sockets / 'csi.sock'}"
         to_cluster = [address, f"--kubeconfig={self._config}"]
         return {
@@ -55,7 +55,7 @@ def program_environment(paths: Paths) -> dict[str, str]:
 
 
 def node_service(paths: Paths, settings: Settings, node: int) -> dict[str, Any]:
-    """What a machine's PID 1 keeps running for the disks."""
+    """Returns the node driver's service definition for a machine's PID 1."""
     argv = [sys.executable, "-m", "lab.standins.pd_csi.node", "--node", node_name(node)]
     zone = ["--zone", settings.zone(node)]
     return {"name": "pd-csi", "argv": [*argv, *zone], "env": program_environment(paths)}

@@ -1,8 +1,8 @@
-"""Ending a lab, whole or in pieces: also one whose commands were killed at any moment.
+"""Tears down a complete or partial lab, even if its commands were killed at an arbitrary point.
 
-Nothing here trusts the records alone. What a lab owns is found by its id: in the environment, control
-group or network namespace of processes, in the names of links, namespaces and groups, in the paths of
-mounts and of the files behind loop devices.
+The teardown does not rely on records alone. It finds the lab's resources by the lab's id: in the environment,
+cgroup or network namespace of processes, in the names of links, namespaces and cgroups, and in the paths of
+mounts and of the backing files of loop devices.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from lab.run import ok, run
 from lab.waiting import wait_for
 
 LATE: Final = 10
-"""Seconds in which what a killed command was just starting has become its program, which carries our mark."""
+"""Seconds allowed for a just-forked child of a killed command to exec, after which it carries `MARK`."""
 
 
 def down(paths: Paths) -> None:
-    """Ends and removes everything of the lab. Raises LabError with what could not be removed."""
+    """Stops and removes the entire lab. Raises LabError with a list of what remains."""
     remains: list[str] = []
 
     def nothing_left() -> bool:
@@ -44,7 +44,7 @@ def _end(paths: Paths) -> None:
 
 
 def kill_all(paths: Paths) -> None:
-    """Ends the lab's processes, and those that they start meanwhile."""
+    """Kills the lab's processes, including any that they start meanwhile."""
     namespaces = network.inodes(paths.id)
 
     def none_left() -> bool:
@@ -57,7 +57,7 @@ def kill_all(paths: Paths) -> None:
 
 
 def leftovers(paths: Paths) -> list[str]:
-    """A few words for each kind of thing that is still there; empty when the lab is gone."""
+    """Returns a short description of each kind of remaining resource; empty when the lab is gone."""
     kinds: dict[str, list[str]] = {
         "processes": [str(p.pid) for p in of_lab(paths.id, network.inodes(paths.id))],
         "mounts": _mounts(paths),
@@ -78,7 +78,7 @@ def _mounts(paths: Paths) -> list[str]:
 
 
 def _unescape(text: str) -> str:
-    """The kernel writes blanks in paths as octal numbers.
+    """Decodes the octal escapes that the kernel uses for spaces in paths.
 
     >>> _unescape("/a" + chr(92) + "040b")
     '/a b'
@@ -92,7 +92,7 @@ def _unmount(paths: Paths) -> None:
 
 
 def loops(paths: Paths) -> dict[str, str]:
-    """Loop devices over the lab's disks, with the file behind each."""
+    """Maps each loop device of the lab's disks to its backing file."""
     listed = run(["losetup", "--list", "--json", "--output", "NAME,BACK-FILE"]).strip()
     devices = json.loads(listed)["loopdevices"] if listed else []
     below = f"{paths.disks}{os.sep}"
@@ -100,7 +100,7 @@ def loops(paths: Paths) -> dict[str, str]:
 
 
 def loop_of(paths: Paths, disk: Path) -> str | None:
-    """The loop device over a disk; None while no machine has it attached."""
+    """Returns a disk's loop device, or None if no machine has the disk attached."""
     return next((name for name, file in loops(paths).items() if file == str(disk)), None)
 
 

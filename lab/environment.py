@@ -27,11 +27,11 @@ exec kubectl exec $within "$pod" -c glusterd -- gluster "$@"
 
 
 OURS: Final = {"lab": "lab", "kubectl-gluster": "gluster_sidecar.cli"}
-"""Commands that are programs of this checkout, by their module."""
+"""Maps each command that this checkout implements to its module."""
 
 
 def variables(paths: Paths) -> dict[str, str]:
-    """What to add to the environment, but for PATH."""
+    """Returns the lab's environment variables, except PATH."""
     return {
         "KUBECONFIG": str(paths.kubeconfig),
         "KUBECACHEDIR": str(paths.kube_cache),
@@ -39,7 +39,7 @@ def variables(paths: Paths) -> dict[str, str]:
         "PULUMI_BACKEND_URL": f"file://{paths.pulumi_state}",
         "PULUMI_CONFIG_PASSPHRASE": "",
         "PULUMI_SKIP_UPDATE_CHECK": "true",
-        # A plugin that is missing is an error at once, not a download that hangs.
+        # A missing plugin fails immediately instead of starting a download that hangs.
         "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "true",
         "PULUMI_DIY_BACKEND_DISABLE_CHECKPOINT_BACKUPS": "1",
         "GLUSTER_LAB_DISKS": str(paths.disks),
@@ -55,7 +55,7 @@ def environment(paths: Paths, base: Mapping[str, str] | None = None) -> dict[str
 
 
 def exports(paths: Paths) -> str:
-    """For `eval` in a shell."""
+    """Returns `export` statements for `eval` in a shell."""
     lines = [f'export PATH={shlex.quote(str(paths.bin))}:"$PATH"']
     lines += [f"export {name}={shlex.quote(value)}" for name, value in variables(paths).items()]
     return "\n".join(lines)

@@ -1,4 +1,4 @@
-"""What goes wrong in the lab, as one line for the person who ran the command.
+"""The lab's exceptions. Each carries a one-line message for the user.
 
 LabError
 └── Busy      another command is working on the same lab
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 
 class LabError(Exception):
-    """What failed, with which value, and the way out; printed as one line, without a traceback."""
+    """States what failed, with which value, and how to fix it. Printed as one line, without a traceback."""
 
 
 class Busy(LabError):

@@ -1,4 +1,4 @@
-"""What life does to a cluster: power cuts, pulled cables, lost disks, a silent API server."""
+"""Fault injection: power cuts, pulled cables, lost disks and an unresponsive API server."""
 
 from __future__ import annotations
 
@@ -19,27 +19,27 @@ from lab.process import Registry, send, state
 from lab.waiting import wait_for
 
 SHUTDOWN: Final = 0x8004587D
-"""FS_IOC_SHUTDOWN, by which xfstests cuts the power of a file system; ext4 and xfs have it."""
+"""FS_IOC_SHUTDOWN, which xfstests uses to simulate a power cut. ext4 and xfs support it."""
 NO_LOG_FLUSH: Final = 2
-"""What is in memory alone is lost, the journal's next transaction included."""
+"""Discards everything that is only in memory, including the journal's next transaction."""
 
 
 def power_off(node: Node, *, soft: bool = False) -> None:
-    """With it goes what was written to the cloud's disks and not synced, unless `soft`.
+    """Cuts the machine's power. Unsynced writes to cloud disks are lost, unless `soft` is set.
 
-    Raises LabError if the machine has no power.
+    Raises LabError if the machine is already off.
     """
     if node.init() is None:
         raise LabError(f"{node.name} has no power already")
-    cut(node)  # nobody hears of anything that is lost
+    cut(node)  # first, so that no write that gets lost is acknowledged
     lost = [] if soft else lose_unsynced(node)
     node.stop()
-    # Mounted again before the kernel has let go of it, it would still be the file system that was shut down.
+    # Mounting a disk again before the kernel releases it would reuse the file system that was shut down.
     wait_for(f"the disks of {node.name} are free", lambda: not set(lost) & loops(node.paths).keys(), 20)
 
 
 def lose_unsynced(node: Node) -> list[str]:
-    """Shuts down the file systems of the disks that a machine has mounted; their devices."""
+    """Shuts down the file systems of the machine's mounted disks and returns their devices."""
     points = _disk_mounts(node)
     for root in points.values():
         place = os.open(root, os.O_RDONLY)
@@ -51,12 +51,12 @@ def lose_unsynced(node: Node) -> list[str]:
 
 
 def disk_roots(node: Node) -> list[str]:
-    """Ways from here to the roots of the disks that a machine has."""
+    """Returns host paths to the roots of the machine's mounted disks."""
     return list(_disk_mounts(node).values())
 
 
 def _disk_mounts(node: Node) -> dict[str, str]:
-    """By loop device of each disk that a machine has mounted: a way to one of its mount points from here."""
+    """Maps the loop device of each of the machine's mounted disks to a host path to one mount point."""
     init = node.init()
     if init is None:
         return {}
@@ -79,7 +79,7 @@ def power_on(node: Node) -> None:
 
 
 def cut(node: Node) -> None:
-    """Pulls the machine's network cable; all that runs on it goes on."""
+    """Pulls the machine's network cable. Its processes keep running."""
     node.network.plug(node.number, False)
 
 
@@ -89,7 +89,7 @@ def mend(node: Node) -> None:
 
 @dataclass(frozen=True)
 class Program:
-    """One of the control plane, which can fall silent: it keeps its connections and answers nothing."""
+    """A control plane program that can be paused: it then keeps its connections but does not respond."""
 
     registry: Registry
     name: str = API_SERVER
@@ -112,7 +112,7 @@ class Program:
 
 
 def find_disk(paths: Paths, gluster_node: int) -> Path:
-    """The file that is the disk of a gluster node. Raises LabError if there is none, or more than one."""
+    """Returns the image file of a gluster node's disk. Raises LabError unless there is exactly one."""
     name = f"gluster-persistent-storage-node-{gluster_node}-disk.img"
     found = sorted(paths.disks.glob(f"*/*/{name}"))
     if len(found) != 1:
@@ -127,21 +127,21 @@ def holds(node: Node, disk: Path) -> bool:
 
 
 def disk_root(node: Node, disk: Path) -> str | None:
-    """A way from here to where the machine has that disk mounted; None if it has not."""
+    """Returns a host path to the disk's mount point on the machine, or None if it is not mounted there."""
     return _disk_mounts(node).get(loop_of(node.paths, disk) or "")
 
 
 def lose_disk(paths: Paths, gluster_node: int, holder: int | None) -> Path:
-    """Replaces the disk by a blank one of the same size. Raises LabError while a machine has it.
+    """Replaces the disk with a blank one of the same size. Raises LabError while a machine has it mounted.
 
-    `holder`: the number of that machine, None if none has.
+    `holder` is the number of that machine, or None.
     """
     disk = find_disk(paths, gluster_node)
     if holder is not None:
         raise LabError(
             f"machine {holder} has {disk.name}: add --now to cut its power first, or delete the disk's pod"
         )
-    # The kernel frees it a moment after the machine that had it lost its power.
+    # The kernel frees the loop device shortly after its machine loses power.
     wait_for(f"{disk.name} is free", lambda: loop_of(paths, disk) is None, 10)
     blank = disk.with_suffix(".new")
     with blank.open("wb") as file:

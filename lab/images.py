@@ -1,7 +1,7 @@
-"""The images of a lab, built from the Dockerfile itself, and a containerd root that holds them.
+"""The lab's images, built from the product's Dockerfile, and a containerd root that holds them.
 
-`ensure` builds, or finds in the cache, one folder for the content it is made from. Machines get their
-own containerd root by `clone`, which takes a moment: files of images are shared by hard links.
+`ensure` builds them into a cache folder keyed by their sources. `clone` gives each machine its own containerd
+root, which is fast because the image files are hard-linked.
 """
 
 from __future__ import annotations
@@ -28,18 +28,18 @@ SIDECAR: Final = CHECKOUT / "sidecar"
 PRODUCT: Final = "docker.io/library/gluster-stack:dev"
 PAUSE: Final = "docker.io/library/pause:lab"
 NAMESPACE: Final = "k8s.io"
-"""containerd's namespace of what the kubelet sees."""
+"""The containerd namespace that the kubelet uses."""
 PAUSE_DOCKERFILE: Final = 'FROM scratch\nCOPY pause /pause\nENTRYPOINT ["/pause"]\n'
 _SNAPSHOTTERS: Final = ("btrfs", "zfs", "devmapper", "aufs")
 _UNUSED: Final = ("grpc.v1.cri", "internal.v1.opt", "internal.v1.tracing")
 FORMAT: Final = "2"
-"""To be raised when this file makes something else of the same sources."""
+"""Increment this when the module produces different output from the same sources."""
 
 
 @dataclass(frozen=True)
 class Images:
     template: Path
-    """A containerd root folder, of no running containerd; see `clone`."""
+    """A containerd root folder that no running containerd uses; see `clone`."""
     archive: Path
     """The product's image as a docker archive, as `ctr images import` takes it."""
     pause_archive: Path
@@ -48,7 +48,7 @@ class Images:
 
 
 def ensure(tools: Tools, say: Say) -> Images:
-    """Builds the images if their sources are new, in seconds if only the code is. Raises LabError."""
+    """Builds the images if their sources changed; takes seconds if only the code did. Raises LabError."""
     sources: tuple[cache.Pin, ...] = (
         SIDECAR / "Dockerfile",
         SIDECAR / ".dockerignore",
@@ -56,17 +56,17 @@ def ensure(tools: Tools, say: Say) -> Images:
         SIDECAR / "patches",
         SIDECAR / "gluster_sidecar",
     )
-    version = run(["containerd", "--version"])  # what one wrote, an older one may not read
+    version = run(["containerd", "--version"])  # an older version may not read a newer one's data
     target = cache.folder("images", FORMAT, *sources, tools.pause.parent.name, *debian.OPTIONS, version)
     folder = cache.obtain(target, lambda draft: _make(draft, tools, say), keep_seconds=600)
     return Images(folder / "template", folder / "gluster-stack.tar", folder / "pause.tar")
 
 
 def clone(template: Path, target: Path) -> None:
-    """A containerd root of its own, at `target`, which must not exist. Raises LabError.
+    """Creates a separate containerd root at `target`, which must not exist. Raises LabError.
 
-    Blobs and unpacked layers are never written again, so they are shared with the template by hard
-    links where both are on one file system; containerd's databases are copied.
+    Blobs and unpacked layers are immutable, so they are hard-linked to the template if both are on the same
+    file system. containerd's databases are copied.
     """
     draft = target.with_name(target.name + ".new")
     shutil.rmtree(draft, ignore_errors=True)
@@ -88,7 +88,7 @@ def _make(draft: Path, tools: Tools, say: Say) -> None:
     with cache.locked(store.folder), tempfile.TemporaryDirectory() as work:
         configuration = debian.configuration(Path(work))
         for stage in buildah.stages(SIDECAR / "Dockerfile"):
-            # With a name of its own it is kept, and is not made again when only the code changes.
+            # A tagged stage survives pruning, so it is not rebuilt when only the code changes.
             store.build(f"{PRODUCT}-{stage}", SIDECAR, progress, configuration, stage)
         store.build(PRODUCT, SIDECAR, progress, configuration)
         store.build(PAUSE, _pause_context(Path(work) / "pause", tools.pause), progress)
@@ -110,7 +110,7 @@ def _pause_context(folder: Path, pause: Path) -> Path:
 
 
 def fill(template: Path, images: dict[str, Path]) -> None:
-    """Makes a containerd root and has a containerd of its own unpack the archives into it."""
+    """Creates a containerd root and unpacks the archives into it with a temporary containerd."""
     template.mkdir()
     with containerd(template) as ctr:
         for archive in images.values():
@@ -122,9 +122,9 @@ def fill(template: Path, images: dict[str, Path]) -> None:
 
 @contextmanager
 def containerd(root: Path) -> Iterator[list[str]]:
-    """A containerd on that root for as long as the context lasts; how to call ctr with it.
+    """Runs containerd on `root` for the duration of the context, and yields the ctr command for it.
 
-    It has mounts, state and socket of its own, so it disturbs none that runs on the machine.
+    It has its own mounts, state and socket, so it does not disturb any other containerd on the host.
     """
     own_mounts = ("unshare", "--mount", "--propagation", "private")
     with tempfile.TemporaryDirectory(dir="/run", prefix="gluster-lab-images-") as work:

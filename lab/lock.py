@@ -14,7 +14,7 @@ from lab.process import look
 from lab.waiting import STEP
 
 PATIENCE = 5.0
-"""Seconds that a dead owner's lock may last: what it was just starting has a copy until it runs."""
+"""Seconds that a lock may outlive its owner: a just-forked child holds a copy until it calls exec."""
 
 
 @contextmanager
@@ -49,4 +49,4 @@ def _lock(path: Path) -> int:
         with suppress(FileNotFoundError):
             if os.path.samestat(os.fstat(handle), path.stat()):
                 return handle
-        os.close(handle)  # its owner removed the file while we waited for nothing: look again
+        os.close(handle)  # the previous owner removed the file after we opened it: retry

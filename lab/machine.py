@@ -1,4 +1,4 @@
-"""What a lab needs of the machine itself. Limits are only ever raised, and stay so: no harm to others."""
+"""The lab's requirements for the host. Limits are only raised and stay raised, which harms no other user."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ MODULES: Final = {"overlay": "/sys/module/overlay", "fuse": "/dev/fuse", "loop":
 
 
 def ensure(say: Callable[[str], None]) -> None:
-    """Raises LabError if this cannot be the machine of a lab."""
+    """Prepares the host. Raises LabError if it cannot run a lab."""
     if sys.platform != "linux" or os.geteuid() != 0:
         raise LabError("the lab makes network namespaces and mounts: run it as root on Linux")
     for module, sign in MODULES.items():

@@ -1,7 +1,7 @@
-"""The lab's network: a hub with a bridge, a namespace for every node, one link to the machine.
+"""The lab's network: a hub with a bridge, a namespace for every node, and one link to the host.
 
-Nothing here leads out. The hub does not forward, nodes have no default route, and the machine's own
-forwarding is never touched; only the hub's end of the link is known to the machine.
+No route leaves the lab. The hub does not forward, nodes have no default route, and the host's forwarding
+setting is never changed. The host can reach only the hub's end of the link.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ class Network:
 
     @property
     def machine_end(self) -> str:
-        """Name of the machine's end of the link to the hub."""
+        """The name of the host's end of the link to the hub."""
         return f"{self.paths.id}r"
 
     def ensure_hub(self, link: Link) -> bool:
-        """True if something was missing."""
+        """Sets up the hub's network. Returns True if anything was missing."""
         hub = self.paths.hub
         made = _make_namespace(hub)
         if self.machine_end not in links():
@@ -62,12 +62,12 @@ class Network:
             f"addr replace {link.machine}/30 dev {self.machine_end}",
             f"link set {self.machine_end} up",
         )
-        # A new namespace takes the machine's value, which is 1 where Docker runs.
+        # A new namespace inherits the host's value, which is 1 if Docker is running.
         _sysctl(hub, "net.ipv4.ip_forward=0")
         return made
 
     def ensure_node(self, node: int) -> bool:
-        """True if something was missing or the cable was cut."""
+        """Sets up the node's network. Returns True if anything was missing or the cable was pulled."""
         netns, hub, port = self.paths.netns(node), self.paths.hub, node_name(node)
         made = _make_namespace(netns)
         if port not in links(hub):
@@ -79,7 +79,7 @@ class Network:
             "link set lo up",
             f"addr replace {node_address(node)}/24 dev eth0",
             "link set eth0 up",
-            # Only for the route lookup that comes before a service's address is replaced.
+            # Needed only for the route lookup that precedes the translation of a service address.
             f"route replace {SERVICE_NETWORK} via {HUB}",
             *(f"route replace {pod_range(n)} via {node_address(n)}" for n in self._numbers() if n != node),
             netns=netns,
@@ -88,7 +88,7 @@ class Network:
         return made
 
     def plug(self, node: int, connected: bool) -> None:
-        """Puts the node's cable into the bridge or pulls it."""
+        """Connects the node to the bridge, or disconnects it."""
         _ip(f"link set {node_name(node)} {'up' if connected else 'down'}", netns=self.paths.hub)
 
     def plugged(self, node: int) -> bool:
@@ -99,7 +99,7 @@ class Network:
 
 
 def links(netns: str | None = None) -> dict[str, list[str]]:
-    """Flags of every link of a namespace by the link's name; none where there is no namespace."""
+    """Maps each link in a namespace to its flags; empty if the namespace does not exist."""
     if netns is not None and not is_namespace(netns):
         return {}
     where = [] if netns is None else ["-n", netns]
@@ -119,18 +119,18 @@ def choose_link(lab_id: str) -> Link:
 
 
 def is_namespace(name: str) -> bool:
-    """Whether a namespace of that name exists; a bare file of a broken `ip netns add` does not count."""
+    """Whether the namespace exists. A plain file left by a failed `ip netns add` does not count."""
     file = NETNS / name
     return file.exists() and file.stat().st_dev != NETNS.stat().st_dev
 
 
 def namespaces(lab_id: str) -> list[str]:
-    """Names of all the lab's network namespaces, also of broken ones."""
+    """Returns the names of the lab's network namespaces, including broken ones."""
     return sorted(path.name for path in NETNS.glob(f"{lab_id}-*")) if NETNS.is_dir() else []
 
 
 def inodes(lab_id: str) -> frozenset[int]:
-    """What tells a process of the lab by its network."""
+    """Returns the inodes of the lab's network namespaces, which identify its processes."""
     return frozenset((NETNS / n).stat().st_ino for n in namespaces(lab_id) if is_namespace(n))
 
 
@@ -142,7 +142,7 @@ def remove(lab_id: str) -> None:
         else:
             (NETNS / name).unlink(missing_ok=True)
     for name in left_links(lab_id):
-        # A pair dies with the namespace of its other end, a moment later: then there is nothing to do.
+        # A veth pair disappears shortly after its peer's namespace, so the link may already be gone.
         ok(["ip", "link", "del", name])
 
 

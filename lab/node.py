@@ -1,9 +1,9 @@
 """One machine of the lab: a network namespace, a folder, and a process that is its PID 1.
 
-Power is the life of PID 1: killing it ends all that runs on the machine at once, in the middle of
-whatever it does. `faults.power_off` also takes from the cloud's disks what was not synced. Two things differ
-from a real power cut: the machine's own files (of kubelet and containerd) keep what was written to them, and
-starting takes a second instead of a minute.
+The machine is on while PID 1 runs. Killing PID 1 kills all its processes at once, in the middle of their
+work. `faults.power_off` also discards unsynced writes to cloud disks. Two things differ from a real power
+cut: the machine's own files (kubelet's and containerd's) lose no writes, and booting takes a second instead
+of a minute.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from lab.supply import Supply
 from lab.waiting import wait_for
 
 COVERED: Final = ("/var", "/mnt", "/tmp", "/run")
-"""Folders that a machine has of its own: what it needs of the real ones must be shown to it."""
+"""The folders that are private to each machine. Host paths that it needs below them must be bind-mounted."""
 SYSTEM_FOLDERS: Final = ("var/lib", "var/log/pods", "var/log/containers", "var/tmp", "var/cache", "etc")
 
 
@@ -47,7 +47,7 @@ class Node:
         return self.paths.node(self.number)
 
     def prepare(self, supply: Supply) -> None:
-        """Makes the machine's folder, with images, once; writes its configuration each time."""
+        """Creates the machine's folder and images on the first call, and always writes its configuration."""
         for name in ("mnt", "tmp", *SYSTEM_FOLDERS):
             (self.folder / name).mkdir(parents=True, exist_ok=True)
         for link, target in (("var/run", "/run"), ("var/lock", "/run/lock")):
@@ -60,9 +60,9 @@ class Node:
         self._configure(self.folder / "etc", supply)
 
     def load_image(self, supply: Supply) -> bool:
-        """Gives the running machine the product's image as it is now; False if it has it.
+        """Imports the current product image into the running machine. Returns False if it already has it.
 
-        Pods that are there go on with the one they were started from.
+        Running pods keep the image that they started with.
         """
         if self._image_note.exists() and self._image_note.read_text() == supply.image_archive.parent.name:
             return False
@@ -79,7 +79,7 @@ class Node:
         self._image_note.write_text(supply.image_archive.parent.name)
 
     def start(self) -> None:
-        """Switches the power on. Returns when PID 1 has taken over; the kubelet needs a moment more."""
+        """Powers the machine on. Returns once PID 1 runs; the kubelet takes a moment longer."""
         groups = cgroups.ensure(self.paths.id, self.number)
         cgroups.remove(groups, keep=True)  # left by a power cut; each would cost the kubelet seconds
         process = self.registry.start(
@@ -103,7 +103,7 @@ class Node:
             (groups[0] / "init/cgroup.procs").write_text(str(process.pid))
 
     def boot_id(self) -> str:
-        """What tells this run of the machine from the one before; empty while the power is off."""
+        """Returns the id of the machine's current boot, or an empty string while it is off."""
         init = self.init()
         try:
             return Path(f"/proc/{init.pid}/root/run/boot_id").read_text().strip() if init else ""
@@ -122,7 +122,7 @@ class Node:
         return look(int(children[0])) if children else None
 
     def stop(self) -> None:
-        """Pulls the plug. The cable goes first, so that no dying process can say farewell."""
+        """Powers the machine off. Disconnects it first, so that peers do not see connections close."""
         self.network.plug(self.number, False)
         process, init = self.registry.get(self.name), self.init()
         for one in (init, process):
@@ -133,7 +133,7 @@ class Node:
         cgroups.remove(groups, keep=True)
 
     def entry(self) -> list[str]:
-        """What to put before a command to run it on this machine. Raises LabError if it is off."""
+        """Returns the prefix that runs a command on this machine. Raises LabError if it is off."""
         init = self.init()
         if init is None:
             raise LabError(f"{self.name} has no power: `lab power-on {self.number}` gives it back")

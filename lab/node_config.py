@@ -1,4 +1,4 @@
-"""What the programs of one machine are told: containerd, kubelet, kube-proxy, CNI, hosts. Pure."""
+"""The configuration of one machine: containerd, kubelet, kube-proxy, CNI and hosts. Pure."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ CONTAINERD_SOCKET = "/run/containerd/containerd.sock"
 
 
 def containerd(sandbox_image: str, registries: str) -> str:
-    """restrict_oom_score_adj: the lab may not lower it where CAP_SYS_RESOURCE is missing."""
+    """Sets restrict_oom_score_adj, because the lab cannot lower OOM scores without CAP_SYS_RESOURCE."""
     off = ["snapshotter.v1.btrfs", "snapshotter.v1.zfs", "snapshotter.v1.devmapper", "snapshotter.v1.aufs"]
     off += ["internal.v1.opt", "internal.v1.tracing"]
     return f"""
@@ -50,7 +50,7 @@ disabled_plugins = {json.dumps([f"io.containerd.{name}" for name in off])}
 
 
 NO_REGISTRY = 'server = "http://127.0.0.1:1"\n'
-"""hosts.toml for every registry: a pull fails at once, on this machine, instead of looking for it."""
+"""hosts.toml for every registry: a pull fails immediately and locally, without contacting the registry."""
 
 
 def pod_network(node: int) -> str:
@@ -66,12 +66,12 @@ def pod_network(node: int) -> str:
 
 
 def kubelet(node: int, pki: str, grace: int) -> Json:
-    """`grace`: seconds after which the cluster calls a silent machine NotReady."""
+    """`grace` is the number of seconds after which the cluster marks an unresponsive machine NotReady."""
     name = node_name(node)
     return {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
-        # Lets it start where it may not write kernel settings of the machine.
+        # Lets the kubelet start without permission to change the host's kernel settings.
         "featureGates": {"KubeletInUserNamespace": True},
         "failCgroupV1": False,
         "cgroupDriver": "cgroupfs",
@@ -92,7 +92,7 @@ def kubelet(node: int, pki: str, grace: int) -> Json:
         "clusterDNS": [DNS_SERVICE],
         "failSwapOn": False,
         "maxOpenFiles": 20000,
-        # The machines share one disk with everything else here: only its owner may call it full.
+        # The machines share the host's disk with everything else, so low space must not evict pods.
         "evictionHard": {
             "memory.available": "50Mi",
             "nodefs.available": "0%",
@@ -101,9 +101,9 @@ def kubelet(node: int, pki: str, grace: int) -> Json:
         },
         "imageGCHighThresholdPercent": 100,
         "imageGCLowThresholdPercent": 99,
-        # How soon a machine whose cable was mended is Ready again.
+        # Determines how soon a reconnected machine is Ready again.
         "nodeStatusUpdateFrequency": "4s",
-        # Renewed four times in this span: a machine must not miss the grace by one late renewal.
+        # The lease is renewed four times per duration, so one late renewal stays within the grace period.
         "nodeLeaseDurationSeconds": min(grace, 40),
         "syncFrequency": "10s",
         "volumePluginDir": "/var/lib/kubelet/plugins/volume-exec",
@@ -120,7 +120,7 @@ def kube_proxy(pki: str) -> Json:
         "mode": "iptables",
         "clientConnection": {"kubeconfig": f"{pki}/proxy.kubeconfig"},
         "clusterCIDR": POD_NETWORK,
-        # These are settings of the machine's kernel, which is not the lab's to change.
+        # These are settings of the host's kernel, which the lab must not change.
         "conntrack": {
             "maxPerCore": 0,
             "min": 0,

@@ -1,8 +1,8 @@
-"""PID 1 of a lab's machine: mounts what a machine has of its own, then keeps its services running.
+"""PID 1 of a lab machine: sets up the machine's private mounts, then keeps its services running.
 
-Run by `lab.node` as a script, in new mount, uts, ipc, cgroup and pid namespaces, with the path of a
-JSON file that says what to mount and to run. Uses the standard library only. Killing this process is
-pulling the machine's plug: the kernel ends everything in its pid namespace.
+`lab.node` runs this script in new mount, uts, ipc, cgroup and pid namespaces, with the path of a JSON file
+that lists the mounts and services. It uses only the standard library. Killing this process powers the machine
+off, because the kernel kills everything in its pid namespace.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ OWN = ("var", "mnt", "tmp")
 """Folders of the root file system that each machine has for itself; /run is empty at every start."""
 PROPAGATE = "rshared"
 RESTART_DELAY = 1.0
-"""Seconds until a service that ended is started again, as systemd would."""
+"""The delay in seconds before a service that exited is restarted, as systemd would do."""
 
 
 def mount(*words: str) -> None:
@@ -29,7 +29,7 @@ def mount(*words: str) -> None:
 
 
 def mount_kernel_views(cgroups: list[list[str]]) -> None:
-    """proc, sys and cgroups as seen from this machine's namespaces."""
+    """Mounts proc, sys and cgroups as seen from this machine's namespaces."""
     mount("-t", "proc", "proc", "/proc")
     mount("-t", "sysfs", "sysfs", "/sys")
     root = Path("/sys/fs/cgroup")
@@ -45,9 +45,9 @@ def mount_kernel_views(cgroups: list[list[str]]) -> None:
 
 
 def unified(root: Path) -> None:
-    """cgroup v2: all processes go to a leaf, or the kernel refuses controllers for the others.
+    """Sets up cgroup v2. All processes must move to a leaf before the kernel enables child controllers.
 
-    `unshare`, our parent, is one of them; `lab.node` moves it, so this may take a moment.
+    That includes our parent, `unshare`. `lab.node` moves it, so this may take a moment.
     """
     mount("-t", "cgroup2", "cgroup2", str(root))
     (root / "init").mkdir(exist_ok=True)
@@ -65,7 +65,7 @@ def unified(root: Path) -> None:
 
 
 def mount_own_folders(machine: Path, keep: list[str]) -> None:
-    """Puts the machine's own folders over the root file system's; `keep` stays visible nevertheless."""
+    """Mounts the machine's private folders over the host's. The paths in `keep` stay visible."""
     kept = [(path, os.open(path, os.O_PATH)) for path in keep]
     for name in OWN:
         mount("--bind", str(machine / name), f"/{name}")
@@ -84,13 +84,13 @@ def mount_files(etc: Path) -> None:
         mount("--bind", str(etc / name), f"/etc/{name}")
     boot = Path("/run/boot_id")
     boot.write_text(f"{uuid.uuid4()}\n")
-    mount("--bind", str(boot), "/proc/sys/kernel/random/boot_id")  # by which the kubelet sees a reboot
+    mount("--bind", str(boot), "/proc/sys/kernel/random/boot_id")  # the kubelet detects reboots by it
     os.mkdir("/run/cni-conf")
     shutil.copy(etc / "podnet.conflist", "/run/cni-conf/")
 
 
 def start(service: dict[str, Any], logs: Path) -> int:
-    """Starts one service once what it needs is there; its pid."""
+    """Starts a service once the path it needs exists, and returns its pid."""
     needs = service.get("needs")
     deadline = time.monotonic() + 20
     while needs and not os.path.exists(needs) and time.monotonic() < deadline:
@@ -103,7 +103,7 @@ def start(service: dict[str, Any], logs: Path) -> int:
             stderr=log,
             env={**os.environ, **service.get("env", {})},
         )
-    child.returncode = 0  # waited for below, with all the orphans
+    child.returncode = 0  # `main` reaps it along with the orphans
     return child.pid
 
 

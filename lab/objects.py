@@ -1,4 +1,4 @@
-"""The few objects that every cluster of Google's has from the start: machines, DNS, the disks' driver."""
+"""The objects that every GKE cluster starts with: nodes, DNS and the disk CSI driver."""
 
 from __future__ import annotations
 

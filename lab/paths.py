@@ -1,4 +1,4 @@
-"""Where a lab keeps its things."""
+"""The locations of a lab's files."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Paths:
 
     @property
     def record(self) -> Path:
-        """What was decided when the lab was made: settings, link, the machine's boot."""
+        """The file that records the lab's settings, its link and the host's boot id at creation."""
         return self.state / "lab.json"
 
     @property
@@ -48,7 +48,7 @@ class Paths:
 
     @property
     def processes(self) -> Path:
-        """One record a process."""
+        """The folder with one record per process."""
         return self.state / "run"
 
     @property
@@ -78,7 +78,7 @@ class Paths:
 
     @property
     def kube_cache(self) -> Path:
-        """What kubectl remembers of the API: another lab may have the same address tomorrow."""
+        """kubectl's API cache. It is per lab, because another lab may later have the same address."""
         return self.state / "kube-cache"
 
     @property
@@ -90,7 +90,7 @@ class Paths:
 
     @property
     def sockets(self) -> Path:
-        """Unix sockets: their paths may have 107 bytes, a state directory may have more."""
+        """The folder for Unix sockets. Their paths are limited to 107 bytes; `state` may be longer."""
         return RUN_ROOT / self.id
 
     @property
@@ -99,7 +99,7 @@ class Paths:
 
     @property
     def memory(self) -> Path:
-        """etcd's data: in memory, because it syncs every write and a lab needs none of that."""
+        """etcd's data folder. It is in memory because etcd syncs every write, which a lab does not need."""
         return SHARED_MEMORY / f"gluster-lab-{self.id}"
 
     @property

@@ -1,4 +1,4 @@
-"""One authority, and a certificate for everybody who talks to the API server. Made once a lab."""
+"""A certificate authority and a certificate for every API server client, created once per lab."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ Key = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey
 
 VALID_FROM = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)
 VALID_TO = datetime.datetime(2120, 1, 1, tzinfo=datetime.UTC)
-"""Fixed, so that a machine with a wrong clock has a lab too."""
+"""The dates are fixed so that the lab also works on a host with a wrong clock."""
 
 MASTERS = "system:masters"
 
 
 def ensure(paths: Paths, link: Link, nodes: int) -> bool:
-    """Makes keys, certificates and kubeconfigs unless they are there; True if they were made."""
+    """Creates keys, certificates and kubeconfigs unless they exist. Returns True if it created them."""
     if paths.pki.is_dir():
         return False
     new = paths.pki.with_suffix(".new")
@@ -40,7 +40,7 @@ def ensure(paths: Paths, link: Link, nodes: int) -> bool:
     authority.client("apiserver-kubelet-client", "kube-apiserver-kubelet-client", MASTERS)
     clients = {
         "admin": ("admin", MASTERS),
-        # What GKE runs in pods with roles of their own runs in the hub: DNS, attacher, resizer.
+        # For DNS, attacher and resizer, which run in the hub. GKE runs them in pods with their own roles.
         "hub": ("hub", MASTERS),
         "controller-manager": ("system:kube-controller-manager", None),
         "scheduler": ("system:kube-scheduler", None),
@@ -80,7 +80,7 @@ class Authority:
         self._sign(name, _name(user, group), [ExtendedKeyUsageOID.CLIENT_AUTH], [])
 
     def node(self, name: str, address: str) -> None:
-        """A kubelet's: it asks the API server and serves it."""
+        """Issues a kubelet's certificate, valid for both client and server authentication."""
         usages = [ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.SERVER_AUTH]
         names = [x509.DNSName(name), x509.IPAddress(ipaddress.ip_address(address))]
         self._sign(name, _name(f"system:node:{name}", "system:nodes"), usages, names)

@@ -1,7 +1,7 @@
-"""Processes that outlive the command which started them: kept by pid and start time, found by mark.
+"""Tracks background processes by pid and start time, and finds them by a marker variable.
 
-A pid alone is never trusted: the kernel gives it to another process later. A process that died between
-its start and the writing of its record is found by the mark in its environment.
+A pid alone is never trusted, because the kernel reuses pids. If a command dies between starting a process and
+recording it, the marker in the process's environment still identifies it.
 """
 
 from __future__ import annotations
@@ -25,35 +25,35 @@ ulimit -n "$1"; left=$2; shift 2
 while [ "$left" -gt 0 ]; do echo $$ >"$1" || exit 1; shift; left=$((left - 1)); done
 exec "$@"
 """
-"""Joins the cgroups and becomes the program, so that the pid stays the same.
+"""A script that joins the cgroups and execs the program, so that the pid stays the same.
 
-It has no child, not even for a moment: one would outlive it when it is killed while it starts.
+It never forks, because a child would survive if the script were killed during startup.
 """
 
 MARK: Final = "GLUSTER_LAB_PROCESS"
-"""In the environment of everything a lab leaves running; its value is the lab's id."""
+"""The environment variable that marks every background process of a lab. Its value is the lab's id."""
 
 
 CLEAN: Final = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
-"""The environment of what a lab leaves running: a proxy setting of the caller would lead astray."""
+"""The base environment of background processes. The caller's proxy settings would misroute their requests."""
 
 
 @dataclass(frozen=True)
 class Process:
-    """One life of one pid; `started` in clock ticks since boot."""
+    """Identifies a process even if its pid is reused. `started` is in clock ticks since boot."""
 
     pid: int
     started: int
 
 
 def look(pid: int) -> Process | None:
-    """The process that has this pid now; None if there is none or only its corpse."""
+    """Returns the process that has this pid now, or None if there is none or it is a zombie."""
     fields = _stat(pid)
     return Process(pid, int(fields[19])) if fields and fields[0] not in "ZX" else None
 
 
 def state(pid: int) -> str:
-    """The kernel's letter for what the process does: R, S, D, T (stopped); empty if there is none."""
+    """Returns the kernel's state letter: R, S, D or T (stopped). Empty if the process does not exist."""
     fields = _stat(pid)
     return fields[0] if fields else ""
 
@@ -70,7 +70,7 @@ def alive(process: Process | None) -> bool:
 
 
 def send(process: Process, number: signal.Signals) -> bool:
-    """Sends a signal to this very process; False if it is gone."""
+    """Sends a signal to exactly this process. Returns False if it is gone."""
     handle = _open(process)
     if handle is None:
         return False
@@ -84,7 +84,7 @@ def send(process: Process, number: signal.Signals) -> bool:
 
 
 def kill(process: Process, seconds: float = 10) -> None:
-    """Ends the process without asking and waits until it is gone. Raises LabError if it stays."""
+    """Sends SIGKILL and waits until the process is gone. Raises LabError on timeout."""
     handle = _open(process)
     if handle is None:
         return
@@ -100,9 +100,9 @@ def kill(process: Process, seconds: float = 10) -> None:
 
 
 def _open(process: Process) -> int | None:
-    """A handle of this very process, for the caller to close; None if the process is gone."""
+    """Returns a pidfd for exactly this process, or None if it is gone. The caller must close it."""
     while alive(process):
-        # While a process ends or becomes another program, the kernel may say ENOENT (pidfd_open(2)).
+        # During exit or exec, the kernel may return ENOENT (pidfd_open(2)).
         with contextlib.suppress(ProcessLookupError, FileNotFoundError):
             handle = os.pidfd_open(process.pid)
             if alive(process):
@@ -112,20 +112,20 @@ def _open(process: Process) -> int | None:
 
 
 def _reap(pid: int) -> None:
-    """Takes the corpse of a child of this very command, which nobody else can take."""
+    """Reaps the process if it is our child, because no other process can."""
     with contextlib.suppress(ChildProcessError):
         os.waitpid(pid, os.WNOHANG)
 
 
 def _most_files() -> str:
-    """How many files a process may have open at most, as ulimit takes it."""
+    """Returns the hard limit on open files, as an argument for ulimit."""
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     return "unlimited" if most == resource.RLIM_INFINITY else str(most)
 
 
 @dataclass(frozen=True)
 class Registry:
-    """The processes that a lab started by name."""
+    """The processes that a lab started, indexed by name."""
 
     folder: Path
     logs: Path
@@ -135,7 +135,7 @@ class Registry:
         return sorted(path.stem for path in self.folder.glob("*.json"))
 
     def get(self, name: str) -> Process | None:
-        """The living process of that name."""
+        """Returns the running process of that name, or None."""
         try:
             process = Process(**json.loads((self.folder / f"{name}.json").read_text()))
         except (OSError, ValueError, TypeError):
@@ -167,7 +167,7 @@ class Registry:
                 env={**CLEAN, **(env or {}), MARK: self.lab_id},
                 start_new_session=True,
             )
-        child.returncode = 0  # it outlives us: nobody waits for it, and Popen shall not complain
+        child.returncode = 0  # the child outlives us; this suppresses Popen's warning
         process = look(child.pid)
         if process is None:
             raise LabError(f"{name} ended at once: {self.last_words(name)}")
@@ -179,14 +179,14 @@ class Registry:
     def ensure(
         self, name: str, argv: Sequence[str], netns: str, env: Mapping[str, str], say: Callable[[str], None]
     ) -> None:
-        """Starts it if it does not run; says so if it ran before."""
+        """Starts the process unless it is running, and reports a restart."""
         if self.get(name) is None:
             if self.known(name):
                 say(f"{name} had ended: starting it again")
             self.start(name, argv, netns=netns, env=env)
 
     def check(self, names: Iterable[str]) -> None:
-        """Raises LabError for one that does not run."""
+        """Raises LabError if any of the named processes is not running."""
         for name in names:
             if self.get(name) is None:
                 raise LabError(f"{name} ended: {self.last_words(name)}")
@@ -195,7 +195,7 @@ class Registry:
         return self.logs / f"{name}.log"
 
     def last_words(self, name: str) -> str:
-        """The last line of its log, and where the rest is."""
+        """Returns the last line of the process's log, and the log's path."""
         try:
             lines = self.log(name).read_bytes()[-4000:].decode(errors="replace").strip().splitlines()
         except OSError:
@@ -210,7 +210,7 @@ def processes() -> Iterator[int]:
 
 
 def of_lab(lab_id: str, namespaces: frozenset[int]) -> list[Process]:
-    """Every process of the lab, started by us or by one of those: by mark, cgroup or network.
+    """Returns the lab's processes and their descendants, found by marker, cgroup or network namespace.
 
     `namespaces` are the inodes of the lab's network namespaces.
     """

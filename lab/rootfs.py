@@ -1,7 +1,7 @@
-"""The product's image as a plain folder: its programs for tests that need no container around them.
+"""Unpacks the product's image into a folder, for tests that run its programs without a container.
 
-Real glusterd in network namespaces then is the very glusterd that is shipped, whatever this machine's
-Debian has, and nothing needs to be installed.
+Tests in network namespaces thus run exactly the glusterd that is shipped, regardless of the host's Debian
+version, and nothing needs to be installed.
 """
 
 from __future__ import annotations
@@ -19,20 +19,20 @@ from lab.tools import Tools, cache
 from lab.tools.progress import Say
 
 _WHITEOUT: Final = ".wh."
-"""Prefix of a layer's entry that takes away what an earlier layer had (OCI image layer specification)."""
+"""The prefix of a layer entry that deletes a path of an earlier layer (OCI image layer specification)."""
 _OPAQUE: Final = ".wh..wh..opq"
-"""An entry that takes away all that earlier layers had in its folder."""
+"""An entry that deletes everything that earlier layers put in its folder."""
 
 
 def ensure(tools: Tools, say: Say) -> Path:
-    """A folder with the image's file system, read-only by agreement: mount an overlay over it."""
+    """Returns a folder with the image's file system. Do not write to it; mount an overlay on top."""
     image = images.ensure(tools, say)
     target = cache.folder("rootfs", image.archive.parent.name)
     return cache.obtain(target, lambda draft: unpack(image.archive, draft), keep_seconds=600)
 
 
 def image() -> Path:
-    """The same where there are no tools yet; says on standard error what it does. Raises LabError."""
+    """Like `ensure`, but obtains the tools first and reports progress on standard error. Raises LabError."""
 
     def say(line: str) -> None:
         print(line, file=sys.stderr, flush=True)
@@ -53,7 +53,7 @@ def unpack(archive: Path, target: Path) -> None:
 
 
 def _apply(layer: tarfile.TarFile, target: Path) -> None:
-    # Our own image is trusted. Not by `extract(filter=...)`: Debian 12's Python 3.11.2 has no such argument.
+    # Our own image is trusted. Debian 12's Python 3.11.2 does not support `extract(filter=...)`.
     layer.extraction_filter = lambda member, _: member
     for member in layer:
         place = target / member.name

@@ -1,4 +1,4 @@
-"""Running another program to its end, with errors as one line."""
+"""Runs another program to completion and reports failures in one line."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def run(
     env: Mapping[str, str] | None = None,
     timeout: float = 120,
 ) -> str:
-    """The program's output. Raises LabError with its last words if it fails or takes too long (s)."""
+    """Returns the program's output. Raises LabError with its last line if it fails, or after `timeout` s."""
     try:
         done = subprocess.run(
             argv,
@@ -37,7 +37,7 @@ def run(
 
 
 def ok(argv: Sequence[str]) -> bool:
-    """Whether the program ends well; what it says is of no interest."""
+    """Returns whether the program succeeds, and discards its output."""
     done = subprocess.run(
         argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     )

@@ -1,4 +1,4 @@
-"""Settings of a lab, and the record that keeps them while it lives."""
+"""The settings of a lab, and the record that stores them for its lifetime."""
 
 from __future__ import annotations
 
@@ -13,24 +13,24 @@ from lab.addresses import MAX_NODES, Link
 from lab.errors import LabError
 
 NAMESPACE: Final = "gluster"
-"""Of the stack `dev`, in which `kubectl` looks where no other is named. The stack creates it."""
+"""The namespace that the `dev` stack creates. It is also the default for `kubectl`."""
 
 
 @dataclass(frozen=True)
 class Settings:
-    """Each field is read from `LAB_<FIELD>`; the times are shorter than Google's to spare testers."""
+    """Each field is read from `LAB_<FIELD>`. The timeouts are shorter than Google's to speed up tests."""
 
     nodes: int = 6
     node_grace: int = 20
-    """Seconds without a sign of life after which a machine is NotReady (Google: 40 or more)."""
+    """Seconds without a heartbeat after which a machine is NotReady (Google: 40 or more)."""
     toleration: int = 30
     """Seconds that a pod stays bound to a machine that is NotReady (Kubernetes: 300)."""
     zones: tuple[str, ...] = ("us-central1-b",)
-    """Zones of the machines, in turn."""
+    """The zones, assigned to the machines round-robin."""
 
     @staticmethod
     def from_environment(environment: Mapping[str, str] | None = None) -> Settings:
-        """Raises LabError with all that is wrong."""
+        """Raises LabError with a list of all invalid settings."""
         env = os.environ if environment is None else environment
         default, wrong = Settings(), list[str]()
 
@@ -62,7 +62,7 @@ def boot_id() -> str:
 
 @dataclass(frozen=True)
 class Record:
-    """What was decided when the lab was made."""
+    """The parameters that were fixed when the lab was created."""
 
     settings: Settings
     link: Link
@@ -75,7 +75,7 @@ class Record:
 
     @staticmethod
     def read(path: Path) -> Record | None:
-        """None where no lab was made. Raises LabError for a file that is none of ours."""
+        """Returns None if there is no lab. Raises LabError if the file is not a valid record."""
         if not path.exists():
             return None
         try:

@@ -20,7 +20,7 @@ MOUNT = "/mnt/glusterfs"
 
 
 def up(lab: Lab, project: Path) -> None:
-    """Runs `pulumi up` in the project's folder; what it says goes to the terminal. Raises LabError."""
+    """Runs `pulumi up` in the project's folder, with its output on the terminal. Raises LabError."""
     env = {**os.environ, **lab.environment(), MARK: lab.paths.id}
     _quiet(["pulumi", "login", env["PULUMI_BACKEND_URL"]], project, env)
     _quiet(["pulumi", "stack", "select", "--create", STACK], project, env)
@@ -30,7 +30,7 @@ def up(lab: Lab, project: Path) -> None:
     try:
         status = child.wait()
     except KeyboardInterrupt:
-        # The terminal told pulumi too: it ends what is under way and saves its state.
+        # pulumi received the Ctrl-C too: it winds down its operations and saves its state.
         child.wait()
         raise
     if status != 0:
@@ -51,7 +51,7 @@ def _abandoned(state: Path) -> bool:
 
 
 def report(lab: Lab, parts: Mapping[str, str], say: Say) -> None:
-    """The pool, the volume, the sample app and its file, what is real, and what to try next."""
+    """Prints the pool, the volume, the sample app and its file, which parts are real, and next steps."""
     for title, command in (
         ("Pool", ["gluster", "pool", "list"]),
         ("Volume", ["gluster", "volume", "info"]),

@@ -1,4 +1,4 @@
-"""How a lab is, as lines for a person."""
+"""Formats the status of a lab for the user."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def lines(lab: Lab) -> Iterator[str]:
 
 
 def _memory(pid: int) -> int:
-    """Its share of memory in KiB: a page that several processes use counts once in all."""
+    """Returns the process's proportional set size (PSS) in KiB, so that shared pages count once in total."""
     try:
         text = Path(f"/proc/{pid}/smaps_rollup").read_text()
     except OSError:

@@ -1,4 +1,4 @@
-"""What a lab is made from: programs and images, got ready beforehand and shared by all labs."""
+"""The programs and images that a lab needs, prepared in advance and shared by all labs."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Supply:
     attacher: Path | None = None
     resizer: Path | None = None
     language_exec: Path | None = None
-    """What a stand-in of Pulumi's Python language host runs programs with; None beside the real host."""
+    """The runner script for the stand-in Python language host; None if the real host is available."""
 
 
 def ensure(say: Say) -> Supply:
@@ -51,7 +51,7 @@ def ensure(say: Say) -> Supply:
 
 
 def install_plugins(paths: Paths, supply: Supply) -> Mapping[str, str]:
-    """Makes Pulumi complete: real plugins where there are any, stand-ins elsewhere. Says which are which."""
+    """Installs Pulumi's plugins, real if available and stand-ins otherwise. Returns the origin of each."""
     install = import_module("lab.standins.install").install
     parts: Mapping[str, str] = install(
         paths.pulumi_home, paths.bin, Path(sys.executable), supply.language_exec

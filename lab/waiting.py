@@ -9,14 +9,14 @@ from lab.errors import LabError
 
 STEP = 0.1
 MOST_STEP = 2.0
-"""Seconds between two looks, at least and at most."""
+"""The minimum and maximum polling interval, in seconds."""
 
 
 def looks(step: float = STEP) -> Iterator[float]:
-    """Without end, one for each look at what is awaited: the seconds since the first.
+    """Paces an endless polling loop, yielding the seconds since the first poll.
 
-    Between two it rests twice as long as the last one took, `step` seconds at least. Many a look is a
-    process, and those of a few who wait would leave a small machine no time for what they wait for.
+    Sleeps twice as long as the last poll took, and at least `step` seconds. Many polls start a process, so on
+    a small machine a few waiters could otherwise starve the work that they wait for.
     """
     started = time.monotonic()
     while True:
@@ -28,7 +28,7 @@ def looks(step: float = STEP) -> Iterator[float]:
 def wait_for(
     what: str, condition: Callable[[], bool], seconds: float, why_not: Callable[[], str] = lambda: ""
 ) -> None:
-    """Returns once `condition` holds. Raises LabError after `seconds`, with what `why_not` says."""
+    """Returns once `condition` holds. Raises LabError after `seconds`, with the reason from `why_not`."""
     for waited in looks():
         if condition():
             return

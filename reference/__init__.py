@@ -1,1 +1,1 @@
-"""Pages and files that are made from the code, so that they say what it does: `make reference`."""
+"""Pages and files that `make reference` generates from the code, so that they match it."""

@@ -1,6 +1,6 @@
-"""What `gluster_sidecar/contract/` says of objects, keys and ports.
+"""Extracts the documentation of objects, keys and ports from `gluster_sidecar/contract/`.
 
-Read from its source: Python keeps no docstrings of constants.
+It parses the source, because Python keeps no docstrings of constants.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def overview() -> list[tuple[str, str]]:
 
 
 def keys_of(enum: str) -> list[Entry]:
-    """Of an enumeration."""
+    """Returns the members of the named enumeration."""
     (found,) = (node for node in BODY if isinstance(node, ast.ClassDef) and node.name == enum)
     return list(_entries(found.body, getattr(contract, enum)))
 
@@ -65,7 +65,7 @@ def _entries(body: Sequence[ast.stmt], values: object) -> Iterator[Entry]:
 
 
 def _plain(text: str, values: object) -> str:
-    """On one line, and with what stands in the objects in place of Python's names."""
+    """Joins the text into one line and replaces Python names with their values."""
 
     def value(found: re.Match[str]) -> str:
         *owner, name = found[1].split(".")

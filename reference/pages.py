@@ -1,4 +1,4 @@
-"""Each page by its path in the repository. Pure."""
+"""Generates the reference pages, keyed by their paths in the repository. Pure."""
 
 from __future__ import annotations
 
@@ -107,13 +107,13 @@ def metrics() -> str:
 
 
 def alert_rules() -> str:
-    """For a Prometheus that is configured by files."""
+    """Returns the rule file for a Prometheus that is configured by files."""
     found = yaml.safe_dump({"groups": [rules.group()]}, sort_keys=False, width=100)
     return f"# {MADE}\n# For `rule_files` of a Prometheus; docs/monitoring.md tells of other ways.\n{found}"
 
 
 def settings() -> str:
-    """As Pulumi.yaml declares them: a test keeps that equal to the program's own defaults."""
+    """Lists the settings in Pulumi.yaml. A test keeps their defaults equal to the program's."""
     declared = yaml.safe_load((ROOT / "Pulumi.yaml").read_text())["config"]
     fixed = {camel_case(name) for name in KEPT}
     rows = (

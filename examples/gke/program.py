@@ -1,7 +1,7 @@
-"""A Kubernetes cluster at Google with a GlusterFS volume, and a web site whose pods share it.
+"""A GKE cluster with a GlusterFS volume, and a web site whose pods share it.
 
-The first `pulumi up` makes the cluster and a registry. Once the image is pushed there and named by
-`pulumi config set image`, the second adds the storage and the site. docs/google.md has every step.
+The first `pulumi up` creates the cluster and a registry. Push the image there and set its name with `pulumi
+config set image`. The second `up` then adds the storage and the site. docs/google.md has every step.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ cluster = gcp.container.Cluster(
 
 
 def pool(name: str, machine_type: str, count: int, *, storage: bool) -> gcp.container.NodePool:
-    """x86 machines. An upgrade adds a new one before it drains an old one, and takes one at a time."""
+    """Declares a pool of x86 machines. An upgrade adds a machine before it drains one, one at a time."""
     taint = gcp.container.NodePoolNodeConfigTaintArgs(key="storage", value="gluster", effect="NO_SCHEDULE")
     return gcp.container.NodePool(
         name,
@@ -103,7 +103,7 @@ pulumi.export(
 
 
 def kubeconfig(name: str, endpoint: str, certificate: str) -> str:
-    """For whoever is logged in to Google: it holds no secret."""
+    """Returns a kubeconfig that uses the current Google login and contains no secret."""
     plugin = {
         "apiVersion": "client.authentication.k8s.io/v1beta1",
         "command": "gke-gcloud-auth-plugin",
@@ -145,7 +145,7 @@ def declare_storage(pushed: str) -> None:
         ),
         pulumi.ResourceOptions(providers=[kubernetes], depends_on=[machines, others]),
     )
-    # Applications live in namespaces of their own, and each sees its folder of the volume alone.
+    # Applications run in their own namespaces, and each sees only its folder of the volume.
     files = GlusterClaim(
         "site",
         GlusterClaimArgs(
@@ -159,7 +159,7 @@ def declare_storage(pushed: str) -> None:
 
 
 def declare_site(files: GlusterClaim, opts: pulumi.ResourceOptions) -> None:
-    """Three pods on any machines serve the same files; what one writes all have."""
+    """Declares three pods that serve the same files from any machine. Each sees what the others write."""
     labels = {"app": "site"}
     core = k8s.core.v1
     claim = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=files.claim)

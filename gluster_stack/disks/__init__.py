@@ -1,6 +1,6 @@
-"""Where the nodes' disks come from: one module for each way, chosen by `way`.
+"""The sources of the nodes' disks. Each has one module, and `way` selects it.
 
-A module is imported only for a cluster that uses it, for it may need a package of its own.
+A module is imported only if a cluster uses it, because it may need an extra package.
 """
 
 from __future__ import annotations
@@ -20,29 +20,29 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Disk:
-    """The disk of one node: what the node's claim says, and what stands behind it."""
+    """The disk of one node: the values for the node's claim, and the resources behind it."""
 
     name: pulumi.Input[str]
-    """As people find it where it is kept."""
+    """The name under which an operator finds the disk."""
     storage_class: str
     volume: str | None = None
-    """The PersistentVolume that only this claim may have; None where the class provides one."""
+    """The PersistentVolume reserved for this claim, or None if the class provisions one."""
     zone: str = ""
-    """Where the pod must run; empty where the volume says so, or where it does not matter."""
+    """The zone in which the pod must run. Empty if the volume determines it or any zone will do."""
     before: Sequence[pulumi.Resource] = ()
-    """What the claim needs; it is deleted after the claim."""
+    """Resources that the claim depends on. They are deleted after it."""
     during: Sequence[pulumi.Resource] = ()
-    """What stays for as long as the node is a member."""
+    """Resources that must exist while the node is a member."""
 
 
 class Disks(Protocol):
-    """The disks of one storage cluster. Made once, it declares what they share."""
+    """The disks of one storage cluster. It is created once, with the resources that they share."""
 
     @property
     def shared(self) -> Sequence[pulumi.Resource]: ...
 
     def declare(self, name: str, node: layout.Node, parent: pulumi.Resource) -> Disk:
-        """`name` is the node's in Pulumi."""
+        """Declares the disk of a node. `name` is the node's name in Pulumi."""
         ...
 
 
@@ -51,11 +51,11 @@ class Way(Protocol):
 
     @property
     def CHECKS(self) -> Mapping[str, Check]:
-        """By field of the arguments."""
+        """The checks of the arguments, by field name."""
         ...
 
     def together(self, args: GlusterClusterArgs, wrong: Collection[str]) -> Iterable[Problem]:
-        """What is wrong only in company of other fields; those in `wrong` are known to be wrong already."""
+        """Finds invalid combinations of fields. Those in `wrong` are already known to be invalid."""
         ...
 
     def declare_disks(
@@ -65,12 +65,12 @@ class Way(Protocol):
         foundation: pulumi.Input[pulumi.Resource],
         opts: pulumi.ResourceOptions,
     ) -> Disks:
-        """`opts` are those of an object of Kubernetes, `foundation` is what everything else depends on."""
+        """`opts` are the options for Kubernetes objects. All resources must depend on `foundation`."""
         ...
 
 
 def way(args: GlusterClusterArgs) -> Way:
-    """The way that these arguments ask for."""
+    """Returns the disk module that the arguments select."""
     if args.storage_class:
         from gluster_stack.disks import provided
 

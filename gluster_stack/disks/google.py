@@ -1,4 +1,4 @@
-"""Google's persistent disks, declared one by one, with the volume that leads to each."""
+"""Google's persistent disks, each declared with its PersistentVolume."""
 
 from __future__ import annotations
 
@@ -21,23 +21,23 @@ from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
 
 DRIVER: Final = "pd.csi.storage.gke.io"
 ZONE_KEY: Final = "topology.gke.io/zone"
-"""The driver's own label of machines."""
+"""The label in which the driver records a machine's zone."""
 
 OF_NEW_DISKS: Final = (
     *("description", "disk_encryption_key", "name", "project", "type", "zone"),
     *("provisioned_iops", "provisioned_throughput"),
 )
-"""Google would replace a disk, empty, for a change of the first row; the second it refuses for a disk whose
-type does not take it."""
+"""Properties that apply only to new disks. A change in the first row would replace the disk with an empty
+one. Google rejects the second row for disk types that do not support it."""
 
 PROVISIONED: Final[Mapping[str, tuple[str, ...]]] = {
     "disk_iops": ("hyperdisk-balanced", "hyperdisk-extreme", "pd-extreme"),
     "disk_throughput": ("hyperdisk-balanced", "hyperdisk-throughput", "hyperdisk-ml"),
 }
-"""Types that take each."""
+"""The disk types that support each setting."""
 
 RESTORED: Final = ("image", "snapshot", "source_disk", "source_instant_snapshot")
-"""Of a disk that a person made from what was saved: a refresh reads them, and no program declares them."""
+"""Properties of a disk that an operator restored. A refresh reads them, but the program never sets them."""
 
 SMALLEST_GB: Final = 10
 LARGEST_GB: Final = 65_536
@@ -99,7 +99,7 @@ CHECKS: Final[Mapping[str, Check]] = {
 
 
 def together(args: GlusterClusterArgs, wrong: Collection[str]) -> Iterator[Problem]:
-    """One zone is not read where `zones` names some."""
+    """Finds invalid combinations of fields. `zone` is ignored if `zones` is set."""
     if not {"zone", "zones"} & {*wrong} and not args.zones and not _ZONE.fullmatch(args.zone):
         yield Problem(
             "zone",
@@ -117,10 +117,10 @@ def together(args: GlusterClusterArgs, wrong: Collection[str]) -> Iterator[Probl
 class GoogleDisks:
     args: GlusterClusterArgs
     foundation: pulumi.Input[pulumi.Resource]
-    """Before anything: it fails where a setting has changed that must not."""
+    """The dependency of all resources. It fails if an immutable setting has changed."""
     storage_class: storage.StorageClass
     schedule: gcp.compute.ResourcePolicy | None
-    """Of snapshots."""
+    """The snapshot schedule."""
 
     @property
     def shared(self) -> Sequence[pulumi.Resource]:
@@ -142,10 +142,10 @@ class GoogleDisks:
         )
 
     def _declare_disk(self, name: str, node: layout.Node, parent: pulumi.Resource) -> gcp.compute.Disk:
-        """What is ignored counts for a new disk only.
+        """Declares the disk. The properties in `ignore_changes` apply only when it is created.
 
-        One that exists grows through its claim: the driver enlarges disk and file system together, online,
-        while Pulumi would answer a smaller size by a new disk.
+        An existing disk grows through its claim: the driver expands disk and file system together, online.
+        Pulumi would instead replace the disk if the size were reduced.
         """
         args = self.args
         key = (
@@ -186,7 +186,7 @@ class GoogleDisks:
                 capacity={"storage": f"{args.disk_size_gb}Gi"},
                 persistent_volume_reclaim_policy="Retain",
                 storage_class_name=layout.storage_class(args.namespace),
-                # Only the node's own claim may have it, whatever else asks for a volume.
+                # Reserves the volume for the node's own claim.
                 claim_ref=core.ObjectReferenceArgs(
                     api_version="v1",
                     kind="PersistentVolumeClaim",
@@ -200,8 +200,8 @@ class GoogleDisks:
             ),
             opts=pulumi.ResourceOptions(
                 parent=parent,
-                # The resizer writes it once the disk has grown; written by us first, it would see
-                # nothing left to do, and the file system would stay small.
+                # The resizer sets the capacity once the disk has grown. If we set it first, the resizer would
+                # find nothing to do, and the file system would stay small.
                 ignore_changes=["spec.capacity"],
             ),
         )
@@ -213,7 +213,7 @@ def declare_disks(
     foundation: pulumi.Input[pulumi.Resource],
     opts: pulumi.ResourceOptions,
 ) -> GoogleDisks:
-    # Google's provider is not that of `opts`.
+    # `opts` has the Kubernetes provider, which Google's resources cannot use.
     own = pulumi.ResourceOptions(parent=opts.parent, depends_on=[foundation])
     return GoogleDisks(
         args, foundation, _declare_storage_class(name, args, opts), declare_schedule(name, args, own)
@@ -223,9 +223,9 @@ def declare_disks(
 def _declare_storage_class(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> storage.StorageClass:
-    """Ties volumes to claims and lets both grow in place; nothing is made by it.
+    """Declares a class that binds volumes to claims and allows expansion. It provisions nothing.
 
-    Immediate: a claim that waits for its first consumer would race with Pulumi's wait for it.
+    Binding is Immediate: a claim that waits for its first consumer would race with Pulumi's wait for it.
     """
     return storage.StorageClass(
         name,

@@ -1,7 +1,6 @@
-"""Disks that a StorageClass of the cluster provides: any cloud's, or the machines' own.
+"""Disks that a StorageClass provides, in any cloud or local to the machines.
 
-A node declares its claim and no more. The class says what the disk is, where it is kept, and whether it can
-grow.
+A node declares only its claim. The class determines the disk's type, its location, and whether it can grow.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ OF_OTHERS: Final = (
     *("disk_type", "disk_iops", "disk_throughput", "disk_key", "disk_labels"),
     *("disk_prefix", "file_system", "snapshot_hours"),
 )
-"""Fields that say what the class says here."""
+"""Fields that do not apply here, because the StorageClass determines them."""
 _NAMED: Final = each(r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?", f"value of the label {ZONE_KEY}")
 
 
@@ -38,7 +37,7 @@ CHECKS: Final[Mapping[str, Check]] = {
 
 
 def together(args: GlusterClusterArgs, wrong: Collection[str]) -> Iterator[Problem]:
-    """Settings that nobody would read."""
+    """Yields a problem for each setting that would be ignored."""
     if "storage_class" in wrong:
         return
     for name in OF_OTHERS:
@@ -53,8 +52,8 @@ class ProvidedDisks:
     shared: Sequence[pulumi.Resource] = ()
 
     def declare(self, name: str, node: layout.Node, parent: pulumi.Resource) -> Disk:
-        """The claim is all there is. A class that provides the disk where the pod is first scheduled finds
-        it in the node's zone, for the pod may run nowhere else."""
+        """Declares nothing, because the claim is enough. The pod may run only in the node's zone, so a class
+        that waits for the first consumer provisions the disk there."""
         return Disk(name=node.controller, storage_class=self.storage_class, zone=node.zone)
 
 

@@ -1,6 +1,6 @@
-"""Snapshots of the disks, made and thrown away by Google on a schedule.
+"""Disk snapshots, which Google creates and deletes on a schedule.
 
-Each disk's is consistent in itself, as after a power cut; those of different disks are of moments apart.
+Each snapshot is crash-consistent, but those of different disks are taken at different moments.
 """
 
 from __future__ import annotations
@@ -12,16 +12,16 @@ from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 
 START = "04:00"
-"""UTC; Google wants a full hour."""
+"""In UTC. Google requires a full hour."""
 
 
 def declare_schedule(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> gcp.compute.ResourcePolicy | None:
-    """None where no snapshots are asked for."""
+    """Returns None if snapshots are turned off."""
     if not args.snapshot_hours:
         return None
-    # A policy by itself, attached: one that is named in a disk's own properties would replace the disk.
+    # The policy is attached separately: naming it in the disk's properties would replace the disk.
     return gcp.compute.ResourcePolicy(
         f"{name}-snapshots",
         name=f"{args.disk_prefix}-snapshots",
@@ -31,7 +31,7 @@ def declare_schedule(
             schedule=_schedule(args.snapshot_hours),
             retention_policy=gcp.compute.ResourcePolicySnapshotSchedulePolicyRetentionPolicyArgs(
                 max_retention_days=args.snapshot_days,
-                # A disk that is deleted by mistake is what a snapshot is for.
+                # Snapshots must survive the accidental deletion of their disk.
                 on_source_disk_delete="KEEP_AUTO_SNAPSHOTS",
             ),
             snapshot_properties=gcp.compute.ResourcePolicySnapshotSchedulePolicySnapshotPropertiesArgs(
@@ -43,7 +43,7 @@ def declare_schedule(
 
 
 def _schedule(hours: int) -> gcp.compute.ResourcePolicySnapshotSchedulePolicyScheduleArgs:
-    """Google counts hours up to 23 and then days."""
+    """Google's hourly schedules allow at most 23 hours, so 24 needs a daily one."""
     if hours == 24:
         daily = gcp.compute.ResourcePolicySnapshotSchedulePolicyScheduleDailyScheduleArgs(
             days_in_cycle=1, start_time=START
@@ -69,6 +69,6 @@ def attach_schedule(
         disk=disk.name,
         project=args.project,
         zone=node.zone,
-        # Another schedule is another policy, attached anew; that endangers no data.
+        # A changed schedule replaces the policy and this attachment, which puts no data at risk.
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(protect=False)),
     )

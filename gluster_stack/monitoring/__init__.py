@@ -1,1 +1,1 @@
-"""Alerts and a dashboard over the sidecars' metrics, and how a cluster gets them."""
+"""Alerts and a dashboard for the sidecars' metrics, and the objects that set up monitoring."""

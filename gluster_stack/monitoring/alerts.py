@@ -1,10 +1,10 @@
 """The alerts: when they fire, how urgent they are, and what they mean for data.
 
 Rules for an expression:
-- It is grouped by `namespace`, for each has one storage cluster at most, and by what the alert names. Labels
-  of the scraped pod would begin the alert's time again with each new pod or leader.
-- What the leader tells is read over five minutes, for it is absent while the lead changes hands.
-- A roll, growth or shrink that goes well fires nothing (`tests/monitoring`).
+- Group by `namespace`, which has at most one storage cluster, and by the labels that the alert mentions.
+  Labels of the scraped pod would restart the alert's timer with each new pod or leader.
+- Read the leader's metrics over five minutes, because they are absent while the leader changes.
+- A successful roll, growth or shrink fires no alert (`tests/monitoring`).
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ class Alert:
 
 
 def _leader(metric: str, *by: str) -> str:
-    """The greatest value that a leader told in the last five minutes."""
+    """Returns a query for the highest value that a leader reported in the last five minutes."""
     return f"max by ({', '.join(('namespace', *by))}) (max_over_time({metric}[5m]))"
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 SCHEMA: Final = 38
-"""Of Grafana 10; newer ones migrate it when they load it."""
+"""The schema version of Grafana 10. Newer versions migrate the dashboard when they load it."""
 WIDTH: Final = 24
 SOURCE: Final = {"type": "prometheus", "uid": "${source}"}
 CHOSEN: Final = 'namespace="$namespace"'
@@ -18,7 +18,7 @@ class Panel:
     title: str
     query: str
     legend: str = ""
-    """`{{label}}` stands for a label of a line."""
+    """`{{label}}` stands for a label of the series."""
     unit: str = "short"
     red_below: float | None = None
     red_from: float | None = None
@@ -43,7 +43,7 @@ def _rate(metric: str, by: str) -> str:
 
 
 def _members(state: str) -> str:
-    """Named by a label of its own: not every Prometheus takes a pattern for the name of a metric."""
+    """Adds a `state` label, because not every Prometheus accepts a pattern as the metric name."""
     return f'label_replace(max({_of(f"gluster_members_{state}")}), "state", "{state}", "", "")'
 
 
@@ -70,7 +70,7 @@ NUMBERS: Final = (
         about="The ConfigMap gluster-status says what, in `trouble`.",
     ),
 )
-"""Of now, in one row."""
+"""Current values, shown in one row."""
 
 NODE: Final = "node {{gluster_node}}"
 CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
@@ -109,7 +109,7 @@ CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
 
 
 def dashboard() -> dict[str, Any]:
-    """As Grafana imports it."""
+    """Returns the dashboard in Grafana's import format."""
     return {
         "uid": "gluster-stack",
         "title": "GlusterFS",
@@ -170,7 +170,7 @@ def _panel(panel: Panel, kind: str, x: int, y: int, width: int, height: int) -> 
 
 
 def _steps(panel: Panel) -> list[dict[str, Any]] | None:
-    """Colours by value, the first from the lowest on."""
+    """Returns the colour thresholds. The first has no lower bound."""
     if panel.red_below is not None:
         return [{"color": "red", "value": None}, {"color": "green", "value": panel.red_below}]
     if panel.red_from is not None:

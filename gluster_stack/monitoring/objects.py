@@ -21,7 +21,7 @@ SCRAPED: Final[Mapping[str, str]] = {"port": HEALTH, "path": "/metrics", "interv
 def declare_monitoring(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """`after`: what says that the cluster is complete; before that there is nothing to raise an alert for."""
+    """`after`: the resources that mark the cluster as complete. No alert should fire before that."""
     own = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after]))
     return tuple(
         CustomResource(
@@ -41,7 +41,7 @@ def declare_monitoring(
 
 
 def _objects(args: GlusterClusterArgs) -> tuple[tuple[str, str, dict[str, Any]], ...]:
-    """API version, kind and spec of each."""
+    """Returns the API version, kind and spec of each object."""
     pods = {"selector": {"matchLabels": dict(layout.shared_labels(args.environment))}}
     alerts = {"groups": [rules.group(args.namespace)]}
     match args.monitoring:

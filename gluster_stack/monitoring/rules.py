@@ -15,7 +15,7 @@ METRIC: Final = re.compile(rf"\b({'|'.join(METRICS)})\b({{?)")
 
 
 def group(namespace: str = "") -> dict[str, Any]:
-    """Of one storage cluster; of all that a Prometheus knows where `namespace` is empty."""
+    """Returns the rule group for one storage cluster, or for all of them if `namespace` is empty."""
     return {"name": GROUP, "rules": [rule(alert, namespace) for alert in ALERTS]}
 
 
@@ -33,7 +33,7 @@ def rule(alert: Alert, namespace: str = "") -> dict[str, Any]:
 
 
 def within(expression: str, namespace: str) -> str:
-    """The expression, of metrics in that namespace only.
+    """Restricts the metrics in the expression to one namespace.
 
     >>> within('gluster_troubles{kind="x"} > gluster_volume_bricks', "a")
     'gluster_troubles{namespace="a",kind="x"} > gluster_volume_bricks{namespace="a"}'

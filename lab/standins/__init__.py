@@ -1,1 +1,1 @@
-"""Small programs that take the place of parts that a machine without downloads cannot get."""
+"""Small stand-ins for components that are unavailable on a machine that cannot download them."""

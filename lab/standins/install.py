@@ -1,8 +1,8 @@
-"""Puts plugins where Pulumi looks for them: real ones where there are any, stand-ins elsewhere.
+"""Installs Pulumi's plugins: real ones if available, stand-ins otherwise.
 
-Pulumi looks on the PATH, beside itself, and in `$PULUMI_HOME/plugins/<kind>-<name>-v<version>/`, where
-the version must be the one that the installed Python package asks for, and the folder no symlink.
-A stand-in carries a file `STAND_IN` in its folder, and the mark in its launcher.
+Pulumi searches the PATH, its own folder, and `$PULUMI_HOME/plugins/<kind>-<name>-v<version>/`. There the
+version must match what the installed Python package requires, and the folder must not be a symlink. A
+stand-in has a `STAND_IN` file in its folder and `MARK` in its launcher.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ CHECKOUT: Final = Path(__file__).resolve().parents[2]
 STAND_IN: Final = "STAND-IN"
 MARK: Final = "# A stand-in of gluster-stack's lab, not Pulumi's own."
 PATIENCE: Final = 60
-"""Seconds for a download; where there is no network it fails at once."""
+"""The download timeout in seconds. Without a network, a download fails immediately."""
 _SHEBANG_LIMIT: Final = 120
 
 Origin = Literal["real", "stand-in"]
@@ -37,7 +37,7 @@ class Origins:
     language: Origin
 
     def parts(self) -> dict[str, str]:
-        """For people: what each part is in this run."""
+        """Maps each component's display name to its origin in this run."""
         names = ("kubernetes provider", "gcp provider", "Python language host")
         return dict(zip(names, asdict(self).values(), strict=True))
 
@@ -64,10 +64,10 @@ _failed = set[str]()
 
 
 def install(pulumi_home: Path, bin_directory: Path, python: Path, language_exec: Path | None) -> Origins:
-    """Installs for the program that `python` runs, and says what is what. Raises LabError.
+    """Installs the plugins for the program that `python` runs, and returns their origins. Raises LabError.
 
-    `bin_directory` holds the `pulumi` that is used. `language_exec` is the SDK's
-    `pulumi-language-python-exec`, or None where a language host of its own came with pulumi.
+    `bin_directory` holds the `pulumi` in use. `language_exec` is the SDK's `pulumi-language-python-exec`, or
+    None if pulumi came with its own language host.
     """
     try:
         versions = {p["name"]: p["version"] for p in _environment(python).plugins()}
@@ -109,7 +109,7 @@ def _install_provider(plugin: _Plugin, plugins: Path, bin_directory: Path, pytho
 
 
 def _install_google(plugin: _Plugin, plugins: Path, bin_directory: Path, python: Path) -> Origin:
-    """Always a stand-in: there is no Google in a lab, and the real one would reach for it."""
+    """Always installs the stand-in, because the real provider would try to reach Google Cloud."""
     found = _on_path(plugin, bin_directory)
     if found is not None:
         raise LabError(f"{found} would be used in place of the lab's Google: take it off the PATH")
@@ -142,7 +142,7 @@ def _usual_folders(environment: Mapping[str, str]) -> list[Path]:
 
 
 def _on_path(plugin: _Plugin, bin_directory: Path) -> Path | None:
-    """A real one that Pulumi would find before all others."""
+    """Returns the real plugin on the PATH, if any. Pulumi prefers it to all others."""
     path = f"{bin_directory}:{os.environ.get('PATH', os.defpath)}"
     found = shutil.which(plugin.program, path=path)
     return Path(found) if found and not _is_marked(Path(found)) else None
@@ -162,7 +162,7 @@ def _is_marked(file: Path) -> bool:
 
 
 def _link(real: Path, target: Path) -> None:
-    """A folder of its own, because Pulumi follows no symlink to a folder of plugins."""
+    """Links each file separately, because Pulumi does not follow a symlink to a plugin folder."""
     _remove(target)
     target.mkdir(parents=True)
     for file in real.iterdir():
@@ -170,7 +170,7 @@ def _link(real: Path, target: Path) -> None:
 
 
 def _download(plugin: _Plugin, target: Path, bin_directory: Path) -> bool:
-    """Beside its place first: the stand-in that is there may be at work."""
+    """Downloads into a temporary folder first, because the installed stand-in may be in use."""
     if plugin.folder in _failed:
         return False
     home = target.parent.parent / "download"
@@ -201,7 +201,7 @@ def _remove(folder: Path) -> None:
 
 
 def _stand_in(plugin: _Plugin, target: Path, python: Path, arguments: str = "") -> None:
-    """Replaces what is there only where it differs: another `up` may be running."""
+    """Installs a stand-in. Replaces the launcher only if it differs, as another `up` may be running."""
     if _is_real(target, plugin):
         _remove(target)
     target.mkdir(parents=True, exist_ok=True)
@@ -217,7 +217,7 @@ def _stand_in(plugin: _Plugin, target: Path, python: Path, arguments: str = "") 
 def _launcher(plugin: _Plugin, python: Path, arguments: str) -> str:
     line = f"#!{python}"
     if len(line) > _SHEBANG_LIMIT or " " in line:
-        # The kernel takes neither long nor spaced lines: a shell reads the second, Python skips it.
+        # A shebang cannot be long or contain spaces. The shell runs the second line; Python skips it.
         line = f"#!/bin/sh\n'''exec' \"{python}\" \"$0\" \"$@\"\n' '''"
     return f"""{line}
 {MARK}

@@ -1,4 +1,4 @@
-"""The programs that a lab is made from: found, fetched or built, each once, in the user's cache."""
+"""Finds, fetches or builds the lab's programs, once each, and keeps them in the user's cache."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lab.tools.progress import Say
 
 @dataclass(frozen=True)
 class Tools:
-    """Where each program is. Those of the cache stay for a day after their last use."""
+    """The path of each program. Cached programs are kept for a day after their last use."""
 
     cache: Path
     """The folder that all but Debian's programs are in."""
@@ -21,7 +21,7 @@ class Tools:
     kube: Path
     """Every Kubernetes program and CoreDNS in one file; symlinks with their names are beside it."""
     pause: Path
-    """What runs in a pod's sandbox; static."""
+    """The statically linked program that runs in a pod's sandbox."""
     attacher: Path
     """Kubernetes' own csi-attacher."""
     resizer: Path
@@ -31,11 +31,11 @@ class Tools:
     pulumi: Path
     pulumi_origin: engine.Origin
     language_exec: Path | None
-    """Pulumi's `pulumi-language-python-exec` for a stand-in language host; None where the real host is."""
+    """Pulumi's `pulumi-language-python-exec` for the stand-in language host; None with the real host."""
 
 
 def ensure(say: Say) -> Tools:
-    """Gets what is missing, saying what it does. Raises LabError."""
+    """Obtains the missing programs and reports progress. Raises LabError."""
     apt.ensure(say)
     etcd = shutil.which("etcd")
     if etcd is None:

@@ -1,7 +1,6 @@
-"""What comes from Debian, by the programs that are needed: installed only if one is missing.
+"""Installs Debian packages, each only if a required program from it is missing.
 
-A program of another origin counts: asking for Debian's containerd where Docker's is installed would
-remove the latter.
+A program from another source is accepted, because installing Debian's containerd would remove Docker's.
 """
 
 from __future__ import annotations
@@ -41,11 +40,11 @@ PACKAGES: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """Each package, and the programs in it that the lab runs."""
 POLICY: Final = Path("/usr/sbin/policy-rc.d")
-"""Asked by packages whether they may start their daemons; 101 is no."""
+"""The script that decides whether packages may start their daemons. Exit status 101 forbids it."""
 
 
 def missing(packages: Mapping[str, tuple[str, ...]] = PACKAGES) -> list[str]:
-    """Packages of which a program is not there."""
+    """Returns the packages that provide a missing program."""
     return [name for name, programs in packages.items() if not all(shutil.which(p) for p in programs)]
 
 
@@ -61,7 +60,7 @@ def ensure(say: Say) -> None:
         raise LabError(f"install what the lab needs first (as root on Debian it does so itself): {names}")
     say(f"installing from Debian: {names}")
     progress = Progress("Debian packages", say)
-    ok(["apt-get", "-q", "update"])  # one list that cannot be had is no reason to stop: the next step tells
+    ok(["apt-get", "-q", "update"])  # one failed list is not fatal; the install reports real problems
     with _no_daemons():
         watch(
             [

@@ -1,7 +1,7 @@
-"""Building images from Dockerfiles with storage of our own: nothing else on the machine sees them.
+"""Builds images from Dockerfiles in private storage that nothing else on the host sees.
 
-A store is a folder of the cache that holds the base image and, as buildah's layer cache, the last
-build of each image. No registry is ever asked.
+A store is a cache folder that holds the base image and, as buildah's layer cache, the last build of each
+image. No registry is ever contacted.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ location = "docker.io"
 blocked = true
 """
 ANY_SIGNATURE: Final = '{"default": [{"type": "insecureAcceptAnything"}]}\n'
-"""All images are made here: there is nobody to sign them."""
+"""All images are built locally, so they are unsigned."""
 STEP: Final = "STEP "
 
 
@@ -34,7 +34,7 @@ class Store:
     folder: Path
 
     def buildah(self, command: str, *words: str) -> list[str]:
-        """A command line for buildah on this store; runs as it is, without a daemon."""
+        """Returns a buildah command line for this store. It needs no daemon."""
         return [
             *("buildah", "--root", str(self.folder / "root"), "--runroot", str(self._run)),
             *("--storage-driver", "overlay", "--registries-conf", str(self.folder / "registries.conf")),
@@ -43,8 +43,8 @@ class Store:
 
     @property
     def _run(self) -> Path:
-        """Must be empty after a reboot. A cache beside this one has a store of the same name: in one
-        place, both would note their mounts in one file, and who is done first would remove it."""
+        """The runroot, which must be empty after a reboot. Its name differs per cache: stores of the same
+        name would otherwise record their mounts in one file, and the first to finish would remove it."""
         return Path("/run") / f"gluster-lab-{self.folder.name}-{cache.digest(str(self.folder.absolute()))}"
 
     @property
@@ -65,7 +65,7 @@ class Store:
     ) -> None:
         """Builds the Dockerfile in `context`, or one stage of it.
 
-        `mounts` are there while it runs, and not in the image.
+        `mounts` are available during the build but are not part of the image.
         """
         volumes = [word for source, target in mounts for word in ("--volume", f"{source}:{target}:ro")]
         watch(
@@ -90,17 +90,17 @@ class Store:
         )
 
     def prune(self) -> None:
-        """Removes what earlier builds left and no image needs: also containers of builds that failed."""
+        """Removes unused leftovers of earlier builds, including the containers of failed builds."""
         run(self.buildah("rm", "--all"), env=environment(), timeout=600)
         run(self.buildah("rmi", "--prune"), env=environment(), timeout=600)
 
     def close(self) -> None:
-        """Leaves nothing outside of the cache."""
+        """Removes the store's files outside the cache."""
         shutil.rmtree(self._run, ignore_errors=True)
 
 
 def environment() -> dict[str, str]:
-    """Without the machine's own storage settings, which could name another place or driver."""
+    """Returns an environment that ignores the host's storage settings, such as its location and driver."""
     return {**os.environ, "CONTAINERS_STORAGE_CONF": "/dev/null", "BUILDAH_ISOLATION": "chroot"}
 
 
@@ -123,13 +123,13 @@ def _make(draft: Path, say: Say) -> None:
 
 
 def stages(dockerfile: Path) -> list[str]:
-    """Names of the stages that the last one takes from."""
+    """Returns the names of the intermediate build stages."""
     words = [line.split() for line in dockerfile.read_text().splitlines() if line.startswith("FROM ")]
     return [line[3] for line in words if len(line) == 4 and line[2].upper() == "AS"]
 
 
 def check_base(dockerfile: Path) -> None:
-    """Raises LabError if the Dockerfile stands on an image that cannot be made here."""
+    """Raises LabError if the Dockerfile uses a base image that the lab cannot build."""
     wanted = [line.split()[1] for line in dockerfile.read_text().splitlines() if line.startswith("FROM ")]
     known = debian.IMAGE.rpartition("/")[2]
     if strange := [image for image in wanted if image not in (known, debian.IMAGE, "scratch")]:

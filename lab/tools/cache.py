@@ -1,8 +1,8 @@
-"""Folders that are named by what they are made from, and that are there whole or not at all.
+"""Cache folders that are keyed by their inputs (pins) and created atomically.
 
-`<cache>/<kind>-<first 16 hex digits of the sha256 of its pins>`. They are shared by all labs of a
-user. A folder is made under another name and renamed when it is complete, so an interrupted build
-never looks finished; the next one starts it anew.
+Each is named `<cache>/<kind>-<first 16 hex digits of the sha256 of its pins>` and shared by all labs of a
+user. A folder is built under a temporary name and renamed when complete, so an interrupted build never looks
+finished. The next build starts from scratch.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from pathlib import Path
 from typing import Final
 
 KEEP: Final = 2
-"""Generations of a kind that are kept however old they are: two checkouts may take turns."""
+"""The number of generations per kind that are kept regardless of age, because two checkouts may alternate."""
 KEEP_SECONDS: Final = 24 * 3600
 """A running lab may still start programs from a folder used within this time."""
 
 Pin = str | Path
-"""A text, or a file or folder whose content counts."""
+"""An input of a cache key: a string, or the content of a file or folder."""
 
 
 def root() -> Path:
@@ -39,7 +39,7 @@ def logs() -> Path:
 
 
 def digest(*pins: Pin) -> str:
-    """16 hex digits that change when any of the pins does; of folders names count, of single files not."""
+    """Hashes the pins to 16 hex digits. File names count inside a folder, but not for a single file."""
     sha = hashlib.sha256()
     for pin in pins:
         for name, content in _content(pin):
@@ -65,10 +65,10 @@ def folder(kind: str, *pins: Pin) -> Path:
 
 
 def obtain(target: Path, make: Callable[[Path], None], keep_seconds: float = KEEP_SECONDS) -> Path:
-    """`target`, filled by `make` if it is not there. What `make` raises goes through.
+    """Returns `target`, calling `make` to fill it if it does not exist. Exceptions from `make` propagate.
 
-    `make` gets the path of an empty folder that will be renamed: what it writes must not contain that
-    path. Others who want the same folder wait for the first.
+    `make` receives an empty folder that will be renamed, so its output must not contain that path. Concurrent
+    callers for the same folder wait for the first.
     """
     if not target.is_dir():
         with locked(target):
@@ -85,7 +85,7 @@ def obtain(target: Path, make: Callable[[Path], None], keep_seconds: float = KEE
 
 @contextmanager
 def locked(target: Path) -> Iterator[None]:
-    """Only one process at a time is in here for the same target; the kernel frees a dead one's lock."""
+    """Holds an exclusive lock for the target. The kernel releases it if the process dies."""
     locks = root() / "locks"
     locks.mkdir(parents=True, exist_ok=True)
     with (locks / target.name).open("w") as handle:
@@ -94,7 +94,7 @@ def locked(target: Path) -> Iterator[None]:
 
 
 def prune(newest: Path, keep_seconds: float) -> None:
-    """Removes generations of the folder's kind that were not used for so long, but for the last ones."""
+    """Removes generations of this kind that were unused for `keep_seconds`, except the latest `KEEP`."""
     os.utime(newest)
     kind = newest.name.rpartition("-")[0]
     # A generation is `kind-digest`; a kind whose name begins with this one's is another kind.
@@ -107,7 +107,7 @@ def prune(newest: Path, keep_seconds: float) -> None:
 
 
 def _last_used(path: Path) -> float:
-    """Seconds of the epoch. Another process may just have finished a draft, which then has another name."""
+    """Returns seconds since the epoch, or infinity for a draft that another process has just renamed."""
     try:
         return path.stat().st_mtime
     except FileNotFoundError:

@@ -12,7 +12,7 @@ from lab.tools.progress import Progress, Say, watch
 
 SUITE: Final = "trixie"
 IMAGE: Final = "docker.io/library/debian:13-slim"
-"""What the Dockerfile's FROM means to every builder; here it is a stand-in of the same content in kind."""
+"""The image that the Dockerfile's FROM resolves to. The lab builds an equivalent stand-in under this name."""
 CERTIFICATES: Final = Path("/etc/ssl/certs/ca-certificates.crt")
 _DROPPED: Final = ("man", "locale", "info", "groff", "lintian")
 OPTIONS: Final = (
@@ -32,7 +32,7 @@ def sources() -> list[str]:
     """The machine's Debian archives in apt's one-line form, for `SUITE`. Raises LabError if it has none."""
     found = _sources()
     if not found:
-        ok(["apt-get", "-q", "update"])  # a machine that never did has no lists to tell of
+        ok(["apt-get", "-q", "update"])  # a host that never ran an update has no package lists
         found = _sources()
     if not found:
         raise LabError("apt knows no Debian archive: check /etc/apt/sources.list.d and `apt-get update`")
@@ -47,7 +47,7 @@ def _sources() -> list[str]:
 
 
 def translate(targets: str, codename: str) -> list[str]:
-    """Lines of `SITE RELEASE COMPONENT` of a machine with that codename, as sources of `SUITE`.
+    """Converts the `SITE RELEASE COMPONENT` lines of a host with that codename to sources for `SUITE`.
 
     >>> translate("http://mirror/debian bookworm-updates main", "bookworm")
     ['deb http://mirror/debian trixie-updates main']
@@ -62,19 +62,19 @@ def translate(targets: str, codename: str) -> list[str]:
 
 
 def settings() -> str:
-    """How the machine's apt fetches (proxies, checks), as apt.conf."""
+    """Returns the host's apt download settings (proxies, checks) in apt.conf format."""
     lines = run(["apt-config", "dump", "Acquire"]).splitlines()
     kept = [line for line in lines if "::IndexTargets" not in line and "::Changelogs" not in line]
     return "\n".join(kept) + "\n"
 
 
 def configuration(folder: Path) -> list[tuple[Path, str]]:
-    """Writes apt's configuration for a build into `folder`; what to mount where while it runs."""
+    """Writes apt's configuration for a build into `folder`. Returns the build's mounts: source, target."""
     lists, conf = folder / "sources.list.d", folder / "apt.conf.d"
     for path in (lists, conf):
         path.mkdir()
     lines = sources()
-    # Sources too: the Dockerfile builds a part of a package anew.
+    # Add source packages, because the Dockerfile rebuilds part of a package.
     lines += [line.replace("deb ", "deb-src ", 1) for line in lines]
     (lists / "build.list").write_text("\n".join(lines) + "\n")
     text = settings()
@@ -88,7 +88,7 @@ def configuration(folder: Path) -> list[tuple[Path, str]]:
 
 
 def bootstrap(archive: Path, work: Path, say: Say) -> None:
-    """Makes the base's file system as a tar file; `work` is a folder for what it takes."""
+    """Builds the base image's file system as a tar file. `work` is a folder for temporary files."""
     list_file, conf = work / "sources.list", work / "apt.conf"
     list_file.write_text("\n".join(sources()) + "\n")
     conf.write_text(settings())

@@ -22,14 +22,14 @@ from lab.tools.progress import Progress, Say
 
 VERSION: Final = "3.259.0"
 OLDEST: Final = (3, 200)
-"""The oldest on the PATH that is taken: what requirements.txt asks of the SDK."""
+"""The oldest version accepted from the PATH. It matches the SDK version that requirements.txt requires."""
 DOWNLOAD: Final = "https://get.pulumi.com/releases/sdk/pulumi-v{version}-linux-{machine}.tar.gz"
 PATIENCE: Final = 10
-"""Seconds that the download may stand still before Pulumi is built instead."""
+"""Seconds that the download may stall before Pulumi is built instead."""
 MACHINES: Final = {"x86_64": "x64", "aarch64": "arm64"}
 LANGUAGE_HOST: Final = "pulumi-language-python"
 LANGUAGE_EXEC: Final = f"{LANGUAGE_HOST}-exec"
-"""What the language host runs the program with; a part of the SDK's Go module too."""
+"""The script that the language host uses to run a program. The SDK's Go module also contains it."""
 
 PROGRAM: Final = Program(
     "pulumi",
@@ -50,11 +50,11 @@ class Pulumi:
     program: Path
     origin: Origin
     language_exec: Path | None
-    """Where `pulumi-language-python-exec` is; None if a language host of its own came with the program."""
+    """The path of `pulumi-language-python-exec`; None if Pulumi came with its own language host."""
 
 
 def ensure(say: Say) -> Pulumi:
-    """Raises LabError if all three ways fail."""
+    """Raises LabError if Pulumi cannot be found, downloaded or built."""
     found = next(on_path(os.environ), None)
     if found is not None:
         return Pulumi(found, "path", None)
@@ -66,10 +66,10 @@ def ensure(say: Say) -> Pulumi:
 
 
 def on_path(environment: Mapping[str, str]) -> Iterator[Path]:
-    """Every complete and new enough `pulumi` on the PATH that is not the cache's own.
+    """Yields every complete, recent enough `pulumi` on the PATH that is not from the cache.
 
-    A lab's bin folder, which may be on the PATH, leads to the cache. One without its Python language
-    host would need a stand-in of unknown fit: it counts as none.
+    A lab's bin folder may be on the PATH, and links to the cache. An installation without the Python language
+    host is skipped, because the stand-in may not be compatible with it.
     """
     for folder in environment.get("PATH", os.defpath).split(os.pathsep):
         program = Path(folder or ".") / "pulumi"
@@ -105,7 +105,7 @@ def _make(draft: Path, say: Say) -> None:
 
 
 def download(draft: Path, say: Say) -> None:
-    """The official release with its language hosts. Raises what networks and broken archives raise."""
+    """Downloads the official release with its language hosts. Network and archive errors propagate."""
     machine = MACHINES.get(os.uname().machine)
     if machine is None:
         raise LabError(f"there is no Pulumi for {os.uname().machine}: put one on the PATH")
@@ -116,7 +116,7 @@ def download(draft: Path, say: Say) -> None:
     ):
         for member in archive:
             progress.show(Path(member.name).name)
-            # Not by `extract(filter="data")`: Debian 12's Python 3.11.2 has no such argument.
+            # Debian 12's Python 3.11.2 does not support `extract(filter="data")`.
             if member.isfile() and (content := archive.extractfile(member)):
                 file = draft / Path(member.name).name
                 file.write_bytes(content.read())

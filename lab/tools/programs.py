@@ -67,11 +67,11 @@ def csi(say: Say) -> Path:
 
 
 def sanity(say: Say) -> Path:
-    """Kubernetes' own csi-sanity, the conformance suite of CSI drivers: for tests, no part of a lab."""
+    """Returns csi-sanity, Kubernetes' conformance suite for CSI drivers. Only tests use it."""
     return cache.obtain(SANITY.folder, lambda draft: go.build(SANITY, draft, say)) / "csi-sanity"
 
 
 def linearizable(say: Say) -> Path:
-    """The judge of what several machines did to the same names: for `make chaos` and tests."""
+    """Returns the linearizability checker for operations on shared names, for `make chaos` and tests."""
     made = cache.obtain(LINEARIZABLE.folder, lambda draft: go.build(LINEARIZABLE, draft, say))
     return made / LINEARIZABLE.name

@@ -1,4 +1,4 @@
-"""Running what takes minutes: one live line with the elapsed time, and the whole output in a log."""
+"""Runs long commands with a live line that shows the elapsed time, and logs their full output."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from lab.tools import cache
 Say = Callable[[str], None]
 
 TICK: Final = 1.0
-"""Seconds between two looks at what runs."""
+"""Seconds between two polls of the running command."""
 QUIET_TICK: Final = 30.0
-"""Seconds between two lines where nobody sees a line change."""
+"""Seconds between two progress lines when standard error is not a terminal."""
 DIES_WITH_US: Final = ("setpriv", "--pdeathsig", "TERM")
-"""Put before a program: it ends even if this process is killed without a chance to end it."""
+"""A command prefix that terminates the program when this process dies, even if it is killed."""
 TAIL: Final = 15
-"""Lines of the log that are shown when it fails."""
+"""The number of log lines shown after a failure."""
 
 
 class Progress:
-    """One line that changes in place on a terminal; elsewhere a line now and then."""
+    """A progress line, updated in place on a terminal and printed periodically otherwise."""
 
     def __init__(self, title: str, say: Say) -> None:
         self.title = title
@@ -39,7 +39,7 @@ class Progress:
 
     @property
     def elapsed(self) -> float:
-        """Seconds since it was made."""
+        """Seconds since this object was created."""
         return time.monotonic() - self.began
 
     def show(self, detail: str) -> None:
@@ -52,7 +52,7 @@ class Progress:
             self.say(text)
 
     def done(self, last: str = "") -> None:
-        """Clears the line; `last` is said in its place."""
+        """Clears the line and prints `last` in its place."""
         if self._live:
             print("\r\x1b[K", end="", file=sys.stderr, flush=True)
         if last:
@@ -72,10 +72,10 @@ def watch(
     cwd: Path | None = None,
     env: Mapping[str, str] | None = None,
 ) -> list[str]:
-    """Runs a program to its end; its output, standard error included, as lines.
+    """Runs a program to completion and returns its output lines, including standard error.
 
-    `detail` turns the lines so far into what the live line says beside the time. Raises LabError if the
-    program fails, after saying the end of its output; all of it is in the log. Ends it if interrupted.
+    `detail` turns the lines so far into the text shown next to the time. If the program fails, prints the end
+    of its output and raises LabError; the log has the full output. An interrupt terminates the program.
     """
     path = cache.logs() / f"{log}.log"
     with path.open("wb") as output:

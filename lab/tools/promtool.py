@@ -1,4 +1,4 @@
-"""Prometheus' own checker of rules and queries: for tests, no part of a lab."""
+"""Provides promtool, Prometheus' checker for rules and queries. Only tests use it."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ PACKAGE: Final = "prometheus"
 
 
 def ensure(say: Say) -> Path:
-    """The one on the PATH, else Debian's, unpacked into the cache: an installed package would start a server.
+    """Returns promtool from the PATH, or unpacks Debian's into the cache (installing would start a server).
 
-    Raises LabError if it cannot be had.
+    Raises LabError if it is unavailable.
     """
     found = shutil.which("promtool")
     if found:
@@ -28,7 +28,7 @@ def _fetch(draft: Path, say: Say) -> None:
     progress = Progress("promtool", say)
     fetch = f"cd '{draft}' && apt-get -q download {PACKAGE}"
     if not ok(["sh", "-c", fetch]):
-        ok(["apt-get", "-q", "update"])  # a machine that never did knows no packages
+        ok(["apt-get", "-q", "update"])  # a host that never ran an update has no package lists
         run(["sh", "-c", fetch])
     run(["sh", "-c", f"cd '{draft}' && dpkg-deb --fsys-tarfile *.deb | tar -x ./usr/bin/promtool"])
     (draft / "usr/bin/promtool").rename(draft / "promtool")

@@ -28,7 +28,7 @@ def folder() -> Path:
 
 
 def ensure(say: Say) -> Path:
-    """Raises LabError if they cannot be made."""
+    """Generates the modules unless they are cached. Raises LabError."""
     return cache.obtain(folder(), lambda draft: _make(draft, say))
 
 
@@ -37,7 +37,7 @@ def _make(draft: Path, say: Say) -> None:
     spec = go.module(CSI.source, "github.com/container-storage-interface/spec", say) / "csi.proto"
     registration = go.module(KUBE.source, "k8s.io/kubelet", say) / REGISTRATION
     (draft / "csi.proto").write_text(spec.read_text())
-    # Annotations for the Go generator only; their definitions are in yet another module.
+    # Drop the annotations that only the Go generator uses; yet another module defines them.
     lines = [line for line in registration.read_text().splitlines(keepends=True) if "gogo" not in line]
     (draft / "pluginregistration.proto").write_text("".join(lines))
     out = [f"--python_out={draft}", f"--grpc_python_out={draft}"]

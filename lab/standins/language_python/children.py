@@ -1,4 +1,4 @@
-"""Processes that the host starts; they end when their call ends, or on `stop`."""
+"""The language host's child processes. They are stopped when their RPC ends, or by `stop`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import IO, Final
 import grpc
 
 PATIENCE: Final = 5.0
-"""Seconds between asking a process to end and ending it."""
+"""Seconds between SIGINT and SIGKILL."""
 _Chunk = tuple[str, bytes]
 
 
@@ -39,7 +39,7 @@ class Children:
         )
         with self._lock:
             self._running.add(child)
-        # The call is over early when the engine has given it up.
+        # The RPC ends early if the engine cancels it.
         context.add_callback(lambda: _end(child))
         try:
             yield child
@@ -49,7 +49,7 @@ class Children:
                 self._running.discard(child)
 
     def interrupt(self) -> None:
-        """Asks all to end, and returns at once."""
+        """Starts stopping all children and returns immediately."""
         for child in self._all():
             threading.Thread(target=_end, args=(child,), daemon=True).start()
 
@@ -63,9 +63,10 @@ class Children:
 
 
 def _end(child: subprocess.Popen[bytes]) -> None:
-    """As the real host does it: `Cancel` and `WaitDelay` of its exec.Cmd (pulumi's PRs 22374 and 22397).
+    """Stops a child like the real host: `Cancel` and `WaitDelay` of its exec.Cmd (pulumi PRs 22374, 22397).
 
-    The SDK's runner has no word for a KeyboardInterrupt: who wants no traceback sets SIGINT to SIG_DFL.
+    The SDK's runner does not handle KeyboardInterrupt. To avoid a traceback, a program sets SIGINT to
+    SIG_DFL.
     """
     if child.poll() is None:
         child.send_signal(signal.SIGINT)
@@ -76,7 +77,7 @@ def _end(child: subprocess.Popen[bytes]) -> None:
 
 
 def output(child: subprocess.Popen[bytes]) -> Iterator[_Chunk]:
-    """What it writes, as it comes: `stdout` or `stderr`, and the bytes."""
+    """Yields the child's output as it arrives: the stream (`stdout` or `stderr`) and the bytes."""
     chunks: queue.Queue[_Chunk | None] = queue.Queue()
 
     def read(name: str, pipe: IO[bytes]) -> None:

@@ -1,4 +1,4 @@
-"""Which Python runs a project: the runtime options of Pulumi.yaml."""
+"""Selects the Python for a project from the runtime options of Pulumi.yaml."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class Environment:
 
     @property
     def python(self) -> str:
-        """Raises ProviderError where there is none."""
+        """The interpreter's path. Raises ProviderError if none is found."""
         if self.folder is not None:
             return str(self.folder / "bin" / "python")
         found = os.environ.get("PULUMI_PYTHON_CMD") or shutil.which("python3") or shutil.which("python")
@@ -67,7 +67,7 @@ class Environment:
         return self.folder is None or Path(self.python).exists()
 
     def variables(self) -> dict[str, str]:
-        """The whole environment of a program that runs in it."""
+        """Returns all variables for a program that runs in this environment."""
         env = dict(os.environ)
         if self.folder is not None:
             env.pop("PYTHONHOME", None)
@@ -76,7 +76,7 @@ class Environment:
         return env
 
     def making(self, program: Path) -> Iterator[list[str]]:
-        """Commands that make it and install what the project requires."""
+        """Yields the commands that create the environment and install the project's requirements."""
         if self.toolchain == "uv":
             yield ["uv", "sync", "--directory", str(self.root)]
             return
@@ -97,12 +97,12 @@ class Environment:
         return done.stdout.splitlines()
 
     def plugins(self) -> list[dict[str, Any]]:
-        """What the installed packages say of the Pulumi plugins that they need."""
+        """Returns the Pulumi plugins that the installed packages declare."""
         found = [json.loads(line) for line in self._ask(_PLUGINS)]
         return [plugin for plugin in found if plugin.get("resource") and plugin.get("name")]
 
     def distributions(self, transitive: bool) -> list[tuple[str, str]]:
-        """Names and versions of the installed packages; only those that no other needs, if not transitive."""
+        """Returns the names and versions of installed packages; only top-level ones unless `transitive`."""
         listed: list[tuple[str, str, bool]] = json.loads(self._ask(_DISTRIBUTIONS)[0])
         return sorted((name, version) for name, version, needed in listed if transitive or not needed)
 

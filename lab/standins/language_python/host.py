@@ -1,4 +1,4 @@
-"""Pulumi's calls to a language host, answered for Python."""
+"""Implements Pulumi's language host RPCs for Python."""
 
 from __future__ import annotations
 

@@ -1,10 +1,9 @@
-"""Google's driver of persistent disks, `pd.csi.storage.gke.io`, over loop devices.
+"""A stand-in for Google's persistent disk driver, `pd.csi.storage.gke.io`, based on loop devices.
 
-A controller for the hub and a driver for each machine, behind Kubernetes' own external-attacher,
-external-resizer and kubelet. Disks are files that the stand-in of the Pulumi provider `gcp` makes.
+A controller runs in the hub and a node driver on each machine. The real external-attacher, external-resizer
+and kubelet call them. Disks are files that the stand-in for Pulumi's `gcp` provider creates.
 
-Not imitated: torn sectors, and disks that lose what they said they had synced; encryption keys; regional
-disks, snapshots, clones and disks on demand (disks come from Pulumi, volumes are static); raw block
-volumes; attachment to many machines, read-only or not; limits of throughput and of IOPS; the seconds that
-Google takes to attach; fsck before mounting.
+Not simulated: torn sectors and loss of synced data; encryption keys; regional disks, snapshots, clones and
+dynamic provisioning (Pulumi creates the disks, and volumes are static); raw block volumes; multi-attach,
+read-only or not; throughput and IOPS limits; Google's attach latency; fsck before mounting.
 """

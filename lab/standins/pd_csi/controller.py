@@ -1,4 +1,4 @@
-"""`python -m lab.standins.pd_csi.controller --csi-address=SOCKET`: gives disks to machines, and grows them.
+"""`python -m lab.standins.pd_csi.controller --csi-address=SOCKET`: attaches and expands disks.
 
 Called by Kubernetes' own external-attacher and external-resizer.
 """
@@ -60,7 +60,7 @@ class Controller(csi_grpc.ControllerServicer):  # type: ignore[misc]
 
     @answered
     def ControllerUnpublishVolume(self, request: Any, context: Any) -> Any:
-        """Also for a disk that is gone, or was never there: it is not on the machine, as is wanted."""
+        """Also succeeds for a disk that does not exist, because such a disk is already detached."""
         need(volume_id=request.volume_id)
         disk, machine = self._disks.parse(request.volume_id), Instance.parse(request.node_id)
         if machine is None or disk.holder() == machine.name:

@@ -1,7 +1,8 @@
-"""The files of the disks: the only place that knows their layout.
+"""The files that represent disks. No other module of the driver knows their layout.
 
-`<root>/<project>/<zone>/<name>` with a suffix: `.img`, the content, sparse; `.json`, the description that
-the stand-in of the Pulumi provider keeps; `.attached`, JSON `{"node": ...}` while a machine has the disk.
+Each is `<root>/<project>/<zone>/<name>` plus a suffix. `.img` is the sparse content. `.json` is the
+description that the stand-in Pulumi provider maintains. `.attached` holds the JSON `{"node": ...}` while the
+disk is attached.
 """
 
 from __future__ import annotations
@@ -18,13 +19,13 @@ from lab.standins.pd_csi.errors import invalid, not_found
 
 GIB: Final = 1 << 30
 UNSPECIFIED: Final = "UNSPECIFIED"
-"""Project and zone in the handle that Kubernetes makes of an inline `gcePersistentDisk`."""
+"""The project and zone in the handle that Kubernetes derives from an inline `gcePersistentDisk`."""
 _HANDLE: Final = re.compile(r"projects/([a-zA-Z0-9:.-]+)/zones/([a-zA-Z0-9-]+)/disks/([a-z0-9-]+)")
 
 
 @dataclass(frozen=True)
 class Disk:
-    """One disk, there or not."""
+    """A disk, which may or may not exist."""
 
     root: Path
     project: str
@@ -45,11 +46,11 @@ class Disk:
         return self.image.exists()
 
     def size(self) -> int:
-        """Bytes."""
+        """Returns the size in bytes."""
         return self.image.stat().st_size
 
     def holder(self) -> str | None:
-        """The machine that has it."""
+        """Returns the machine that the disk is attached to, or None."""
         try:
             text = self._file("attached").read_text()
         except FileNotFoundError:
@@ -57,9 +58,9 @@ class Disk:
         return str(json.loads(text)["node"])
 
     def attach(self, node: str) -> str:
-        """Gives it to the machine unless another has it; the machine that has it now.
+        """Attaches the disk to the machine unless it is attached elsewhere. Returns the current holder.
 
-        The file appears whole or not at all, and only one of two that want it gets it.
+        The file is created atomically, so only one of two concurrent callers wins.
         """
         file = self._file("attached")
         with tempfile.NamedTemporaryFile("w", dir=file.parent, prefix=f".{self.name}.") as new:
@@ -77,7 +78,7 @@ class Disk:
         self._file("attached").unlink(missing_ok=True)
 
     def grow(self, size: int) -> int:
-        """Makes it at least `size` bytes, in full GiB as Google's are; its size now. Never shrinks."""
+        """Grows the disk to at least `size` bytes, in whole GiB as on Google Cloud. Returns its size."""
         wanted = -(-size // GIB) * GIB
         if self.size() < wanted:
             os.truncate(self.image, wanted)
@@ -85,7 +86,7 @@ class Disk:
         return self.size()
 
     def _describe(self, change: dict[str, Any]) -> None:
-        """Keeps the description true where there is one."""
+        """Updates the description file, if it exists."""
         file = self._file("json")
         if not file.exists():
             return
@@ -101,14 +102,14 @@ class Disks:
     root: Path
 
     def find(self, handle: str) -> Disk:
-        """The disk of a volume, which is there. Raises Refusal."""
+        """Returns the volume's disk, which must exist. Raises Refusal."""
         disk = self.parse(handle)
         if not disk.exists():
             raise not_found(f"googleapi: Error 404: The resource '{disk}' was not found, notFound")
         return disk
 
     def parse(self, handle: str) -> Disk:
-        """The disk of a volume, there or not. Raises Refusal for what no disk can be called."""
+        """Returns the volume's disk, which need not exist. Raises Refusal for a malformed handle."""
         match = _HANDLE.fullmatch(handle)
         if match is None or set(match[1]) <= {"."}:
             raise invalid(f"volume ID {handle!r} is no projects/PROJECT/zones/ZONE/disks/NAME")

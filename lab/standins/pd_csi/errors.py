@@ -1,7 +1,4 @@
-"""What a call of CSI can answer instead of a result.
-
-Refusal(LabError)    with the gRPC code that CSI prescribes
-"""
+"""The errors of CSI calls. A `Refusal` is a LabError with the gRPC code that CSI prescribes."""
 
 from __future__ import annotations
 
@@ -11,7 +8,7 @@ from lab.errors import LabError
 
 
 class Refusal(LabError):
-    """Any other LabError or OSError is answered as INTERNAL."""
+    """An error with a specific gRPC code. Any other LabError or OSError is returned as INTERNAL."""
 
     def __init__(self, code: grpc.StatusCode, message: str) -> None:
         super().__init__(message)
@@ -31,10 +28,10 @@ def precondition(message: str) -> Refusal:
 
 
 def exists(message: str) -> Refusal:
-    """It was done before, in another way than is asked for now."""
+    """The operation was already done, with different parameters."""
     return Refusal(grpc.StatusCode.ALREADY_EXISTS, message)
 
 
 def aborted(message: str) -> Refusal:
-    """The caller shall try again."""
+    """The caller should retry."""
     return Refusal(grpc.StatusCode.ABORTED, message)

@@ -1,4 +1,4 @@
-"""File systems on disks: found, made on blank ones, mounted, grown, cut off."""
+"""Detects, creates, mounts, grows and shuts down the file systems on disks."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lab.standins.pd_csi.mounts import Mount
 
 DEFAULT: Final = "ext4"
 MAKE: Final = {"ext4": ("mkfs.ext4", "-q", "-F", "-m0"), "xfs": ("mkfs.xfs", "-q", "-f")}
-"""With the options that Kubernetes gives."""
+"""The mkfs commands, with the options that Kubernetes uses."""
 _PROBE: Final = ("blkid", "-p", "-s", "TYPE", "-s", "PTTYPE", "-o", "export")
 _NOTHING_FOUND: Final = 2
 _SHUTDOWN: Final = 0x8004587D
@@ -25,9 +25,9 @@ _WITHOUT_LOG: Final = 2
 
 
 def found_on(device: Path) -> str:
-    """What is on it, empty for a blank one, asked as Kubernetes does. Raises LabError.
+    """Returns the type of the device's content, or an empty string if it is blank. Raises LabError.
 
-    Kubernetes calls all that blkid knows no mark of blank, and so does this.
+    Probes like Kubernetes: a device counts as blank if blkid finds no known signature.
     """
     done = subprocess.run([*_PROBE, str(device)], stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode == _NOTHING_FOUND:
@@ -39,7 +39,7 @@ def found_on(device: Path) -> str:
 
 
 def ensure(image: Path, kind: str, read_only: bool) -> None:
-    """Makes one of that kind on a blank disk. Raises LabError where anything else is: it stays as it is."""
+    """Formats a blank disk as `kind`. Raises LabError, changing nothing, if the disk holds anything else."""
     found = found_on(image)
     if found == kind:
         return
@@ -51,12 +51,12 @@ def ensure(image: Path, kind: str, read_only: bool) -> None:
 
 
 def mount(image: Path, target: str, kind: str, flags: Sequence[str]) -> None:
-    """Through a loop device that the kernel frees with its last mount, however that ends."""
+    """Mounts the image through a loop device, which the kernel frees whenever its last mount goes away."""
     run(["mount", "-t", kind, "-o", ",".join(["loop", *flags]), str(image), target])
 
 
 def grow(mounted: Mount) -> None:
-    """To the size of its disk, while it is in use."""
+    """Grows a mounted file system to the size of its disk."""
     run(["losetup", "--set-capacity", mounted.source])
     if mounted.kind == "ext4":
         run(["resize2fs", mounted.source], timeout=600)
@@ -65,12 +65,12 @@ def grow(mounted: Mount) -> None:
 
 
 def size_of(device: str) -> int:
-    """Bytes."""
+    """Returns the device's size in bytes."""
     return int(run(["blockdev", "--getsize64", device]))
 
 
 def cut_off(folder: str) -> None:
-    """The file system there answers EIO from now on and writes no more, as if its disk were pulled."""
+    """Shuts down the file system at `folder`: it returns EIO and stops writing, as if its disk was pulled."""
     handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         fcntl.ioctl(handle, _SHUTDOWN, struct.pack("I", _WITHOUT_LOG))

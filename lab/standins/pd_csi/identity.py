@@ -1,4 +1,4 @@
-"""Who the driver is: the same in the hub and on every machine."""
+"""The CSI Identity service, which is the same in the hub and on every machine."""
 
 from __future__ import annotations
 

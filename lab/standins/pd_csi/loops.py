@@ -1,7 +1,7 @@
-"""Loop devices over a disk, of all machines: the kernel has one list of them.
+"""The loop devices of a disk. All machines share the kernel's single list of them.
 
-A machine whose power is cut leaves its devices to the kernel, which writes what is left and frees them.
-Until then nobody else may touch the disk.
+After a machine loses power, the kernel flushes and frees its devices. Until then nothing else may access the
+disk.
 """
 
 from __future__ import annotations
@@ -19,19 +19,19 @@ from lab.standins.pd_csi.mounts import mounts
 from lab.waiting import wait_for
 
 FREE_SECONDS: Final = 20.0
-"""How long a dead machine's device may take to go."""
+"""How long to wait for the kernel to free the device of a powered-off machine."""
 LEAVE_SECONDS: Final = 2.0
-"""How long a living machine's device may take to go before the disk is pulled out."""
+"""How long a running machine has to release its device before the disk is detached by force."""
 
 
 def over(image: Path) -> list[str]:
-    """Devices whose content is this very file; not one that had its name before."""
+    """Returns the devices backed by this exact file, not by an earlier file of the same name."""
     listed = run(["losetup", "--associated", str(image), "--noheadings", "--output", "NAME"])
     return listed.split()
 
 
 def wait_until_free(image: Path, seconds: float = FREE_SECONDS) -> None:
-    """Raises Refusal after that time."""
+    """Waits until no loop device uses the image. Raises Refusal after `seconds`."""
     try:
         wait_for(f"{image.name} is free", lambda: not over(image), seconds)
     except LabError as error:
@@ -39,10 +39,10 @@ def wait_until_free(image: Path, seconds: float = FREE_SECONDS) -> None:
 
 
 def pull(image: Path) -> None:
-    """No machine can use the disk any more; one that still has it mounted gets EIO. Raises Refusal.
+    """Detaches the disk by force. A machine that still has it mounted gets EIO. Raises Refusal.
 
-    Then the disk becomes another file with the same content, so that its next machine does not see the
-    devices that the unlucky one keeps.
+    In that case the image is replaced with a copy, so that the next machine does not see the loop devices
+    that the old one still holds.
     """
     try:
         wait_for("the disk is free", lambda: not over(image), LEAVE_SECONDS)
@@ -61,7 +61,7 @@ def pull(image: Path) -> None:
 
 
 def _places(device: str) -> Iterator[str]:
-    """One folder, as seen from here, for each mount namespace in which the device is mounted."""
+    """Yields a host path to one mount point for each mount namespace in which the device is mounted."""
     status = os.stat(device)
     number, seen = f"{os.major(status.st_rdev)}:{os.minor(status.st_rdev)}", set()
     for process in filter(str.isdecimal, os.listdir("/proc")):
@@ -72,6 +72,6 @@ def _places(device: str) -> Iterator[str]:
             seen.add(space)
             found = [one.point for one in mounts(process) if one.device == number]
         except OSError:
-            continue  # it ended meanwhile
+            continue  # the process has exited
         if found:
             yield f"/proc/{process}/root{found[0]}"

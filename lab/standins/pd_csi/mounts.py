@@ -1,4 +1,4 @@
-"""What is mounted where, as the kernel says; and mounting."""
+"""Reads the kernel's mount table, and mounts and unmounts folders."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Mount:
     point: str
     options: frozenset[str]
     kind: str
-    """Of file system."""
+    """The file system type."""
     source: str
 
     @property
@@ -38,12 +38,12 @@ class Mount:
 
 
 def _plain(text: str) -> str:
-    """Without the kernel's octal numbers for blanks."""
+    """Decodes the kernel's octal escapes for whitespace."""
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), text)
 
 
 def mounts(process: str = "self") -> list[Mount]:
-    """All that this process sees. Raises OSError if it is gone."""
+    """Returns the mounts that the process sees. Raises OSError if it has exited."""
     return [Mount.parse(line) for line in Path(f"/proc/{process}/mountinfo").read_text().splitlines()]
 
 
@@ -53,7 +53,7 @@ def at(path: str) -> Mount | None:
 
 
 def bind(source: str, target: str, read_only: bool) -> None:
-    """Raises LabError; then the target is not mounted."""
+    """Bind-mounts `source` on `target`. On failure, raises LabError and leaves the target unmounted."""
     run(["mount", "--bind", source, target])
     if read_only:
         try:
@@ -64,6 +64,6 @@ def bind(source: str, target: str, read_only: bool) -> None:
 
 
 def unmount(path: str) -> None:
-    """All that is mounted on the folder. Raises LabError while something uses it."""
+    """Unmounts everything mounted on the folder. Raises LabError if it is busy."""
     while at(path) is not None:
         run(["umount", path])

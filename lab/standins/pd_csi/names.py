@@ -1,4 +1,4 @@
-"""What the driver is called, and where its parts meet."""
+"""The names and paths that the driver's components share."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ DISKS: Final = "GLUSTER_LAB_DISKS"
 """Environment variable with the root folder of the disks."""
 MACHINES_PROJECT: Final = "gluster-lab"
 MAX_VOLUMES: Final = 15
-"""Of a machine: what Google allows the smallest ones."""
+"""The volume limit per machine: Google's limit for its smallest machine types."""
 PLUGIN_FOLDER: Final = f"/var/lib/kubelet/plugins/{DRIVER}"
 REGISTRY_FOLDER: Final = "/var/lib/kubelet/plugins_registry"
 
@@ -30,7 +30,7 @@ class Instance:
 
     @staticmethod
     def parse(text: str) -> Instance | None:
-        """None if it is no machine's name.
+        """Returns None if `text` is not an instance name.
 
         >>> str(Instance.parse("projects/p/zones/us-central1-b/instances/kn1"))
         'projects/gluster-lab/zones/us-central1-b/instances/kn1'

@@ -67,7 +67,7 @@ class Node(csi_grpc.NodeServicer):  # type: ignore[misc]
             filesystem.mount(disk.image, target, kind, list(wanted.mount.mount_flags))
         mounted = mounts.at(target)
         if mounted is not None:
-            filesystem.grow(mounted)  # to a disk that grew while it was nowhere mounted
+            filesystem.grow(mounted)  # the disk may have grown while unmounted
         return csi.NodeStageVolumeResponse()
 
     @answered
@@ -133,7 +133,7 @@ class Node(csi_grpc.NodeServicer):  # type: ignore[misc]
 
 
 def _file_system(capability: Any) -> str:
-    """Raises Refusal for what this driver does not do."""
+    """Returns the requested file system type. Raises Refusal for an unsupported capability."""
     if not capability.HasField("mount"):
         raise invalid("volume_capability must be of a mount: raw block volumes are not imitated")
     kind = capability.mount.fs_type or filesystem.DEFAULT
@@ -143,7 +143,7 @@ def _file_system(capability: Any) -> str:
 
 
 class Registration(registration_grpc.RegistrationServicer):  # type: ignore[misc]
-    """How a kubelet gets to know the driver: what node-driver-registrar does for others."""
+    """Registers the driver with the kubelet, as node-driver-registrar does for other drivers."""
 
     def GetInfo(self, request: Any, context: Any) -> Any:
         return registration.PluginInfo(

@@ -1,6 +1,6 @@
-"""The protocols' modules, made from their sources by `lab.tools.stubs`, and how a call is answered.
+"""The protocol modules that `lab.tools.stubs` generates, and helpers for serving calls.
 
-The modules carry no types, so they are `Any` here; wrong fields show in the tests.
+The modules are untyped, so they are `Any` here; the tests catch wrong field names.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ Call = Callable[[Any, Any, grpc.ServicerContext], Any]
 
 
 def answered(call: Call) -> Call:
-    """Logs the call, and answers with a gRPC status what it raises."""
+    """Logs the call and converts its exceptions to a gRPC status."""
 
     @functools.wraps(call)
     def wrapped(self: Any, request: Any, context: grpc.ServicerContext) -> Any:

@@ -1,8 +1,8 @@
-"""A stand-in for Pulumi's `gcp` provider: disks are sparse files, policies live in Pulumi's state only.
+"""A stand-in for Pulumi's `gcp` provider. Disks are sparse files; policies exist only in Pulumi's state.
 
-fields      which properties there are, and what changing one does (pure)
-diff        what differs (pure)
-disks       the files
-services    one class a kind of resource: create, read, update, delete
-provider    Pulumi's calls
+- fields: the properties, and the effect of changing each (pure)
+- diff: compares state and inputs (pure)
+- disks: the disk files
+- services: create, read, update and delete, with one class per resource kind
+- provider: Pulumi's RPCs
 """

@@ -1,4 +1,4 @@
-"""What differs between a resource as it is and as the program wants it. Pure."""
+"""Compares a resource's current state with its desired state. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Change:
 
 
 def changes(schema: Schema, old: Object, new: Object, ignored: list[str]) -> list[Change]:
-    """`old` is the state, `new` the inputs with the provider's project and place filled in."""
+    """`old` is the state; `new` is the inputs with the provider's project and location filled in."""
     found = []
     for name, field in sorted(schema.fields.items()):
         before, after = old.get(name, field.default), new.get(name, field.default)
@@ -30,7 +30,7 @@ def changes(schema: Schema, old: Object, new: Object, ignored: list[str]) -> lis
 
 
 def deletes_first(old: Object, new: Object) -> bool:
-    """Two resources cannot have one name; a name that was made up is made up anew."""
+    """Whether a replacement must delete first because it reuses the name. Generated names are not reused."""
     return bool(old.get("name") == new.get("name") and "name" not in new.get(DEFAULTS, []))
 
 

@@ -19,7 +19,7 @@ from lab.standins.pulumi_plugin.values import Object
 
 GIB: Final = 1 << 30
 DETACH_SECONDS: Final = 60.0
-"""How long a disk that is being deleted may stay in use, until it is taken away from its machine."""
+"""How long a deletion waits for a disk to be detached before it detaches the disk by force."""
 _LOOK: Final = 0.2
 
 
@@ -55,7 +55,7 @@ class Disks:
         return self.image(disk).exists()
 
     def create(self, disk: DiskId, size: int, description: Object) -> None:
-        """A blank disk of `size` GiB, there as a whole or not at all. Raises ProviderError."""
+        """Atomically creates a blank disk of `size` GiB. Raises ProviderError."""
         image = self.image(disk)
         image.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.NamedTemporaryFile(dir=image.parent, prefix=f".{disk.name}.") as blank:
@@ -74,26 +74,26 @@ class Disks:
         new.replace(file)
 
     def description(self, disk: DiskId) -> Object:
-        """With the size that the disk has, in GiB."""
+        """Returns the stored description, with the disk's actual size in GiB."""
         file = self._file(disk, "json")
         found: dict[str, Any] = json.loads(file.read_text()) if file.exists() else {}
         return {**found, "size": self.image(disk).stat().st_size // GIB}
 
     def grow(self, disk: DiskId, size: int) -> None:
-        """In place, while it is in use. Never shrinks."""
+        """Grows the disk in place, even while it is in use. Never shrinks it."""
         image = self.image(disk)
         if image.stat().st_size < size * GIB:
             os.truncate(image, size * GIB)
 
     def user(self, disk: DiskId) -> str:
-        """The machine that has it; empty where it is free."""
+        """Returns the content of the disk's `.attached` file, which names its machine; empty if detached."""
         file = self._file(disk, "attached")
         return (file.read_text().strip() or "unknown") if file.exists() else ""
 
     def delete(self, disk: DiskId, cancelled: threading.Event) -> None:
-        """Waits while a machine has it, then takes it away, as the provider does before it deletes.
+        """Waits while the disk is attached, then detaches and deletes it, as the real provider does.
 
-        Raises ProviderError where Google would refuse: the wait was cut short.
+        If the wait is cancelled, raises ProviderError with Google's error for a disk in use.
         """
         deadline = time.monotonic() + DETACH_SECONDS
         while (user := self.user(disk)) and time.monotonic() < deadline:

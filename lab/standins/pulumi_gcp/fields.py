@@ -15,7 +15,7 @@ from lab.standins.pulumi_plugin.values import UNKNOWN, Object
 
 NAME: Final = re.compile(r"[a-z](?:[-a-z0-9]{0,61}[a-z0-9])?")
 DEFAULTS: Final = "__defaults"
-"""Names of the properties that were made up, not given."""
+"""The key that lists the properties that were generated rather than set by the program."""
 DELETION_POLICIES: Final = ("DELETE", "ABANDON", "PREVENT")
 
 
@@ -24,7 +24,7 @@ class Field:
     type: type
     replaces: bool = True
     computed: bool = False
-    """Whether Google fills it in where it is not given."""
+    """Whether Google fills in the value if the program omits it."""
     default: Any = None
     not_imitated: bool = False
 
@@ -33,12 +33,12 @@ class Field:
 class Schema:
     fields: Mapping[str, Field]
     place: str
-    """`zone` or `region`: where it lives."""
+    """The property that holds the resource's location: `zone` or `region`."""
     required: tuple[str, ...] = ()
     autoname: bool = True
 
     def check(self, inputs: Object) -> Iterator[tuple[str, str]]:
-        """Property and reason of all that is wrong."""
+        """Yields the property and the reason for each invalid input."""
         for name, value in inputs.items():
             field = self.fields.get(name)
             if name.startswith("__"):
@@ -70,7 +70,7 @@ _WORDS: Final = {str: "string", int: "number", bool: "bool", dict: "map", list: 
 
 
 def _is(value: Any, type_: type) -> bool:
-    # The engine turns numbers in strings into numbers for a real provider too, not so other strings.
+    # The engine converts numeric strings, but no others, to numbers for a real provider too.
     if type_ is int:
         return not isinstance(value, bool) and (isinstance(value, int) or str(value).isdecimal())
     return isinstance(value, type_)

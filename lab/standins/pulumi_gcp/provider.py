@@ -1,4 +1,4 @@
-"""Pulumi's calls, answered for Google's disks and their snapshot policies."""
+"""Implements Pulumi's provider RPCs for Google's disks and their snapshot policies."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lab.standins.pulumi_plugin.server import Plugin, answer, serve_provider
 from lab.standins.pulumi_plugin.values import Object, conceal, decode, encode, reveal
 
 PACKAGE: Final = "pulumi-gcp"
-"""The installed SDK: its version is ours."""
+"""The installed SDK package, whose version the stand-in reports as its own."""
 _VARIABLES: Final = {
     "project": ("GOOGLE_PROJECT", "GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT", "CLOUDSDK_CORE_PROJECT"),
     "zone": ("GOOGLE_ZONE", "GCLOUD_ZONE", "CLOUDSDK_COMPUTE_ZONE"),
@@ -43,7 +43,7 @@ class Gcp(Plugin):
     def DiffConfig(
         self, request: provider_pb2.DiffRequest, context: grpc.ServicerContext
     ) -> provider_pb2.DiffResponse:
-        # Resources that live elsewhere then say so themselves: project and zone replace them.
+        # The provider is never replaced: each resource's own diff detects a new project or zone.
         same = decode(request.olds) == decode(request.news)
         none, some = provider_pb2.DiffResponse.DIFF_NONE, provider_pb2.DiffResponse.DIFF_SOME
         return provider_pb2.DiffResponse(changes=none if same else some)
@@ -158,7 +158,7 @@ class Gcp(Plugin):
         raise ProviderError(f"the stand-in of the gcp provider does not know {request.tok}")
 
     def _effective(self, inputs: Object) -> Object:
-        """With the provider's project and place where the resource has none of its own."""
+        """Returns the inputs with the provider's project and location as defaults."""
         filled = {name: inputs.get(name) or value for name, value in self._config.items()}
         return {**inputs, **{name: value for name, value in filled.items() if value}}
 

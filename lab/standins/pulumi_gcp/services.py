@@ -1,4 +1,4 @@
-"""What each kind of resource does; the provider finds them by type."""
+"""The operations of each resource kind. The provider looks them up by type."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lab.standins.pulumi_plugin.values import UNKNOWN, Object
 API: Final = "https://www.googleapis.com/compute/v1/"
 ROOT: Final = "GLUSTER_LAB_DISKS"
 FAIL: Final = "GLUSTER_LAB_GCP_FAIL"
-"""For tests: `create:NAME` makes the creation of that disk fail as a spent quota does."""
+"""An environment variable for tests: `create:NAME` makes creating that disk fail with a quota error."""
 MINIMUM_SIZE: Final = 10
 """GiB."""
 _DEFAULT_SIZE: Final = {"pd-standard": 500}
@@ -30,20 +30,20 @@ class Service(Protocol):
     def schema(self) -> Schema: ...
 
     def planned(self, inputs: Object) -> Object:
-        """The state as far as a preview can tell."""
+        """Returns the state as far as it is known during a preview."""
 
     def create(self, inputs: Object) -> tuple[str, Object]:
-        """Id and state. Raises ProviderError."""
+        """Returns the new resource's id and state. Raises ProviderError."""
 
     def read(self, resource_id: str, state: Object) -> Object | None:
-        """None where it is gone."""
+        """Returns the current state, or None if the resource is gone."""
 
     def update(self, resource_id: str, state: Object, inputs: Object) -> Object: ...
     def delete(self, resource_id: str, cancelled: threading.Event) -> None: ...
 
 
 def _known(schema: Schema, values: Object) -> Object:
-    """What of `values` is a property that a program may give."""
+    """Returns the entries of `values` that are input properties."""
     return {name: value for name, value in values.items() if name in schema.fields}
 
 
@@ -136,11 +136,11 @@ def _disks() -> Disks:
 
 @dataclass(frozen=True)
 class StateOnly:
-    """A resource that nothing in the lab looks at: it lives in Pulumi's state."""
+    """A resource that nothing in the lab uses. It exists only in Pulumi's state."""
 
     schema: Schema
     path: str
-    """Of the id, with names of properties in braces."""
+    """The template of the id, with property names in braces."""
 
     def planned(self, inputs: Object) -> Object:
         return {

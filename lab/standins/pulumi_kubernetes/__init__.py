@@ -1,10 +1,10 @@
-"""A stand-in for Pulumi's `kubernetes` provider, over a real API server.
+"""A stand-in for Pulumi's `kubernetes` provider that talks to a real API server.
 
-What it does is what was read in, and measured on, the real one (pulumi/pulumi-kubernetes, July 2026).
+Its behaviour comes from reading and measuring the real provider (pulumi/pulumi-kubernetes, July 2026).
 
-    values and paths   paths, objects          what the engine sends, what the API serves
-    decisions (pure)   diff, replacing, fields, naming, jsonpath, readiness, state
-    the world          kubeconfig, api, kinds  one API server
-    work               waiting, operations     create, read, update, delete
-    the plugin         provider                Pulumi's calls
+- paths, objects: the engine's property paths and the API's objects
+- diff, replacing, fields, naming, jsonpath, readiness, state: decisions (pure)
+- kubeconfig, api, kinds: access to the API server
+- waiting, operations: create, read, update and delete
+- provider: Pulumi's RPCs
 """

@@ -21,9 +21,9 @@ TIMEOUT: Final = urllib3.Timeout(connect=5, read=30)
 """Seconds."""
 CONNECTIONS: Final = 64
 REQUESTS: Final = 256
-"""At a time: more than the engine asks for, because those given up by Ctrl-C still hold a thread each."""
+"""The limit on concurrent requests. It exceeds the engine's, because cancelled ones still hold a thread."""
 GIVE_UP: Final = 0.1
-"""Seconds until a request on its way notices Ctrl-C."""
+"""Seconds until an in-flight request notices Ctrl-C."""
 _WARNING: Final = re.compile(r'299 \S+ "((?:[^"\\]|\\.)*)"')
 
 JSON: Final = "application/json"
@@ -33,7 +33,7 @@ JSON_PATCH: Final = "application/json-patch+json"
 
 
 class ApiError(Exception):
-    """The API server said no."""
+    """The API server returned an error."""
 
     def __init__(self, code: int, reason: str, message: str) -> None:
         super().__init__(message)
@@ -41,11 +41,11 @@ class ApiError(Exception):
 
 
 class Unreachable(Exception):
-    """The API server said nothing."""
+    """The API server did not respond."""
 
 
 class Cancelled(Unreachable):
-    """Ctrl-C: no request is sent any more, and none on its way is waited for.
+    """The user pressed Ctrl-C: no more requests are sent, and in-flight ones are abandoned.
 
     The real provider gives every request the context that Cancel ends (`canceler` in provider.go).
     """
@@ -84,10 +84,10 @@ class Api:
         content: str = JSON,
         even_cancelled: bool = False,
     ) -> tuple[Object, list[str]]:
-        """What it answers, and its warnings. Raises ApiError, Unreachable, Cancelled."""
+        """Returns the response body and its warnings. Raises ApiError, Unreachable, Cancelled."""
         url = self._base + path + ("?" + "&".join(f"{k}={v}" for k, v in query.items()) if query else "")
         if self._cancelled.is_set() and not even_cancelled:
-            # The words of client-go's limiter of requests, which looks at the context first.
+            # This message comes from client-go's rate limiter, which checks the context first.
             raise Cancelled("client rate limiter Wait returned an error: context canceled")
         request = self._threads.submit(self._exchange, method, path, url, body, content)
         while not wait([request], GIVE_UP).done:
@@ -139,7 +139,7 @@ def _tls(connection: Connection) -> ssl.SSLContext:
     if connection.insecure:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if connection.certificate and connection.key:
-        # The library takes a key from a file only; it is gone before anybody else can look.
+        # `ssl` loads keys only from files. This file is private and is deleted right away.
         with tempfile.TemporaryDirectory() as folder:
             file = Path(folder, "client.pem")
             file.touch(0o600)

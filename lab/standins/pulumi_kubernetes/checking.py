@@ -1,4 +1,4 @@
-"""Check: the inputs made whole, or what is wrong with them."""
+"""The Check RPC: fills in defaults and validates the inputs."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def check(request: provider_pb2.CheckRequest, cluster: Cluster) -> provider_pb2.
 
 
 def wrong(obj: Object) -> list[tuple[str, str]]:
-    """Property and reason. The real provider finds the second only after it has made the object."""
+    """Returns (property, reason) per error. The real provider finds a bad `waitFor` only after creation."""
     found = []
     if pluck(obj, "metadata", "generateName"):
         what = "the `.metadata.generateName` field is not supported in Server-Side Apply mode"
@@ -62,7 +62,7 @@ def _token(urn: str) -> str:
 
 
 def from_urn(urn: str, identity: str) -> Object:
-    """The least that names an object which nobody has read yet."""
+    """Returns the minimal fields that identify an object that has not been read yet."""
     _, version, kind = _token(urn).split(":")
     namespace, _, name = identity.rpartition("/")
     meta = {"name": name, "namespace": namespace}

@@ -1,4 +1,4 @@
-"""The cluster that a provider was set up for, or why there is none."""
+"""The cluster that a provider is configured for, or the reason why it is unavailable."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from lab.standins.pulumi_kubernetes.settings import Settings
 
 
 class Cluster:
-    """Connects when it is made."""
+    """The constructor connects to the API server."""
 
     operations: Operations | None = None
     kinds: Kinds
     namespace: str
     why_not: str = ""
-    """Why there is no cluster; empty where there is one."""
+    """The reason why the cluster is unavailable; empty if it is available."""
 
     def __init__(
         self, settings: Settings, environment: Mapping[str, str], cancelled: threading.Event

@@ -1,7 +1,7 @@
-"""What differs between an object as it is and as the program wants it. Pure.
+"""Compares an object's current state with its desired state. Pure.
 
-As the real provider does: the live object, reduced to the fields that the last program gave, against
-the inputs of this one. What others added is not seen; what others changed of ours is.
+Like the real provider, it reduces the live object to the fields of the previous inputs and compares that with
+the new inputs. It ignores fields that others added, but detects their changes to our fields.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Change:
 
 
 def changes(old: Object, new: Object, rules: tuple[Path, ...], ignored: list[Path]) -> list[Change]:
-    """In the order of the paths; without what lies beneath an ignored path."""
+    """Returns the changes sorted by path, omitting those under an ignored path."""
     found = [
         Change(path, kind, replaces(path, None if kind is Kind.DELETE else after, rules))
         for path, kind, after in _walk((), normal(old), normal(new))
@@ -44,7 +44,7 @@ def changes(old: Object, new: Object, rules: tuple[Path, ...], ignored: list[Pat
 
 
 def normal(obj: Object) -> Object:
-    """One of several spellings: a Secret's `stringData` is `data` to the API."""
+    """Normalizes an object: the API stores a Secret's `stringData` as `data`."""
     plain = obj.get("stringData")
     if group_version_kind(obj) != ("", "v1", "Secret") or not isinstance(plain, dict):
         return obj

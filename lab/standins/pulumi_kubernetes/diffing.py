@@ -37,7 +37,7 @@ def diff(request: provider_pb2.DiffRequest, cluster: Cluster) -> provider_pb2.Di
     return provider_pb2.DiffResponse(
         changes=provider_pb2.DiffResponse.DIFF_SOME if found else provider_pb2.DiffResponse.DIFF_NONE,
         replaces=replaces,
-        # Two objects cannot have one name; a name that was made up here is simply made up anew.
+        # Two objects cannot share a name, but an autonamed replacement gets a new one.
         deleteBeforeReplace=bool(replaces) and same_place and not is_autonamed(new),
         detailedDiff={format_path(change.path): _property(change) for change in found},
         hasDetailedDiff=True,
@@ -45,7 +45,7 @@ def diff(request: provider_pb2.DiffRequest, cluster: Cluster) -> provider_pb2.Di
 
 
 def _comparable(old: Object, live: Object, new: Object, cluster: Cluster) -> Object:
-    """Without differences that are none: who names no namespace means the default one."""
+    """Removes spurious differences from `old`; for example, an omitted namespace means the default one."""
     old = _within_namespace({**new, **old} if not old.get("kind") else old, cluster)
     if pluck(new, "metadata", "name"):
         old = {**old, "metadata": {**old["metadata"], "name": name_of(live)}}
@@ -66,7 +66,7 @@ def _property(change: Change) -> provider_pb2.PropertyDiff:
 
 
 def diff_config(old: Object, new: Object, environment: Mapping[str, str]) -> provider_pb2.DiffResponse:
-    """Of the provider's own settings."""
+    """Compares the provider's old and new settings."""
     names = sorted(
         name
         for name in old.keys() | new.keys()

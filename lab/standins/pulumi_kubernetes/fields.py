@@ -1,4 +1,4 @@
-"""Who owns which field of an object (metadata.managedFields). Pure."""
+"""Field ownership (metadata.managedFields). Pure."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from lab.standins.pulumi_kubernetes.paths import Path
 from lab.standins.pulumi_plugin.values import Object
 
 CREATOR: Final = "pulumi-kubernetes"
-"""Creates are plain POSTs under this name; updates are applies under a name of the object's own."""
+"""The field manager for creates, which are plain POSTs. Updates are applies with a per-object manager."""
 
 _TAKEN: Final = (
     ("kubectl", "Apply"),
@@ -19,7 +19,7 @@ _TAKEN: Final = (
     (CREATOR, "Update"),
     ("pulumi-resource-kubernetes", "Update"),
 )
-"""Whose fields an update takes over: prefix of the manager's name, operation."""
+"""The managers whose fields an update takes over, as (name prefix, operation)."""
 
 Entry = dict[str, Any]
 
@@ -30,7 +30,7 @@ def entries(live: Object) -> list[Entry]:
 
 
 def taken_over(live: Object, manager: str) -> list[Entry] | None:
-    """The entries after `manager` took over what is ours by right; None where all is so already."""
+    """Returns the entries after `manager` takes over the fields of `_TAKEN`, or None if nothing changes."""
     old = entries(live)
     gone = [entry for entry in old if _is_taken(entry, manager)]
     if not gone:
@@ -70,7 +70,8 @@ def created_by_us(live: Object) -> bool:
 
 
 def send(inputs: Object, live: Object, ignored: list[Path], manager: str) -> Object:
-    """What to apply: of ignored fields nothing that is another's, and the live value of our own."""
+    """Returns the object to apply. Ignored fields keep their live value, or are omitted if others own
+    them."""
     ours, theirs = set[Path](), set[Path]()
     for entry in entries(live):
         (ours if entry.get("manager") == manager else theirs).update(_paths(entry.get("fieldsV1") or {}))

@@ -46,14 +46,14 @@ class Condition:
     path: str
     """As written, with its braces."""
     value: str
-    """Empty where existence is enough."""
+    """The expected value; empty if the path only has to exist."""
     steps: tuple[Step, ...]
 
     def __str__(self) -> str:
         return f"{self.path}={self.value}" if self.value else self.path
 
     def look(self, obj: Any) -> Found:
-        """Raises ValueError where a map or list is to be compared with a value."""
+        """Evaluates the condition. Raises ValueError if it compares a map or list with a value."""
         found = next(_select(obj, self.steps), _MISSING)
         if found is _MISSING:
             return Found(False, f"{self.path} selected nothing")
@@ -81,7 +81,7 @@ def _as_text(value: Any) -> str:
 
 
 def parse(text: str) -> Condition:
-    """Raises ValueError with the way out."""
+    """Parses a condition. Raises ValueError with a hint on how to fix it."""
     if not text.startswith(PREFIX):
         raise ValueError(f"JSONPath expression must begin with a '{PREFIX}' prefix")
     raw = text.removeprefix(PREFIX)
@@ -98,7 +98,7 @@ def parse(text: str) -> Condition:
 
 
 def _split(raw: str) -> tuple[str, str, str]:
-    """At the first `=` outside braces and quotes."""
+    """Splits at the first `=` outside braces and quotes."""
     depth, quote = 0, ""
     for at, letter in enumerate(raw):
         if quote:

@@ -1,4 +1,4 @@
-"""From `apiVersion` and `kind` to the path of a request: the API server's discovery, remembered."""
+"""Maps `apiVersion` and `kind` to a request path, using cached API discovery."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _OF_THE_CLUSTER: Final = frozenset(
 
 
 class NoSuchKind(Exception):
-    """The API server does not serve it."""
+    """The API server does not serve this kind."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Kinds:
         group, version, kind = group_version_kind(obj)
         prefix = f"/apis/{group}/{version}" if group else f"/api/{version}"
         with self._lock:
-            # A kind that is not there may be a CustomResourceDefinition's that has just been made.
+            # An unknown kind may belong to a CustomResourceDefinition that was just created.
             if kind not in self._known.get(prefix, {}):
                 self._known[prefix] = self._ask(prefix)
             found = self._known[prefix].get(kind)
@@ -63,7 +63,7 @@ class Kinds:
         if self._api is None:
             return {}
         try:
-            # The real provider's discovery is a cache, which Ctrl-C leaves alone.
+            # The real provider caches discovery, so Ctrl-C does not affect it.
             listed = self._api.get(prefix, even_cancelled=True)
         except ApiError as error:
             if error.code == 404:
@@ -76,7 +76,7 @@ class Kinds:
         }
 
     def is_namespaced(self, obj: Object) -> bool:
-        """By a list where no cluster can be asked; an unknown kind is taken to have a namespace."""
+        """Uses a fixed list if the cluster is unavailable. An unknown kind counts as namespaced."""
         if self._api is None:
             return group_version_kind(obj)[2] not in _OF_THE_CLUSTER
         try:

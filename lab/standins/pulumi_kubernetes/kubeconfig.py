@@ -1,4 +1,4 @@
-"""Which API server, and who we are to it: kubeconfig files as kubectl reads them."""
+"""Reads the API server's address and the credentials from kubeconfig files, as kubectl does."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import yaml
 
 
 class ConfigError(Exception):
-    """No cluster can be made out."""
+    """The configuration does not identify a usable cluster."""
 
 
 @dataclass(frozen=True)
@@ -30,10 +30,10 @@ class Connection:
 
 @dataclass(frozen=True)
 class Choice:
-    """The provider's settings that choose a cluster; empty ones leave it to the file."""
+    """The provider settings that select a cluster. Empty ones default to the kubeconfig's values."""
 
     kubeconfig: str = ""
-    """A path, or the contents of one."""
+    """The path or the contents of a kubeconfig file."""
     context: str = ""
     cluster: str = ""
     namespace: str = ""
@@ -64,7 +64,7 @@ def connection(choice: Choice, environment: Mapping[str, str]) -> Connection:
 
 
 def server_of(choice: Choice, environment: Mapping[str, str]) -> str:
-    """The cluster's address; empty where none can be made out."""
+    """Returns the cluster's address, or an empty string if it cannot be determined."""
     try:
         return connection(choice, environment).server
     except ConfigError:
@@ -97,7 +97,7 @@ def _parse(text: str, what: str) -> dict[str, Any]:
 
 
 def _merge(first: dict[str, Any], second: dict[str, Any]) -> dict[str, Any]:
-    """The first file that says something wins."""
+    """Merges two kubeconfigs. The first one that sets a value wins."""
     lists = {name: [*(first.get(name) or []), *(second.get(name) or [])] for name in _LISTS}
     return {**second, **{k: v for k, v in first.items() if v}, **lists}
 

@@ -16,9 +16,9 @@ def is_autonamed(obj: Object) -> bool:
 
 
 def named(new: Object, old: Object, resource_name: str, seed: bytes, proposed: str = "") -> Object:
-    """`new` with the name of `old` if that was made up here, else with a new one, if it has none.
+    """Names `new` if it has no name: reuses the generated name of `old`, or generates one for a new object.
 
-    `proposed` is what the engine's autonaming setting wants it to be.
+    `proposed` is the name that the engine's autonaming setting suggests.
     """
     if pluck(new, "metadata", "name") or pluck(new, "metadata", "generateName"):
         return new

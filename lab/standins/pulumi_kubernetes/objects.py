@@ -1,4 +1,4 @@
-"""Questions to a Kubernetes object, and its shape. Pure."""
+"""Helpers that read and reshape Kubernetes objects. Pure."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ READ_ONLY: Final = (
 
 
 def pluck(value: Any, *path: str) -> Any:
-    """What lies at `path`; None where there is nothing."""
+    """Returns the value at `path`, or None if it is missing."""
     for part in path:
         if not isinstance(value, dict):
             return None
@@ -33,7 +33,7 @@ def text_at(value: Any, *path: str) -> str:
 
 
 def number_at(value: Any, *path: str) -> int:
-    """0 where there is nothing: the API leaves zeros out of a status."""
+    """Returns 0 for a missing value, because the API omits zeros from a status."""
     found = pluck(value, *path)
     return int(found) if isinstance(found, int | float) else 0
 
@@ -83,7 +83,7 @@ def without_read_only(obj: Object) -> Object:
 
 
 def prune(live: Any, shape: Any) -> Any:
-    """`live` reduced to what `shape` has: keys of maps, places of lists. The rest is not ours."""
+    """Reduces `live` to the map keys and list positions in `shape`. The rest belongs to others."""
     if isinstance(live, dict) and isinstance(shape, dict):
         return {name: prune(value, shape[name]) for name, value in live.items() if name in shape}
     if isinstance(live, list) and isinstance(shape, list):
@@ -92,7 +92,7 @@ def prune(live: Any, shape: Any) -> Any:
 
 
 def merge_patch(old: Object, new: Object) -> Object:
-    """What makes `new` of `old` (RFC 7386), whatever else is there."""
+    """Returns the merge patch (RFC 7386) that turns `old` into `new` and leaves other fields alone."""
     patch: Object = {name: None for name in old if name not in new}
     for name, value in new.items():
         below = old.get(name)

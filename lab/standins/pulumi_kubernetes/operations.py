@@ -1,4 +1,4 @@
-"""Create, read, update and delete one object, and wait for what follows from it."""
+"""Creates, reads, updates and deletes one object, and waits until it is ready or gone."""
 
 from __future__ import annotations
 
@@ -42,13 +42,13 @@ _SKIPS_DELETION: Final = frozenset(
         *("apps/v1/Deployment", "apps/v1/StatefulSet", "batch/v1/Job"),
     }
 )
-"""Kinds of which `skipAwait` also skips the wait for their end."""
+"""The kinds for which `skipAwait` also skips waiting for deletion."""
 _RETRIES: Final = (0.5, 1.0, 2.0, 4.0)
-"""Seconds before each further attempt at a create whose namespace or kind is not there yet."""
+"""The delays in seconds before each retry of a create whose namespace or kind does not exist yet."""
 
 
 class NotLive(Exception):
-    """The object is there, but the wait for it failed, or its update."""
+    """The object exists, but updating it or waiting for it failed."""
 
     def __init__(self, live: Object, message: str, reasons: Sequence[str] = ()) -> None:
         super().__init__(message)
@@ -58,14 +58,14 @@ class NotLive(Exception):
 @dataclass(frozen=True)
 class Options:
     force: bool = False
-    """Take fields from whoever has them."""
+    """Whether to take over fields that other managers own."""
     upsert: bool = False
     warnings: bool = True
 
 
 @dataclass(frozen=True)
 class Task:
-    """One call of the engine's."""
+    """The context of one RPC from the engine."""
 
     messages: Messages
     manager: str
@@ -75,12 +75,12 @@ class Task:
 
 
 class Operations:
-    """Thread-safe. Methods raise ApiError, Unreachable, NoSuchKind, and NotLive where they say so."""
+    """Thread-safe. Methods raise ApiError, Unreachable, NoSuchKind and, where documented, NotLive."""
 
     def __init__(self, api: Api, kinds: Kinds, options: Options, cancelled: threading.Event) -> None:
         self._api, self._kinds, self._options, self._cancelled = api, kinds, options, cancelled
 
-    # What the rules of readiness ask of other objects.
+    # Lookups of other objects for the readiness rules.
 
     def binding_mode(self, storage_class: str) -> str:
         if not storage_class:
@@ -102,7 +102,7 @@ class Operations:
     # The four operations.
 
     def create(self, inputs: Object, task: Task) -> Object:
-        """The live object. Raises NotLive once it exists."""
+        """Returns the live object. Raises NotLive if it was created but did not become ready."""
         obj = without_read_only(inputs)
         if task.preview:
             return self._post(obj, task)
@@ -110,7 +110,7 @@ class Operations:
         return self._await(inputs, live, task)
 
     def read(self, obj: Object, task: Task) -> Object:
-        """Raises NotLive for an object that is not ready, of kinds where a refresh looks."""
+        """Raises NotLive if the object is not ready and a refresh checks readiness for its kind."""
         live = self.live(obj)
         rule = built_in(obj)
         if rule is None or not rule.reads or is_true(obj, SKIP_AWAIT):
@@ -121,7 +121,7 @@ class Operations:
         return live
 
     def update(self, old: Object, inputs: Object, ignored: list[Path], task: Task) -> Object:
-        """`old`: the inputs until now. Raises NotLive where the object was there before."""
+        """`old` is the previous inputs. Raises NotLive if the object exists but the update fails."""
         live = self.live(inputs)
         try:
             change = self._preview_update if task.preview else self._update
@@ -149,7 +149,7 @@ class Operations:
         if not (is_true(inputs, SKIP_AWAIT) and kind_of(inputs) in _SKIPS_DELETION):
             self._await_end(path, uid, inputs, live, task)
 
-    # How.
+    # Helpers.
 
     def _post_with_patience(self, obj: Object, task: Task) -> Object:
         for attempt, pause in enumerate(_RETRIES, 1):
@@ -183,7 +183,7 @@ class Operations:
         sent = fields.send(obj, live, ignored, task.manager)
         if not fields.created_by_us(live):
             return self._apply(sent, task, self._force(obj))
-        # Its fields are still the creator's: to apply others would add to its lists, not change them.
+        # CREATOR still owns the fields, so an apply would add to its lists instead of changing them.
         patch, query = merge_patch(old, sent), {"fieldManager": task.manager, "dryRun": "All"}
         found, warnings = self._api.send(
             "PATCH", self._kinds.item(obj), patch, query=query, content=MERGE_PATCH
@@ -203,7 +203,7 @@ class Operations:
                 live, _ = self._api.send("PATCH", path, patch, content=JSON_PATCH)
             except ApiError as error:
                 attempts -= 1
-                # Somebody wrote between our look and our patch.
+                # On a 409, another client wrote between our read and our patch.
                 if error.code != 409 or not attempts:
                     raise
                 live = self._api.get(path)
@@ -265,7 +265,7 @@ class Operations:
         task.messages.status("")
 
     def _has_ended(self, path: str, uid: str, seen: list[Object], task: Task) -> bool:
-        """One last look, which Ctrl-C does not hinder (refreshClusterState in the real one's deleted.go)."""
+        """Checks once more, even after Ctrl-C (refreshClusterState in the real provider's deleted.go)."""
         try:
             return self._look_for_end(path, uid, seen, even_cancelled=True).done
         except (ApiError, Unreachable) as error:
@@ -281,7 +281,7 @@ class Operations:
             if error.code == 404:
                 return Progress(True)
             raise
-        # An object of the same name is another one: ours ended between two looks.
+        # A different uid means that our object was deleted and its name reused between two polls.
         if text_at(found, "metadata", "uid") != uid:
             return Progress(True)
         seen[0] = found
@@ -289,7 +289,7 @@ class Operations:
 
 
 def timeout(inputs: Object, own: float) -> float:
-    """Seconds: the resource's option, else its annotation, else ten minutes."""
+    """Returns the timeout in seconds: the resource's option, else its annotation, else ten minutes."""
     text: Any = annotation(inputs, TIMEOUT)
     return own or (float(text) if text.isdecimal() else 0) or DEFAULT_SECONDS
 

@@ -12,7 +12,7 @@ ANY: Final = "*"
 
 
 def parse_path(text: str) -> Path:
-    """Raises ValueError for what is no path."""
+    """Raises ValueError if `text` is not a property path."""
     parts, at = list[str | int](), 0
     while at < len(text):
         found = _PART.match(text, at)

@@ -1,4 +1,4 @@
-"""Pulumi's calls, answered for Kubernetes objects."""
+"""Implements Pulumi's provider RPCs for Kubernetes objects."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from lab.standins.pulumi_plugin.server import Plugin, answer, serve_provider
 from lab.standins.pulumi_plugin.values import Object, decode, encode, has_unknown, reveal
 
 PACKAGE: Final = "pulumi-kubernetes"
-"""The installed SDK: its version is ours."""
+"""The installed SDK package, whose version the stand-in reports as its own."""
 UNREACHABLE: Final = "configured Kubernetes cluster is unreachable"
 _HINT: Final = (
     "; to take an object over, import it or set the provider's upsertExistingObjects; to replace one of"
@@ -213,7 +213,7 @@ class Kubernetes(Plugin):
         return cluster.operations
 
     def _cannot_try(self, inputs: Object) -> bool:
-        """Whether a preview passes the object on as it is: not all is known, or nobody to ask."""
+        """Whether a preview skips the dry run: inputs are unknown, or the cluster or kind is unavailable."""
         cluster = self._cluster()
         return has_unknown(inputs) or cluster.operations is None or not cluster.kinds.exists(inputs)
 
@@ -253,7 +253,7 @@ class Kubernetes(Plugin):
 
 
 def _passes_preview(error: Exception) -> bool:
-    """What a dry run may say although the real thing will work."""
+    """Whether a dry run can fail with this error even though the real operation will succeed."""
     if not isinstance(error, ApiError):
         return isinstance(error, NoSuchKind)
     no_namespace = error.code == 404 and "namespaces" in str(error)
@@ -265,7 +265,7 @@ def _shown(live: Object, preview: bool) -> Object:
 
 
 def _as_inputs(live: Object) -> Object:
-    """What an import takes as the program's: all but what the server adds."""
+    """Returns the inputs of an imported object: everything except status and read-only metadata."""
     return {name: value for name, value in without_read_only(live).items() if name != "status"}
 
 

@@ -1,7 +1,7 @@
-"""When an object counts as ready: the rule of each kind. Pure.
+"""The readiness rule of each kind. Pure.
 
-Rules, limits and words are those of provider/pkg/await. Limits marked fixed cannot be changed by a
-resource's timeouts; only a `pulumi.com/waitFor` of its own replaces such a rule.
+Rules, timeouts and messages come from provider/pkg/await. A resource's timeouts cannot change
+`fixed_seconds`; only a `pulumi.com/waitFor` annotation replaces such a rule.
 """
 
 from __future__ import annotations
@@ -24,17 +24,17 @@ _CONDITION: Final = "condition="
 class Progress:
     done: bool
     message: str = ""
-    """What is waited for."""
+    """The status message shown while waiting."""
     reasons: tuple[str, ...] = ()
-    """What to tell when time is up."""
+    """The reasons to report on timeout."""
 
 
 class Neighbours(Protocol):
-    """Other objects that say whether this one is ready."""
+    """Looks up other objects that an object's readiness depends on."""
 
     def binding_mode(self, storage_class: str) -> str: ...
     def endpoints(self, service: Object) -> int:
-        """Addresses behind a Service that are ready."""
+        """Returns the number of ready endpoints of a Service."""
 
 
 Look = Callable[[Object, Neighbours], Progress]
@@ -45,11 +45,11 @@ class Rule:
     look: Look
     fixed_seconds: float | None = None
     reads: bool = False
-    """Whether a refresh looks as well, and records what is not ready."""
+    """Whether a refresh also checks readiness and records a failure."""
 
 
 def rule_for(inputs: Object) -> Rule | None:
-    """None where nothing is waited for. Raises ValueError for a `waitFor` that makes no sense."""
+    """Returns None if there is nothing to wait for. Raises ValueError for an invalid `waitFor`."""
     if annotation(inputs, WAIT_FOR):
         conditions = wait_conditions(annotation(inputs, WAIT_FOR))
         return Rule(lambda obj, _: _all(obj, conditions))
@@ -61,7 +61,7 @@ def built_in(inputs: Object) -> Rule | None:
 
 
 def wait_conditions(text: str) -> list[Callable[[Object], Progress]]:
-    """Of one expression, or of a JSON list of them. Raises ValueError."""
+    """Parses one expression or a JSON list of expressions. Raises ValueError."""
     try:
         listed = json.loads(text)
     except ValueError:
@@ -111,7 +111,7 @@ def _observed(obj: Object) -> bool:
 
 def _replication_controller(obj: Object, _: Neighbours) -> Progress:
     available = pluck(obj, "status", "availableReplicas")
-    # A zero is left out of the status, so that `replicas: 0` is never reached. So it is in the real one.
+    # The status omits zeros, so `replicas: 0` never becomes ready. The real provider behaves the same.
     return Progress(available is not None and available == pluck(obj, "spec", "replicas"))
 
 

@@ -1,7 +1,7 @@
-"""Which changes replace an object, because the API takes them as no update. Pure.
+"""Decides which changes replace an object because the API rejects them as updates. Pure.
 
-The table is that of provider/pkg/provider/diff.go. A ReplicationController is not in it: its
-template and selector change in place, and its pods stay as they are.
+The table comes from provider/pkg/provider/diff.go. It omits ReplicationController, whose template and
+selector are updated in place without affecting its pods.
 """
 
 from __future__ import annotations
@@ -91,7 +91,7 @@ def replaces(path: Path, value: Any, rules: tuple[Path, ...]) -> bool:
 
 
 def _holds(rule: Path, path: Path, value: Any) -> bool:
-    """Whether `rule` lies within what was put at `path`: a whole `spec` brings its fields along."""
+    """Whether the value set at `path` contains the field `rule`, as when an entire `spec` is added."""
     if len(path) >= len(rule) or not contains(rule[: len(path)], path):
         return False
     for part in rule[len(path) :]:

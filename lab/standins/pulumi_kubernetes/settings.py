@@ -26,7 +26,7 @@ class Settings:
     upsert: bool
     warnings: bool
     unknown: bool
-    """Whether the cluster's choice is not known yet: the cluster itself is still to be made."""
+    """Whether the target cluster is still unknown because it has yet to be created."""
 
     @staticmethod
     def parse(values: Object, environment: Mapping[str, str]) -> Settings:
@@ -57,7 +57,7 @@ class Settings:
 
 
 def refusals(values: Object, environment: Mapping[str, str]) -> dict[str, str]:
-    """Settings that the stand-in does not follow, and why."""
+    """Returns the settings that the stand-in does not support, each with the reason."""
     plain: dict[str, Any] = reveal(values)
     found = {name: why for name, why in _NOT_IMITATED.items() if plain.get(name)}
     apply = plain.get("enableServerSideApply", environment.get("PULUMI_K8S_ENABLE_SERVER_SIDE_APPLY"))

@@ -1,6 +1,6 @@
-"""What the engine keeps of an object: as it lives, and beside it the inputs it was made from. Pure.
+"""The state that the engine stores for an object: the live object and its inputs. Pure.
 
-The form is the real provider's, so that one can take over the state of the other.
+The format matches the real provider's, so either can take over the other's state.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ MANAGER: Final = "__fieldManager"
 
 
 def checkpoint(inputs: Object, live: Object, like: Object, manager: str) -> Object:
-    """`like` says what is secret: the inputs as the program gave them."""
+    """Builds the state. `like` is the program's original inputs, which determine what is secret."""
     return {
         **hidden(live, like),
         INPUTS: hidden(inputs, like),
@@ -26,14 +26,14 @@ def checkpoint(inputs: Object, live: Object, like: Object, manager: str) -> Obje
 
 
 def hidden(obj: Object, like: Object) -> Object:
-    """With the secrets of `like`; the data of a Secret is one in any case."""
+    """Marks the values that are secret in `like`. For a Secret, always marks its data instead."""
     if obj.get("kind") != "Secret":
         return conceal(obj, like)
     return {k: Secret(v) if k in ("data", "stringData") else v for k, v in obj.items()}
 
 
 def parse_checkpoint(state: Object) -> tuple[Object, Object, str]:
-    """Inputs, the live object, the field manager; without marks of secrecy."""
+    """Returns the inputs, the live object and the field manager, with secrets unwrapped."""
     plain: dict[str, Any] = reveal(state)
     inputs = plain.get(INPUTS)
     live = {name: value for name, value in plain.items() if not name.startswith("__")}

@@ -1,4 +1,4 @@
-"""Waiting for the API to show something, until a time is up or everything is cancelled."""
+"""Polls the API until a condition holds, the timeout expires or the run is cancelled."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from lab.standins.pulumi_plugin.engine import Messages
 
 FIRST_STEP: Final = 0.05
 LAST_STEP: Final = 1.0
-"""Seconds between two looks: they grow, because a drain takes hours."""
+"""The polling interval in seconds. It grows, because a drain takes hours."""
 
 TIMED_OUT: Final = "timed out waiting for the condition"
 CANCELLED: Final = "context canceled"
 
 
 class WaitFailed(Exception):
-    """Time is up, or the person pressed Ctrl-C."""
+    """The timeout expired, or the user pressed Ctrl-C."""
 
     def __init__(self, message: str, reasons: tuple[str, ...] = ()) -> None:
         super().__init__(message)
@@ -30,9 +30,9 @@ class WaitFailed(Exception):
 def wait(
     look: Callable[[], Progress], seconds: float, cancelled: threading.Event, messages: Messages
 ) -> None:
-    """Returns once `look` says done. Raises WaitFailed.
+    """Returns once `look` reports completion. Raises WaitFailed.
 
-    An API server that is away for a while is waited for like anything else.
+    Keeps waiting while the API server is temporarily unreachable.
     """
     deadline = time.monotonic() + seconds
     step, progress = FIRST_STEP, Progress(False)

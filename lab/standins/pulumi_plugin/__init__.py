@@ -1,1 +1,1 @@
-"""What every resource plugin of Pulumi's needs: values, a server, messages to the engine, errors."""
+"""Shared code for Pulumi resource plugins: values, a server, messages to the engine, and errors."""

@@ -1,4 +1,4 @@
-"""Messages to the person at the terminal, through the engine."""
+"""Sends messages to the user's terminal through the engine."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
 
 class Engine:
-    """The engine that started this plugin. Losing it loses messages, nothing else."""
+    """The engine that started this plugin. If it is unreachable, messages are silently dropped."""
 
     def __init__(self, address: str) -> None:
         self._stub = engine_pb2_grpc.EngineStub(grpc.insecure_channel(address))
@@ -22,7 +22,7 @@ class Engine:
 
 
 class Messages:
-    """What is said about one resource during one operation; nothing is said twice in a row."""
+    """The messages about one resource during one operation. Repeated warnings and statuses are dropped."""
 
     def __init__(self, engine: Engine, urn: str) -> None:
         self._engine, self._urn = engine, urn
@@ -40,7 +40,7 @@ class Messages:
         self._engine.log(engine_pb2.INFO, self._urn, text, False)
 
     def status(self, text: str) -> None:
-        """Shown beside the resource until the next one; an empty one clears it."""
+        """Shows a status next to the resource until the next status. An empty string clears it."""
         with self._lock:
             known, self._last = text == self._last, text
         if not known:

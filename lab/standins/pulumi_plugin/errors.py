@@ -1,7 +1,7 @@
-"""How an operation of a plugin fails.
+"""The errors of plugin operations.
 
-ProviderError            nothing was done, or what was done is as before
-└── PartialFailure       the resource exists, but is not what it should be; its state is saved
+ProviderError            the operation had no lasting effect
+└── PartialFailure       the resource exists but is not in the desired state; its state is saved
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from lab.standins.pulumi_plugin.values import Object, encode
 
 
 class ProviderError(Exception):
-    """One line (rarely a few) for the person at the terminal."""
+    """An error with a message for the user, usually one line."""
 
 
 class PartialFailure(ProviderError):
-    """The next `up` goes on from `state`: the engine saves it as not initialised."""
+    """The engine saves `state` as not initialised, and the next `up` continues from it."""
 
     def __init__(
         self, resource_id: str, reasons: list[str], state: Object, inputs: Object | None = None

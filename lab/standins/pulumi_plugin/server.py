@@ -19,14 +19,14 @@ from lab.standins.pulumi_plugin.engine import Engine
 from lab.standins.pulumi_plugin.errors import ProviderError, refuse
 
 THREADS: Final = 128
-"""Waits hold one each; the engine asks for at most 4 operations a core, or `--parallel`."""
+"""Each wait holds one thread. The engine runs at most 4 operations per core, or as many as `--parallel`."""
 UNLIMITED: Final = (("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1))
 
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 def answer(method: Method) -> Method:
-    """A remote call whose exceptions reach the person as one message instead of a traceback."""
+    """Decorates an RPC so that the user sees an exception as one message instead of a traceback."""
 
     @wraps(method)
     def call(self: Any, request: Any, context: grpc.ServicerContext) -> Any:
@@ -49,7 +49,7 @@ class Plugin(provider_pb2_grpc.ResourceProviderServicer):
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
         self.cancelled = threading.Event()
-        """Set when all that waits is to end at once."""
+        """Set to abort all waits immediately."""
 
     def Handshake(
         self, request: provider_pb2.ProviderHandshakeRequest, context: grpc.ServicerContext
@@ -69,7 +69,7 @@ class Plugin(provider_pb2_grpc.ResourceProviderServicer):
 
 
 def engine_address(arguments: Sequence[str]) -> str:
-    """The one argument that is no option; empty where the plugin is started by hand."""
+    """Returns the positional argument, or an empty string if the plugin was started by hand."""
     plain = [argument for argument in arguments if not argument.startswith("-")]
     return plain[-1] if plain else ""
 
@@ -84,15 +84,15 @@ def serve(register: Callable[[grpc.Server], Any], stopping: Callable[[], Any]) -
     register(server)
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
-    # Fails where the engine has been killed before: then `parent` was not it.
+    # This fails if the engine was already killed, in which case `parent` is not the engine.
     print(port, flush=True)
-    # An engine that was killed sends nothing: its orphan has another parent.
+    # A killed engine sends no signal, but this process then gets a new parent.
     while not ended.wait(0.5) and os.getppid() == parent:
         pass
     stopping()
     server.stop(grace=0.5).wait()
     sys.stdout.flush()
-    # Threads of the pool may sit in a request to a server that does not answer.
+    # Pool threads may be blocked in a request to an unresponsive server.
     os._exit(0)
 
 

@@ -17,7 +17,7 @@ Object = dict[str, Any]
 SIGNATURE: Final = "4dabf18193072939515e22adb298388d"
 SECRET_SIGNATURE: Final = "1b47061264138c4ac30d75fd1eb44270"
 UNKNOWN: Final = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
-"""A value that only a deployment will tell."""
+"""The placeholder for a value that is unknown until deployment."""
 _UNKNOWNS: Final = frozenset(
     {
         UNKNOWN,
@@ -93,7 +93,7 @@ def _encode(value: Any) -> struct_pb2.Value:
 
 
 def reveal(value: Any) -> Any:
-    """A copy without the marks of secrecy."""
+    """Returns a copy with all secrets unwrapped."""
     if isinstance(value, Secret):
         return reveal(value.value)
     if isinstance(value, dict):
@@ -116,7 +116,7 @@ def has_secret(value: Any) -> bool:
 
 
 def conceal(plain: Object, like: Mapping[str, Any]) -> Object:
-    """`plain` with a mark of secrecy wherever `like` has one; a list with a secret becomes one whole."""
+    """Returns `plain` marked secret wherever `like` is. A list with a secret becomes secret entirely."""
     result = dict(plain)
     for name, model in like.items():
         value = result.get(name)
