@@ -72,12 +72,14 @@ class Report:
         count = sum(sum(writer.acknowledged.values()) for writer in self.writers)
         broken = sum(len(writer.findings) for writer in self.writers) + len(self.shared.broken)
         healed = (
-            f"{self.healthy_after:.0f} s after" if self.healthy_after is not None else "not healthy after"
+            f"healthy {self.healthy_after:.0f} s after"
+            if self.healthy_after is not None
+            else "not healthy after"
         )
-        copies = "copies differ" if self.differences else "copies are alike"
+        copies = "copies differ" if self.differences else "no copies were seen to differ"
         return (
             f"{len(self.faults)} faults, {count} acknowledged operations, {self.shared.rounds} rounds of"
-            f" rivals, {broken} broken promises; {copies}; healthy {healed} the last fault; seed {self.seed},"
+            f" rivals, {broken} broken promises; {copies}; {healed} the last fault; seed {self.seed},"
             f" durability {self.durability}"
         )
 

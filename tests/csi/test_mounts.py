@@ -339,9 +339,8 @@ def test_a_dead_client_is_an_error_and_never_the_bare_folder(
     there = set(machine.shell(f"ls {pod.target}").split())
     assert made
     assert set(made) <= there, "a file was made somewhere that is not the volume"
-    for layer in range(len(pod.layers()) - 1):
+    for _ in range(len(pod.layers()) - 1):
         machine.shell(f"umount -l {pod.target}")
-        assert layer >= 0
     assert pod.layers() == ["tmpfs"], "even without any client there is a floor"
     assert machine.enter(machine.init(), f"touch {pod.target}/x").returncode != 0
     pod.publish()

@@ -193,3 +193,40 @@ def test_marks_of_before_the_cut_are_withdrawn(tmp_path: Path, monkeypatch: pyte
     left_by_cut.withdraw_marks(tmp_path, os.stat(late).st_ctime, ["data-client-0"])
     mark = "trusted.afr.data-client-1"
     assert withdrawn == {(str(handle), mark), (str(late), mark), (str(brick), mark)}
+
+
+def test_a_file_that_is_deleted_during_the_walk_hides_no_other(tmp_path: Path) -> None:
+    for name in "abc":
+        (tmp_path / name).touch()
+    _, second, third = os.listdir(tmp_path)
+    walk = marking.changed_since(str(tmp_path), 0)
+    next(walk), next(walk)  # the folder and its first file
+    (tmp_path / second).unlink()
+    assert list(walk) == [(f"/{third}", marking.FILE)]
+
+
+def test_a_survivor_marks_a_file_that_is_renamed_during_the_walk(
+    disk: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    root, gfid = disk / "brick", "aabb0000-0000-0000-0000-000000000000"
+    handle = Path(handle_of(str(root), gfid))
+    handle.parent.mkdir(parents=True)
+    handle.touch()
+    (root / "folder").mkdir()
+    (root / "folder/file").hardlink_to(handle)
+    inodes = set[int]()
+
+    def blame(brick: str, path: str, *rest: object) -> None:
+        inodes.add(os.stat(brick + path).st_ino)
+        if path == "/folder":  # into a folder that the walk has read
+            (root / "folder/file").rename(root / "file")
+
+    monkeypatch.setattr(marking, "blame", blame)
+    monkeypatch.setattr(marking, "names_of", lambda volume, bricks, state: OTHER)
+    monkeypatch.setattr(marking, "gfid_at", lambda place: gfid)
+    asked = disk / "mark.json"
+    asked.write_text(
+        json.dumps(encode((Marking(Unclean("x1", 0), f"host:{root}", (brick(2),), Standing.SURVIVOR),)))
+    )
+    await_marked(marking.Marker(disk, "data", asked, disk / "marked"))
+    assert handle.stat().st_ino in inodes

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import random
 from collections.abc import Callable
@@ -244,3 +245,21 @@ def test_what_glusterfs_knows_of_is_left_to_it() -> None:
     row = (like(), Held("/f", marked=True))
     (found,) = confirmed([place], None, lambda some: {place: row}, lambda: None)
     assert found.state is State.HEALS
+
+
+def test_the_listing_gets_past_an_entry_that_cannot_be_read(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fails(path: str, follow_symlinks: bool) -> list[str]:
+        raise OSError(errno.EIO, "Input/output error")
+
+    (tmp_path / ".glusterfs").mkdir()
+    (tmp_path / "file").touch()
+    monkeypatch.setattr("os.listxattr", fails)
+    part = inventory.main([str(tmp_path), json.dumps(encode(Question("/")))])
+    assert [held.path for held in part.held[:3]] == ["/", "/file"]
+
+
+def test_copies_that_were_not_compared_are_not_called_alike(copies: Copies) -> None:
+    copies.silent = {4}
+    assert scrub(copies, "/a/report", keeps=frozenset({3}))[0] == 2

@@ -18,7 +18,7 @@ from gluster_sidecar.daemon.blame import Done
 from gluster_sidecar.world.inventory import Question
 
 from .differences import Difference, State, What, alike, majority
-from .on_node import ask, gluster, path_on_disk
+from .on_node import any_pod, ask, gluster, path_on_disk
 from .scrub import Scrub
 from .source import Source, Unavailable
 from .split_brain import entries, put_aside, versions
@@ -76,11 +76,11 @@ class Repair:
                 self.code = 2
                 yield f"Set {one.number} is not compared to the end: {error}"
             yield _summary(scrub, states)
-        if self.keeps is not None and not found:
+        if self.keeps is not None and not found and not self.code:
             raise Unavailable(f"nothing was changed: the copies of {question.path} are alike")
         if marked:
             words = ("volume", "heal", self.view.volume.name)
-            gluster(self.source, scrub.copies[0].pod, words, HEAL_SECONDS)
+            gluster(self.source, any_pod(self.view), words, HEAL_SECONDS)
 
     def _treat(self, scrub: Scrub, found: Difference) -> Iterator[str]:
         """Marks the bad copies. Yields nothing if they are not known. Raises Unavailable."""

@@ -15,7 +15,7 @@ class Objects:
     """The raw Kubernetes objects, and the errors for those that could not be read."""
 
     at: datetime
-    """When they were read, by the clock of this machine."""
+    """When they were read, by the leader's clock as far as that is known."""
     namespace: str
     maps: tuple[Object, ...] = ()
     """Our ConfigMaps."""

@@ -5,6 +5,7 @@ GlusterFS heals only marked entries, and a power cut leaves no marks: a copy wou
 
 from __future__ import annotations
 
+import glob
 import json
 import logging
 import os
@@ -13,6 +14,7 @@ import threading
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
@@ -20,6 +22,7 @@ from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import Marked, format_marked, parse_marked
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.model import Marking, Standing
+from gluster_sidecar.world.entries import gfid_at, leads_to_a_directory
 from gluster_sidecar.world.run_files import MARK_FILE, MARKED_FILE, put
 
 from .blame import LACKS, Counters, blame, blames, clear_dirty, make_dirty, names_of
@@ -83,7 +86,7 @@ class Marker:
         if copies := [copy for copy in marking.copies if copy in known or not known]:
             count = self._mark_recent(marking, names_of(self.volume, copies, self.state))
             sync(self.disk)  # this machine may be the next to lose power
-            said = "after a power cut, %d entries are marked to be compared with %s (this copy: %s)"
+            said = "after a power cut, %d marks are set for a comparison with %s (this copy: %s)"
             log.warning(said, count, ", ".join(copies), marking.standing)
         self._done[marking.unclean.life] = REPORTED[marking.standing]
         put(self.marked_file, format_marked(self._done))
@@ -95,7 +98,9 @@ class Marker:
             names_of(self.volume, [marking.brick], self.state) if marking.standing is Standing.BEHIND else []
         )
         arbiter = is_arbiter(self.state, self.volume, host)
-        for path, operations in changed_since(brick, marking.unclean.since - MARGIN_SECONDS):
+        since = marking.unclean.since - MARGIN_SECONDS
+        by_handle = changed_by_handle(brick, since) if marking.standing is Standing.SURVIVOR else ()
+        for path, operations in chain(changed_since(brick, since), by_handle):
             if arbiter and operations == FILE:
                 operations = ATTRIBUTES  # blaming all copies with contents would make the file unreadable
             with suppress(FileNotFoundError):  # deleted meanwhile; its folder records that
@@ -134,18 +139,32 @@ def changed_since(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
     folders = [""]
     while folders:
         folder = folders.pop()
-        try:
-            with os.scandir(brick + folder) as entries:
-                for entry in entries:
-                    path = f"{folder}/{entry.name}"
-                    if path != OWN:
-                        seen = entry.stat(follow_symlinks=False)
-                        if stat.S_ISDIR(seen.st_mode):
-                            folders.append(path)
-                        if changed_at(seen) >= since:
-                            yield path, _operations(seen.st_mode)
-        except FileNotFoundError:
-            continue  # deleted meanwhile; its parent records that
+        for name, seen in _entries(brick + folder):
+            if (path := f"{folder}/{name}") != OWN:
+                if stat.S_ISDIR(seen.st_mode):
+                    folders.append(path)
+                if changed_at(seen) >= since:
+                    yield path, _operations(seen.st_mode)
+
+
+def changed_by_handle(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
+    """Like `changed_since`, but finds the entries by their GFID handles. A walk by name misses what clients
+    rename meanwhile, and a handle stays in its place."""
+    for handle in glob.iglob(f"{glob.escape(brick)}{OWN}/??/??/*"):
+        with suppress(FileNotFoundError, NotADirectoryError):
+            place = os.path.realpath(handle) if leads_to_a_directory(handle) else handle
+            seen = os.lstat(place)
+            is_ours = place.startswith(f"{brick}/") and (place != handle or seen.st_nlink > 1)
+            if is_ours and changed_at(seen) >= since and gfid_at(place) == os.path.basename(handle):
+                yield place.removeprefix(brick), _operations(seen.st_mode)
+
+
+def _entries(folder: str) -> Iterator[tuple[str, os.stat_result]]:
+    """Skips what is deleted meanwhile: its parent records that."""
+    with suppress(FileNotFoundError), os.scandir(folder) as entries:
+        for entry in entries:
+            with suppress(FileNotFoundError):
+                yield entry.name, entry.stat(follow_symlinks=False)
 
 
 def changed_at(seen: os.stat_result) -> float:

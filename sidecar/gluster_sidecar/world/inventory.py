@@ -164,7 +164,7 @@ class Inventory:
         except (FileNotFoundError, NotADirectoryError):
             return None
         except OSError as error:
-            return Held(path, piece, "?", contents=UNREADABLE + str(error.strerror))
+            return None if piece else Held(path, piece, "?", contents=UNREADABLE + str(error.strerror))
         about = (stat.S_IMODE(seen.st_mode), seen.st_uid, seen.st_gid, seen.st_rdev, leads, own)
         attributes = hashlib.sha256(repr(about).encode(errors="surrogatepass")).hexdigest()[:16]
         return Held(path, piece, entry, attributes, self._contents(at, piece, seen))
