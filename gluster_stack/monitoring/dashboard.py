@@ -1,4 +1,5 @@
-"""A Grafana dashboard of a storage cluster: what is wrong, then copies, disks, nodes, sidecars. Pure."""
+"""A Grafana dashboard of a storage cluster: what is wrong, then copies, disks, load, nodes, sidecars.
+Pure."""
 
 from __future__ import annotations
 
@@ -67,7 +68,7 @@ NUMBERS: Final = (
         "Needs an operator",
         f"sum({_of('gluster_troubles')}) or vector(0)",
         red_from=1,
-        about="The ConfigMap gluster-status says what, in `trouble`.",
+        about="`kubectl gluster status` says what to do.",
     ),
 )
 """Current values, shown in one row."""
@@ -80,11 +81,40 @@ CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
         Panel(
             "Oldest entry to heal", _most("gluster_brick_oldest_heal_seconds", "gluster_node"), NODE, unit="s"
         ),
+        Panel(
+            "Time since the last clean scrub",
+            f"time() - max({_of('gluster_last_clean_scrub_timestamp_seconds')})",
+            "age",
+            unit="s",
+            about="It is empty until a complete `kubectl gluster scrub` has found no difference.",
+        ),
     ),
     "Disks": (
         Panel("Used space", _used("bytes"), NODE, unit="percentunit"),
         Panel("Free space", _most("gluster_disk_free_bytes", "gluster_node"), NODE, unit="bytes"),
         Panel("Used inodes", _used("inodes"), NODE, unit="percentunit"),
+    ),
+    "Load": (
+        Panel(
+            "Clients of each brick",
+            _most("gluster_brick_clients", "gluster_node"),
+            NODE,
+            about="GlusterFS's own heal and rebalance processes count as clients.",
+        ),
+        Panel(
+            "Disk latency",
+            _most("gluster_disk_probe_seconds", "gluster_node"),
+            NODE,
+            unit="s",
+            about="A probe times one small synced write. The line has a gap while the disk hangs or fails.",
+        ),
+        Panel(
+            "Brick latency",
+            _most("gluster_brick_probe_seconds", "gluster_node"),
+            NODE,
+            unit="s",
+            about="A probe times one request that needs no disk. The line has a gap while the brick is down.",
+        ),
     ),
     "Nodes": (
         Panel(

@@ -12,7 +12,7 @@ import time
 from typing import Final
 
 from . import health as health_server
-from . import machines, planner
+from . import machines, measured, planner
 from .contract import CLUSTER_LABEL, KIND_LABEL, NODE_LABEL
 from .encryption import Encryption
 from .errors import ApiError, SettingsError
@@ -103,7 +103,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         executor=Executor(settings, gluster, api),
         writer=Writer(settings, api),
         lease=Lease(api, settings.namespace, identity.pod_name),
-        health=Health(tally=api.tally),
+        health=Health(tally=api.tally, measure=lambda: measured.of(identity.node)),
         announcer=Announcer(Events(outbox, settings.namespace), Users(api, settings, to_users)),
         wake=wake,
         publish=Publisher(api, settings).take,

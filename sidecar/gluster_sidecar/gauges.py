@@ -84,6 +84,7 @@ def _volume(pool: Pool | None) -> Volume | None:
 
 
 def _of_cluster(cluster: Cluster) -> Iterator[tuple[tuple[str, ...], float | None]]:
+    yield ("gluster_last_clean_scrub_timestamp_seconds",), cluster.notes.scrubbed
     if plan := cluster.plan:
         joined = {node for node, member in cluster.members.items() if member.joined}
         yield ("gluster_members_wanted",), len(plan.nodes)

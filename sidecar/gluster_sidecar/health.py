@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from http.server import ThreadingHTTPServer
 from typing import Final
@@ -29,6 +30,8 @@ class Health:
     turned_at: float = field(default_factory=time.monotonic)
     observed_at: float = field(default_factory=time.monotonic)
     """When the last cycle that could observe the cluster ended. Initially the start of the process."""
+    measure: Callable[[], Samples] = dict
+    """Called at each scrape, as `measured.of`."""
 
     def is_fresh(self) -> bool:
         """Whether the results of the last cycle are still current."""
@@ -50,7 +53,12 @@ class Health:
         """Returns the samples to expose, without stale gauges."""
         age = time.monotonic() - self.observed_at
         gauges = self.gauges if age < STALE_SECONDS else {}
-        return {**gauges, **self.tally, ("gluster_sidecar_observation_age_seconds",): round(age, 1)}
+        return {
+            **self.measure(),
+            **gauges,
+            **self.tally,
+            ("gluster_sidecar_observation_age_seconds",): round(age, 1),
+        }
 
 
 def serve(health: Health, port: int = HEALTH_PORT, *, look_seconds: float = 3600) -> ThreadingHTTPServer:

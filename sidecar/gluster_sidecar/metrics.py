@@ -1,7 +1,7 @@
 """The metrics of a sidecar: names, labels and meaning. `gauges` fills them, `exposition` prints them. Pure.
 
-Gauges reflect the last observation, and counters start with the process. An unknown value is absent, never 0
-or any other number (law 4).
+Gauges reflect the last observation or the scrape (`measured`). Counters begin with the process. What is
+not known is absent: it is neither 0 nor any other number (law 4).
 """
 
 from __future__ import annotations
@@ -65,6 +65,9 @@ METRICS: Final[Mapping[str, Metric]] = {
         "Entries that heals have not made fewer for five minutes, though all their bricks run"
     ),
     "gluster_volume_moving_data": _of_cluster("1 while a rebalance or the removal of bricks runs, else 0"),
+    "gluster_last_clean_scrub_timestamp_seconds": _of_cluster(
+        "When the last complete `kubectl gluster scrub` began that found no difference; absent if none did"
+    ),
     "gluster_brick_entries_to_heal": _of_node(
         "Entries on the node's brick of which another copy lacks something"
     ),
@@ -93,6 +96,15 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_node_peers_connected": _of_node("Other nodes in the pool that are connected and accepted"),
     "gluster_node_certificate_seconds_left": _of_node(
         "Seconds until the node's certificate for encrypted connections ends; absent without `encryption`"
+    ),
+    "gluster_brick_clients": _of_node(
+        "Connections to the node's brick: mounts, and GlusterFS's own heal and rebalance processes"
+    ),
+    "gluster_brick_probe_seconds": _of_node(
+        "How long the brick took to answer the last probe, which needs no disk; absent if it does not answer"
+    ),
+    "gluster_disk_probe_seconds": _of_node(
+        "How long the node's disk took for the last small synced write; absent if it hangs or fails"
     ),
     "gluster_disk_used_bytes": _of_node("Used bytes of the node's disk"),
     "gluster_disk_free_bytes": _of_node("Free bytes of the node's disk"),

@@ -114,7 +114,8 @@ class Observer:
             UNMOVED_FILE,
             STRANDED_FILE,
         )
-        notes = [daemon_note(self.run_directory, name) for name in told_by_daemon]
+        certificate_ends = f"{ENCRYPTION_FOLDER}/{keys.ENDS}"
+        notes = [daemon_note(self.run_directory, name) for name in (*told_by_daemon, certificate_ends)]
         told = self._told()
         since = disk.mark(f"{self.run_directory}/glusterd.socket")  # glusterd recreates it at each start
         coordination = self._read.coordination.again()

@@ -36,3 +36,11 @@ def series(given: Series) -> dict[str, Any]:
         "interval": "1m",
         "input_series": [{"series": name, "values": values} for name, values in given.items()],
     }
+
+
+def values(by_minute: Mapping[int, float], minutes: int) -> str:
+    """In promtool's notation. A series that a scrape no longer has is stale."""
+    return " ".join(
+        f"{by_minute[m]:g}" if m in by_minute else "stale" if m - 1 in by_minute else "_"
+        for m in range(minutes)
+    )

@@ -13,6 +13,7 @@ from gluster_sidecar.model import Brick
 from gluster_sidecar.report.trouble import by_kind
 from gluster_sidecar.world.disk import Usage
 
+from tests.monitoring import promtool
 from tests.sidecar.world import World
 
 START_MINUTES: Final = 3
@@ -105,11 +106,4 @@ class Timeline:
                 self.seen.setdefault(key, {})[self.minute] = value
 
     def series(self) -> dict[str, str]:
-        """Returns the series in promtool's notation. A series that vanishes from a scrape becomes stale."""
-        return {
-            key: " ".join(
-                f"{values[m]:g}" if m in values else "stale" if m - 1 in values else "_"
-                for m in range(self.minute)
-            )
-            for key, values in self.seen.items()
-        }
+        return {key: promtool.values(values, self.minute) for key, values in self.seen.items()}

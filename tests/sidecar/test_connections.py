@@ -42,3 +42,10 @@ def test_what_has_ended_is_forgotten(tables: Path) -> None:
         (plain / name).touch()
     assert connections.plain(plain).keys() == {"10.0.0.7"}
     assert [file.name for file in plain.iterdir()] == ["10.0.0.7:49151"]
+
+
+def test_clients_are_counted_only_for_a_brick_that_listens(tables: Path) -> None:
+    assert connections.brick_clients() == 1
+    for port, clients in (("C000", 0), ("5DC7", None)):
+        (tables / "tcp").write_text(f"{HEAD}\n{row(f'00000000:{port}', '00000000:0000', LISTENS)}\n")
+        assert connections.brick_clients() == clients

@@ -15,6 +15,7 @@ from gluster_sidecar.cli.differences import Row, State, What, aligned, confirmed
 from gluster_sidecar.cli.source import Unavailable
 from gluster_sidecar.cli.view import CopyState, View
 from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import SCRUBBED_ANNOTATION, STATUS_NAME
 from gluster_sidecar.world import inventory
 from gluster_sidecar.world.inventory import Held, Inventory, Place, Question
 
@@ -38,6 +39,10 @@ class Copies(Nodes):
         super().__init__(disks)
         self.blamed = list[tuple[str, ...]]()
         self.before_looking: Callable[[], object] = lambda: None
+        self.merged = dict[str, object]()
+
+    def merge(self, name: str, change: object) -> None:
+        self.merged[name] = change
 
     def execute(self, pod: str, container: str, words: tuple[str, ...], seconds: float) -> str:
         node = pod.split("-")[1]
@@ -263,3 +268,31 @@ def test_the_listing_gets_past_an_entry_that_cannot_be_read(
 def test_copies_that_were_not_compared_are_not_called_alike(copies: Copies) -> None:
     copies.silent = {4}
     assert scrub(copies, "/a/report", keeps=frozenset({3}))[0] == 2
+
+
+def test_only_a_complete_scrub_without_a_difference_is_recorded(copies: Copies) -> None:
+    copies.disks.joinpath("3/brick/other.txt").unlink()
+    assert scrub(copies, heals=True)[0] == 0
+    copies.disks.joinpath("4/brick/other.txt").unlink()
+    assert scrub(copies, "/a")[0] == 0
+    list(Repair(copies, VIEW).run(Question(contents=False), print))  # type: ignore[arg-type]
+    copies.silent = {4}
+    assert scrub(copies)[0] == 2
+    assert copies.merged == {}
+    copies.silent = set()
+    scrub(copies)
+    marks = {SCRUBBED_ANNOTATION: str(int(VIEW.at.timestamp()))}
+    assert copies.merged == {STATUS_NAME: {"metadata": {"annotations": marks}}}
+
+
+def test_a_scrub_that_may_not_record_its_time_says_so(
+    copies: Copies, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(name: str, change: object) -> None:
+        raise Unavailable("forbidden")
+
+    monkeypatch.setattr(copies, "merge", refuse)
+    for node in (3, 4):
+        copies.disks.joinpath(f"{node}/brick/other.txt").unlink()
+    code, lines = scrub(copies)
+    assert (code, lines[-1]) == (0, "The time of this scrub was not recorded for monitoring: forbidden")

@@ -19,7 +19,7 @@ from gluster_sidecar.world.inventory import Question
 
 from .differences import Difference, State, What, alike, majority
 from .on_node import any_pod, ask, gluster, path_on_disk
-from .scrub import Scrub
+from .scrub import Scrub, record_clean
 from .source import Source, Unavailable
 from .split_brain import entries, put_aside, versions
 from .verdict import place
@@ -51,7 +51,7 @@ class Repair:
         """Yields the lines of the report, and passes the progress to `tell`. Raises Unavailable."""
         if self.view.volume is None:
             raise Unavailable("the volume is not known: see `kubectl gluster status`")
-        marked = found = 0
+        marked = found = clean = 0
         for one in self.view.sets:
             scrub = Scrub(self.source, one, question, lambda: self.wait(SETTLE_SECONDS), tell)
             for copy in one.copies:
@@ -76,6 +76,9 @@ class Repair:
                 self.code = 2
                 yield f"Set {one.number} is not compared to the end: {error}"
             yield _summary(scrub, states)
+            clean += not (self.code or states[State.STAYS] or states[State.HEALS])
+        if clean == len(self.view.sets) > 0:
+            yield from record_clean(self.source, question, self.view.at)
         if self.keeps is not None and not found and not self.code:
             raise Unavailable(f"nothing was changed: the copies of {question.path} are alike")
         if marked:

@@ -10,10 +10,12 @@ import json
 from collections.abc import Callable, Collection, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from itertools import islice
 from typing import Final
 
 from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import SCRUBBED_ANNOTATION, STATUS_NAME
 from gluster_sidecar.world.inventory import LIST_SECONDS, PIECE, Held, Part, Place, Question
 
 from .differences import Difference, Row, aligned, confirmed, suspects
@@ -27,6 +29,17 @@ IDLE: Final = ("nice", "--adjustment=19", "ionice", "--class=idle")
 AT_ONCE: Final = 50
 """The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""
 COMPARED: Final = (CopyState.IN_SYNC, CopyState.CATCHING_UP)
+
+
+def record_clean(source: Source, question: Question, began: datetime) -> Iterator[str]:
+    """Records a scrub that found no difference, if it read the whole volume. Yields a line if that fails."""
+    if question != Question(rate=question.rate):
+        return
+    marks = {SCRUBBED_ANNOTATION: str(int(began.timestamp()))}
+    try:
+        source.merge(STATUS_NAME, {"metadata": {"annotations": marks}})
+    except Unavailable as error:
+        yield f"The time of this scrub was not recorded for monitoring: {error}"
 
 
 @dataclass(slots=True)

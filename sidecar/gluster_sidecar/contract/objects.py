@@ -36,6 +36,10 @@ may hold data of the volume, separated by spaces. The leader sets it before crea
 once the disk is proven to hold no needed data. While it is set, the stack's admission policy
 (`gluster_stack/guard.py`) makes the API server refuse every request to delete the object."""
 
+SCRUBBED_ANNOTATION: Final = f"{DOMAIN}/scrubbed"
+"""On the status object, written by `kubectl gluster scrub`: when the last complete scrub began that found no
+difference, in seconds since 1970. The leader exports it as a metric."""
+
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
 """On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
 values of `StatusKey.TOLD`. Absent if too many machines can mount the volume."""

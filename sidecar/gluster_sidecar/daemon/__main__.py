@@ -25,9 +25,11 @@ from gluster_sidecar import access_rules
 from gluster_sidecar.codec import encode
 from gluster_sidecar.errors import SettingsError, SidecarError
 from gluster_sidecar.settings import MACHINES, Identity, Settings
-from gluster_sidecar.world import logs
+from gluster_sidecar.world import latency, logs
 from gluster_sidecar.world.packet_filter import PacketFilter, machines_rules
 from gluster_sidecar.world.run_files import (
+    BRICK_LATENCY_FILE,
+    DISK_LATENCY_FILE,
     PROBLEM_FILE,
     RESTART_FILE,
     RIGHT_BRICKS,
@@ -116,10 +118,16 @@ def main() -> int:
         mend_state(state, own_host, in_vain=in_vain, yields=settings.volume_name if asked == YIELD else "")
 
     running = Running()
-    probe = DiskProbe(disk / PROBE)
+    probe = DiskProbe(disk / PROBE, took=partial(latency.record, Path(DISK_LATENCY_FILE)))
     teller = evidence.Teller(lambda: service.running_bricks(service.parts()))
     progress = healers.Progress(lambda: teller.oldest)
-    watcher = service.Watcher(running.parts, probe, exposed=lambda: gate.wrong, stuck_healers=progress.see)
+    watcher = service.Watcher(
+        running.parts,
+        probe,
+        exposed=lambda: gate.wrong,
+        stuck_healers=progress.see,
+        brick_took=partial(latency.record, Path(BRICK_LATENCY_FILE)),
+    )
     # Each runs in its own thread, so that a hung disk does not block the supervision of glusterd.
     keep_on("what serves", watcher.run, stop, watcher.take_back)
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging

@@ -24,6 +24,8 @@ class DiskProbe:
 
     file: Path
     clock: Callable[[], float] = time.monotonic
+    took: Callable[[float], None] = lambda seconds: None
+    """Receives the duration of each write that succeeded."""
     _since: float | None = None
     _last_error: str = ""
     _error: str = ""
@@ -35,6 +37,7 @@ class DiskProbe:
             before, self._last_error = self._last_error, ""
             try:
                 self.write()
+                self.took(self.clock() - self._since)
             except OSError as error:
                 if error.errno in DISK_ERRORS:  # a full or read-only disk is reported elsewhere
                     self._last_error = f"the disk refuses synced writes: {error.strerror}"

@@ -163,6 +163,8 @@ class Watcher:
     stuck_healers: Callable[[Iterable[Part]], Collection[int]] = lambda _: ()
     """Returns the PIDs of heal daemons that are idle although heals are pending."""
     spent: Callable[[int], float] = processor_seconds
+    brick_took: Callable[[float], None] = lambda seconds: None
+    """Receives the duration of each answer of a brick."""
     turned_at: float = float("-inf")
     _silent_since: dict[str, tuple[float, float]] = field(default_factory=dict)
     """By process: when it fell silent, and its CPU time then."""
@@ -211,6 +213,8 @@ class Watcher:
         if said is Said.ANSWERS:
             self._answered_at[part.process] = self.clock()
             self._started.add(part.process)
+            if part.kind is Kind.BRICK:
+                self.brick_took(self.clock() - asked)
         else:
             self._answered_at.pop(part.process, None)
         if said is not Said.SILENT:

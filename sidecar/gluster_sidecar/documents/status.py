@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from gluster_sidecar.contract import (
     ENCRYPTED,
     ENCRYPTION_ANNOTATION,
+    SCRUBBED_ANNOTATION,
     STATUS_NAME,
     StatusKey,
     parse_nodes,
@@ -16,7 +17,7 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.lists import parse_bricks
 from gluster_sidecar.model import Notes
 
-from .values import Unreadable, stage_of
+from .values import Unreadable, count_of, stage_of
 
 if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.world.kubernetes import Object
@@ -47,6 +48,7 @@ def notes(item: Object | None) -> tuple[Notes, list[str]]:
         options=frozenset(data.get(StatusKey.OPTIONS, "").split()),
         encryption=stage_of(data.get(StatusKey.ENCRYPTION)),
         begins_encrypted=marks.get(ENCRYPTION_ANNOTATION) == ENCRYPTED,
+        scrubbed=count_of(marks.get(SCRUBBED_ANNOTATION, "")),
         watch=data.get(StatusKey.WATCH, ""),
         away=read(StatusKey.AWAY, _times, "times by node"),
         peers=read(StatusKey.PEERS, parse_nodes, "list of node numbers"),

@@ -197,6 +197,8 @@ class Notes:
     """The stage that all nodes and clients must adopt; None if GlusterFS's options decide."""
     begins_encrypted: bool = False
     """Whether the stack asks for encryption ahead of its first plan."""
+    scrubbed: int | None = None
+    """As `contract.SCRUBBED_ANNOTATION`. No rule reads it."""
     watch: str = ""
     """The published id of the leader's uninterrupted series of observations."""
     unproven: frozenset[str] = frozenset()

@@ -1,4 +1,4 @@
-"""Finds the unencrypted connections to this node's GlusterFS.
+"""Who is connected to this node's GlusterFS, and which connections are not encrypted.
 
 The transport creates a marker file for each one that it accepts (`patches/socket-encryption.patch`).
 Connections from before it began to do so are all unencrypted.
@@ -6,7 +6,7 @@ Connections from before it began to do so are all unencrypted.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection
 from ipaddress import IPv6Address, ip_address
 from pathlib import Path
 from typing import Final
@@ -14,6 +14,7 @@ from typing import Final
 from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT
 
 TABLES: Final = (Path("/proc/net/tcp"), Path("/proc/net/tcp6"))
+_BRICK_PORTS: Final = range(BRICK_PORT_FIRST, BRICK_PORT_LAST + 1)
 _ESTABLISHED: Final = "01"
 _LISTENING: Final = "0A"
 
@@ -21,7 +22,7 @@ _LISTENING: Final = "0A"
 def note_all(folder: Path) -> None:
     """Creates a marker file for every current connection."""
     folder.mkdir(parents=True, exist_ok=True)
-    for name in _established(TABLES):
+    for name in _established():
         (folder / name).touch()
 
 
@@ -32,7 +33,7 @@ def plain(folder: Path) -> dict[str, float]:
         noted = list(folder.iterdir())
     except FileNotFoundError:
         return {}
-    alive = frozenset(_established(TABLES)) if noted else frozenset[str]()
+    alive = frozenset(_established()) if noted else frozenset[str]()
     found = dict[str, float]()
     for file in noted:
         if file.name in alive:
@@ -43,15 +44,28 @@ def plain(folder: Path) -> dict[str, float]:
     return found
 
 
-def _established(tables: Iterable[Path]) -> Iterator[str]:
-    """Yields `ADDRESS:PORT` of each client of the local glusterd or bricks. Only listening ports count,
-    because an outgoing connection may use an unused brick port as its source."""
-    lines = [line.split() for file in tables if file.exists() for line in file.read_text().splitlines()[1:]]
-    listening = {_port(here) for _, here, _, state, *_ in lines if state == _LISTENING}
-    ours = listening & {GLUSTERD_PORT, *range(BRICK_PORT_FIRST, BRICK_PORT_LAST + 1)}
-    for _, here, there, state, *_ in lines:
-        if state == _ESTABLISHED and _port(here) in ours:
-            yield f"{_address(there.rpartition(':')[0])}:{_port(there)}"
+def brick_clients() -> int | None:
+    """Counts the connections to this node's brick; None if no brick listens."""
+    found = _accepted(_BRICK_PORTS)
+    return None if found is None else len(found)
+
+
+def _established() -> list[str]:
+    return _accepted({GLUSTERD_PORT, *_BRICK_PORTS}) or []
+
+
+def _accepted(ports: Collection[int]) -> list[str] | None:
+    """Returns `ADDRESS:PORT` of each client of these ports; None if nothing listens on them. Only listening
+    ports count, because an outgoing connection may use an unused brick port as its source."""
+    lines = [line.split() for file in TABLES if file.exists() for line in file.read_text().splitlines()[1:]]
+    ours = {_port(here) for _, here, _, state, *_ in lines if state == _LISTENING}.intersection(ports)
+    if not ours:
+        return None
+    return [
+        f"{_address(there.rpartition(':')[0])}:{_port(there)}"
+        for _, here, there, state, *_ in lines
+        if state == _ESTABLISHED and _port(here) in ours
+    ]
 
 
 def _port(text: str) -> int:

@@ -45,6 +45,10 @@ visible only in its container, and querying glusterd locks the whole pool."""
 SERVICE_FILE: Final = f"{_FOLDER}/service.json"
 """From the daemon: what else it knows of the node's parts, as `model.Service`."""
 
+DISK_LATENCY_FILE: Final = f"{_FOLDER}/disk-latency"
+BRICK_LATENCY_FILE: Final = f"{_FOLDER}/brick-latency"
+"""From the daemon: how long its last probes took (`latency`). The loop does not read them."""
+
 BLAMES_FILE: Final = f"{_FOLDER}/blames"
 """From the daemon: which copies the bricks blame (`evidence.Teller`). Only its container may read the
 marks."""

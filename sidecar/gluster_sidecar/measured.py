@@ -1,0 +1,21 @@
+"""Gauges that are read at each scrape. They change all the time, so the loop must not see them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from .metrics import Samples
+from .world import connections, latency
+from .world.run_files import BRICK_LATENCY_FILE, DISK_LATENCY_FILE
+
+
+def of(node: int, disk: Path = Path(DISK_LATENCY_FILE), brick: Path = Path(BRICK_LATENCY_FILE)) -> Samples:
+    """These need neither Kubernetes nor glusterd. Gauges of a recent cycle override them."""
+    found = {
+        # A sidecar that cannot observe does not lead. Alerts tell it from a dead one by this gauge.
+        "gluster_sidecar_leader": 0,
+        "gluster_brick_clients": connections.brick_clients(),
+        "gluster_disk_probe_seconds": latency.read(disk),
+        "gluster_brick_probe_seconds": latency.read(brick),
+    }
+    return {(name, str(node)): value for name, value in found.items() if value is not None}

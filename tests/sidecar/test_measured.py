@@ -1,0 +1,61 @@
+"""Gauges that are read at each scrape, and the time of the last clean scrub."""
+
+from __future__ import annotations
+
+import threading
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from gluster_sidecar import documents, health, measured
+from gluster_sidecar.contract import SCRUBBED_ANNOTATION
+from gluster_sidecar.daemon.disk_probe import DiskProbe
+from gluster_sidecar.daemon.service import Said
+from gluster_sidecar.world import clock, latency
+
+from tests.sidecar.test_metrics import gauges
+from tests.sidecar.test_planner_failures import formed
+from tests.sidecar.test_service import BRICK, Machine
+
+
+def test_a_sidecar_that_cannot_observe_says_that_it_does_not_lead() -> None:
+    told = health.Health(gauges={("gluster_sidecar_leader", "1"): 1}, measure=lambda: measured.of(1))
+    assert 'gluster_sidecar_leader{gluster_node="1"} 1.0' in told.answer("/metrics")[1]
+    told.observed_at -= health.STALE_SECONDS
+    assert 'gluster_sidecar_leader{gluster_node="1"} 0.0' in told.answer("/metrics")[1]
+
+
+def test_a_probe_that_hangs_has_no_latency(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    disk, brick = tmp_path / "disk", tmp_path / "brick"
+    monkeypatch.setattr(clock, "now", lambda: 100)
+    latency.record(disk, 0.25)
+    assert measured.of(1, disk, brick)["gluster_disk_probe_seconds", "1"] == 0.25
+    assert ("gluster_brick_probe_seconds", "1") not in measured.of(1, disk, brick)
+    monkeypatch.setattr(clock, "now", lambda: 100 + latency.FRESH_SECONDS)
+    assert ("gluster_disk_probe_seconds", "1") not in measured.of(1, disk, brick)
+
+
+@pytest.mark.parametrize(("file", "expected"), [("probe", [2]), ("missing/probe", [])])
+def test_only_a_write_that_succeeds_is_timed(tmp_path: Path, file: str, expected: list[float]) -> None:
+    stop, times, took = threading.Event(), iter((5, 7)), list[float]()
+
+    def now() -> float:
+        stop.set()
+        return next(times)
+
+    DiskProbe(tmp_path / file, now, took.append).run(stop)
+    assert took == expected
+
+
+@pytest.mark.parametrize("said", Said)
+def test_only_the_answer_of_a_brick_is_timed(tmp_path: Path, said: Said) -> None:
+    took = list[float]()
+    replace(Machine(tmp_path, says={BRICK.socket: said}).watcher(), brick_took=took.append).turn()
+    assert took == ([0] if said is Said.ANSWERS else [])
+
+
+@pytest.mark.parametrize(("text", "expected"), [("1700000000", 1700000000), ("today", None), ("", None)])
+def test_the_leader_exports_the_last_clean_scrub(text: str, expected: int | None) -> None:
+    notes, _ = documents.notes({"metadata": {"annotations": {SCRUBBED_ANNOTATION: text}}})
+    said = gauges(replace(formed(1, 2).cluster(1), notes=notes))
+    assert said.get(("gluster_last_clean_scrub_timestamp_seconds",)) == expected
