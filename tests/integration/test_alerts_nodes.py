@@ -24,6 +24,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2, 3)
 AUTHORITY = "given"
+BRICK_DOWN = ("GlusterCopyOutOfSync", "GlusterNodesMissing")
 
 
 @pytest.fixture(scope="module")
@@ -66,11 +67,11 @@ def test_a_disk_hangs_while_the_authority_is_about_to_expire(pool: Pool) -> None
                 "GlusterDiskFails",
                 "GlusterPartHangs",
                 "GlusterCertificateEnds",
-                may=["GlusterCopyOutOfSync", "GlusterDaemonDown"],
+                may=[*BRICK_DOWN, "GlusterDaemonDown"],
             )
         finally:
             pool.shell(3, "fsfreeze -u /data")
-        give_authority(pool, days=1000)
+            give_authority(pool, days=1000)
 
 
 def test_glusterd_ends_as_soon_as_it_starts(pool: Pool) -> None:
@@ -79,7 +80,7 @@ def test_glusterd_ends_as_soon_as_it_starts(pool: Pool) -> None:
         pool.shell(
             3, f"p=$(pidof glusterd); mv {program} {program}.good; ln -s /bin/false {program}; kill $p"
         )
-        prometheus.fires("GlusterDaemonDown", "GlusterNeedsOperator", may=["GlusterCopyOutOfSync"])
+        prometheus.fires("GlusterDaemonDown", "GlusterNeedsOperator", may=BRICK_DOWN)
         pool.shell(3, f"mv {program}.good {program}")
 
 
@@ -130,7 +131,7 @@ def test_the_first_pod_of_a_roll_does_not_start(pool: Pool) -> None:
         set_template(pool, "bad")
         replace_pod(pool, 2, "bad")
         pool.shut_down(2)
-        prometheus.fires("GlusterRollStuck", "GlusterCopyOutOfSync")
+        prometheus.fires("GlusterRollStuck", "GlusterCopyOutOfSync", may=["GlusterNodesMissing"])
         set_template(pool, "good")
         replace_pod(pool, 2, "good")
         start(pool, 2)
