@@ -278,7 +278,8 @@ class Pool:
     def apply(self, *objects: dict[str, Any]) -> None:
         """Applies the objects in order, within milliseconds of each other."""
         whole = {"apiVersion": "v1", "kind": "List", "items": list(objects)}
-        self.kubectl("apply", "-f", "-", text=json.dumps(whole))
+        without_schema = ("--validate=false", "--openapi-patch=false")  # fetching it costs more than the rest
+        self.kubectl("apply", *without_schema, "-f", "-", text=json.dumps(whole))
 
     # -- what a kubelet and the stack would do ---------------------------------------------------------
 
