@@ -11,8 +11,8 @@ from gluster_sidecar.settings import MACHINES
 from gluster_stack.args import GlusterClusterArgs
 
 TWO_COPIES: Final = (
-    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and a"
-    " person has to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
+    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
+    " you have to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
     " nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy shall hold"
     " names and attributes only. A volume keeps its kind, so choose before the first `pulumi up`."
 )

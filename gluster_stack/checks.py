@@ -118,7 +118,7 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
         why = f"needs replication 3, which is {args.replication}: it is the third of three copies"
         yield Problem("arbiter", args.arbiter, why, False)
     if args.create_namespace and "namespace" not in wrong and _EVERYWHERE.fullmatch(args.namespace):
-        why = f"needs a name of its own in namespace, for every cluster has {args.namespace}"
+        why = f"needs a name of its own in namespace, because every cluster has {args.namespace}"
         yield Problem("create_namespace", args.create_namespace, why, False)
     if not wrong & {"kubelet_folder", "namespace"}:
         socket = contract.registration_socket(args.namespace, args.kubelet_folder)
@@ -198,7 +198,7 @@ def each(pattern: str, what: str) -> Check:
 
 def _cluster_name(value: Any) -> str | None:
     if not value[0].isalpha():
-        return "must begin with a letter, for it is the name of a Service"
+        return "must begin with a letter, because it is the name of a Service"
     return "is what a node's own Service is called" if re.fullmatch(r"gluster-[0-9]+", value) else None
 
 

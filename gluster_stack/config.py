@@ -118,7 +118,7 @@ def _line(key: str, value: object, why: str, mend: object) -> str:
         text = str(mend).lower() if isinstance(mend, bool) else str(mend)
         command = f"pulumi config set {short} {shlex.quote(text)}"
     said = "is not set:" if value == "" else f"is {_hidden(key) or shown(value)}:"
-    return f"{key} {said} {why}; mend it with `{command}`"
+    return f"{key} {said} {why}; fix it with `{command}`"
 
 
 def _hidden(key: str) -> str:
@@ -139,5 +139,5 @@ def _unknown(own: pulumi.Config) -> list[str]:
         meant = f", {near[0]} may be meant" if near else ""
         value = _hidden(full) or shown(given[full])
         command = f"pulumi config rm {shlex.quote(name)}"
-        lines.append(f"{full} is {value}: there is no such setting{meant}; mend it with `{command}`")
+        lines.append(f"{full} is {value}: there is no such setting{meant}; fix it with `{command}`")
     return lines

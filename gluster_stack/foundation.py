@@ -29,7 +29,7 @@ KEPT: Final[Mapping[str, str]] = {
     "replication": "a volume keeps the number of its copies",
     "arbiter": "a volume keeps its kind",
     "environment": "the pods would be lost to their controllers",
-    "namespace": "all nodes would be made anew",
+    "namespace": "all nodes would be recreated",
     "create_namespace": "a namespace is deleted with all that is in it",
     "cluster_name": "it is written on every disk",
     "volume_name": "a second, empty volume would be asked for",

@@ -76,7 +76,7 @@ class Lab:
     def _prepare(self, say: Say) -> Record:
         record = Record.read(self.paths.record)
         if record is not None and record.boot != boot_id():
-            say("the machine was started anew since: what the old lab left goes first")
+            say("the machine has restarted since: what the old lab left goes first")
             down.down(self.paths)
             record = None
         elif record is None and (left := down.leftovers(self.paths)):

@@ -20,8 +20,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: 'Replica set {{ $labels.set }} has one copy in sync, for node {{ $labels.gluster_node }}
-        is not: one more loss loses data.'
+      summary: Replica set {{ $labels.set }} has one copy in sync; node {{ $labels.gluster_node }} is
+        not. One more loss loses data.
       runbook: docs/runbooks/GlusterOneCopyLeft.md
   - alert: GlusterCopyOutOfSync
     expr: max by (namespace, set, gluster_node) (max_over_time(gluster_brick_in_sync[5m])) == 0 and on

@@ -62,7 +62,7 @@ ALERTS: Final = (
         "GlusterOneCopyLeft",
         CRITICAL,
         15,
-        "Replica set {set} has one copy in sync, for node {gluster_node} is not: one more loss loses data.",
+        "Replica set {set} has one copy in sync; node {gluster_node} is not. One more loss loses data.",
         f"{_OUT_OF_SYNC} and on (namespace, set) {_COPIES} == 1"
         f" and on (namespace, set) {_leader('gluster_set_copies_wanted', 'set')} > 1",
     ),

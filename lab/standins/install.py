@@ -126,7 +126,7 @@ def _install_language(plugins: Path, bin_directory: Path, python: Path, language
         return "real"
     if language_exec is None:
         raise LabError(
-            f"no {plugin.program} beside {beside.parent / 'pulumi'} or on the PATH: install Pulumi anew"
+            f"no {plugin.program} beside {beside.parent / 'pulumi'} or on the PATH: install Pulumi again"
         )
     runner = target / language_exec.name
     _stand_in(plugin, target, python, f"Path({str(runner)!r})")

@@ -24,7 +24,7 @@ STALE_SECONDS: Final = 300
 class Health:
     """Written by the loop and read by the probe threads. Each attribute is replaced atomically."""
 
-    readiness: Readiness = field(default_factory=lambda: Readiness(False, "no look yet"))
+    readiness: Readiness = field(default_factory=lambda: Readiness(False, "no observation yet"))
     gauges: Samples = field(default_factory=dict)
     tally: Tally = field(default_factory=Tally)
     turned_at: float = field(default_factory=time.monotonic)

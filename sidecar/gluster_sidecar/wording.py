@@ -16,7 +16,7 @@ def words(step: do.Action) -> str:
             return f"invites {_node(host)} into the pool"
         case do.DetachPeer(host, force):
             return f"takes {_node(host)} out of the pool" + (
-                ", by force, for it does not answer" if force else ""
+                ", by force, because it does not answer" if force else ""
             )
         case do.CreateVolume(name, replica, bricks, arbiter):
             kind = "two copies and an arbiter" if arbiter else f"{replica} copies"
@@ -34,7 +34,7 @@ def words(step: do.Action) -> str:
         case do.StartRebalance():
             return "starts a rebalance, which spreads the data over all bricks"
         case do.StopRebalance():
-            return "stops the rebalance, for a lost brick is replaced first"
+            return "stops the rebalance, because a lost brick is replaced first"
         case do.LaunchHeal():
             return "starts heals of the entries that wait"
         case do.StartRemoval(_, bricks):
@@ -61,11 +61,11 @@ def _of_objects(step: do.Action) -> str:
     match step:
         case do.HoldData(node, bricks):
             return (
-                f"protects the controller and claim of node {node} from deletion, for there may be data in"
-                f" {', '.join(sorted(bricks))}"
+                f"protects the controller and claim of node {node} from deletion, because there may be data"
+                f" in {', '.join(sorted(bricks))}"
             )
         case do.ReleaseData(node):
-            return f"lets the controller and claim of node {node} be deleted, for its disk is not needed"
+            return f"lets the controller and claim of node {node} be deleted, because its disk is not needed"
         case do.FreeVolume(node):
             return f"gives the PersistentVolume of node {node} to its new claim"
         case do.LiftFinalizer(node, _, reason):

@@ -42,8 +42,10 @@ def test_a_cluster_in_use_is_moved_to_tls(cluster: Stack) -> None:
     def migrate(_: Crew) -> None:
         cluster.set(encryption="tls")
         cluster.up()
-        stages = lambda: {cluster.data(f"gluster-member-{n}", "encryption") for n in (1, 2)}  # noqa: E731
-        wait_for("plain connections are refused", lambda: stages() == {"required"})
+        wait_for(
+            "plain connections are refused",
+            lambda: all(cluster.data(f"gluster-member-{n}", "encryption") == "required" for n in (1, 2)),
+        )
 
     without_an_error(cluster, "migration", migrate)
 

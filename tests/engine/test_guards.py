@@ -37,7 +37,7 @@ def test_immutable_settings_cannot_be_changed(project: Project) -> None:
         full = key if ":" in key else f"gluster-stack:{key}"
         (line,) = [text for text in refused.text.splitlines() if f"{full} is " in text]
         assert "the cluster was made with" in line
-        assert f"mend it with `pulumi config set {key} " in line
+        assert f"fix it with `pulumi config set {key} " in line
     assert "Traceback" not in refused.text
     for flags in ((), ("--continue-on-error", "--refresh")):
         project.go(*flags).failed("the cluster was made with")
@@ -66,7 +66,7 @@ def test_disks_grow_through_their_claims_and_never_shrink(project: Project) -> N
     project.go().ok()
     project.unchanged()
     project.configure(diskSizeGb=15)
-    way_out = "mend it with `pulumi config set diskSizeGb 20`"
+    way_out = "fix it with `pulumi config set diskSizeGb 20`"
     refused = project.run("preview").failed("disks only grow", way_out)
     assert "Traceback" not in refused.text
     for flags in ((), ("--continue-on-error",), ("--refresh",)):

@@ -67,7 +67,7 @@ MISTAKES: Final = (
     mutant(
         "9",
         "planner",
-        "    know_the_pool,\n    guard.hold_data,\n",
+        "    await_glusterd,\n    guard.hold_data,\n",
         "    guard.hold_data,\n",
         "test_planner.py::test_a_blank_node_does_not_recreate_a_pool_that_others_remember",
     ),
@@ -109,8 +109,8 @@ MISTAKES: Final = (
     mutant(
         "15",
         "planner",
-        "    take_out,\n    revive_bricks,\n    restart_by_leave,\n",
-        "    take_out,\n    restart_by_leave,\n",
+        "    stop_hung_brick,\n    revive_bricks,\n    restart_when_granted,\n",
+        "    stop_hung_brick,\n    restart_when_granted,\n",
         "test_planner_failures.py::test_a_dead_brick_is_brought_back_by_its_own_node_without_force",
     ),
     Mutant(

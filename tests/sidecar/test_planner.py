@@ -363,7 +363,7 @@ def test_a_blank_node_does_not_recreate_a_pool_that_others_remember() -> None:
     alone = replace(cluster, pool=replace(cluster.pool, peers={}, volume=None))
     assert all(isinstance(step, do.Wait) for step in planner.plan(alone, Settings()).steps)
     forgotten = {n: replace(m, joined=False, state=MemberState.WAITING) for n, m in alone.members.items()}
-    assert planner.plan(replace(alone, members=forgotten), Settings()).rule == "know_the_pool"
+    assert planner.plan(replace(alone, members=forgotten), Settings()).rule == "await_glusterd"
 
 
 def test_only_the_holder_of_the_lease_acts_and_only_as_server1() -> None:
@@ -377,7 +377,7 @@ def test_only_the_holder_of_the_lease_acts_and_only_as_server1() -> None:
 
 def test_a_glusterd_that_does_not_answer_is_not_an_empty_pool() -> None:
     cluster = replace(formed(1, 2).cluster(1), pool=None)
-    assert planner.plan(cluster, Settings()).rule == "know_the_pool"
+    assert planner.plan(cluster, Settings()).rule == "await_glusterd"
 
 
 def test_bricks_whose_state_is_unknown_stop_everything_below() -> None:
@@ -386,7 +386,7 @@ def test_bricks_whose_state_is_unknown_stop_everything_below() -> None:
     assert cluster.pool.volume is not None
     unknown = replace(cluster.pool.volume, detailed=False)
     decision = planner.plan(replace(cluster, pool=replace(cluster.pool, volume=unknown)), Settings())
-    assert decision.rule == "see_the_volume"
+    assert decision.rule == "await_volume_state"
 
 
 def test_nobody_is_probed_before_they_would_know_the_caller_by_name() -> None:

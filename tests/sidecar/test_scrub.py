@@ -146,7 +146,7 @@ def test_what_is_being_written_is_no_difference(copies: Copies) -> None:
     code, lines = scrub(copies)
     assert (code, lines[-1]) == (
         0,
-        "Set 2: 5 entries compared: 1 could not be compared, for they were written all the time,"
+        "Set 2: 5 entries compared: 1 could not be compared, because they were written all the time,"
         " the rest is alike.",
     )
 

@@ -274,7 +274,7 @@ def test_a_bad_value_is_refused_in_one_line(key: str, value: str, why: str, mend
     (line,) = complaints(settings(**{key: value}))
     assert line.startswith(f"gluster-stack:{key} is ")
     assert why in line
-    assert line.endswith(f"mend it with `{mend}`")
+    assert line.endswith(f"fix it with `{mend}`")
 
 
 def test_every_key_of_ours_has_a_bad_value_above() -> None:
@@ -368,7 +368,7 @@ def test_any_settings_are_either_right_or_refused_line_by_line(config: dict[str,
     given_keys = settings(**config)
     recording: Recording = run(StackConfig.load, given_keys)
     for line in recording.refusal.splitlines()[1:]:
-        assert re.match(r"gluster-stack:\w+ is .+; mend it with `pulumi config (set|rm) .+`$", line)
+        assert re.match(r"gluster-stack:\w+ is .+; fix it with `pulumi config (set|rm) .+`$", line)
         assert line.isprintable()
 
 

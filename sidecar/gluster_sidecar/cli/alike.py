@@ -154,7 +154,7 @@ def _summary(scrub: Scrub, states: Counter[State]) -> str:
     told = {
         State.STAYS: "{} differ",
         State.HEALS: "{} differ and are being healed by GlusterFS",
-        State.CHANGES: "{} could not be compared, for they were written all the time",
+        State.CHANGES: "{} could not be compared, because they were written all the time",
     }
     parts = [text.format(states[state]) for state, text in told.items() if states[state]]
     if not states[State.STAYS]:

@@ -83,7 +83,7 @@ class Kubectl:
         try:
             found = json.loads(self.text(path, query))
         except ValueError as error:
-            raise Unavailable(f"{path}: no whole answer: {error}") from error
+            raise Unavailable(f"{path}: incomplete answer: {error}") from error
         if not isinstance(found, dict):
             raise Unavailable(f"{path}: the answer is no object")
         return found

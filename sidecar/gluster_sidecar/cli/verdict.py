@@ -103,7 +103,7 @@ def _data(facts: Facts) -> Iterator[str]:
         yield f"Whether files in {numbers(unsure, sets)} can be used is not known."
     if facts.full:
         full = [one for one in sets if one.number in facts.full]
-        yield f"Writes to {numbers(full, sets)} fail, for its disks are full; what is there can be read."
+        yield f"Writes to {numbers(full, sets)} fail, because its disks are full; what is there can be read."
     if facts.split_brain:
         yield f"{count(facts.split_brain, 'entry', 'entries')} cannot be opened before an operator decides."
     rest = "All other" if gone or unsure or facts.full or facts.split_brain else "All"

@@ -149,4 +149,4 @@ def mend_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "") -
         for name in set_aside_unreadable(state, own_host) if in_vain else ():
             log.warning("glusterd cannot start with its %s: it is set aside, and a peer tells it again", name)
     except OSError as error:
-        log.error("glusterd's state could not be mended: %s", error)
+        log.error("glusterd's state could not be repaired: %s", error)

@@ -29,7 +29,7 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
     if mount_type(mountinfo, str(disk)) in (None, "overlay", "tmpfs"):
         raise DiskError(f"{disk} is not the mount of a disk: glusterd does not start on an empty folder")
     if not writable(str(disk), mountinfo):
-        raise DiskError(f"{disk} is read-only: see the machine's log, mend the disk and delete this pod")
+        raise DiskError(f"{disk} is read-only: see the machine's log, repair the disk and delete this pod")
     note = disk / "gluster-node.json"
     if note.exists():
         found = json.loads(note.read_text())

@@ -256,7 +256,7 @@ class Watcher:
         for part in found:
             # Skip the kill if the disk has recovered meanwhile.
             if part.kind is Kind.BRICK and part.process == process and (wrong := self.disk.wrong()):
-                self._end(part, f"serves nobody, for {wrong}")
+                self._end(part, f"serves nobody, because {wrong}")
                 quiet = self.clock() - self._taken_out_at >= QUIET_SECONDS
                 self._pause = TAKE_OUT_SECONDS if quiet else min(2 * self._pause, TAKE_OUT_MOST_SECONDS)
                 self._taken_out_at = self.clock()

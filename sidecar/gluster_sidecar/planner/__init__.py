@@ -9,7 +9,7 @@ observation.
 
 Rule order and gates enforce the laws (design.md, section 5):
 1. `stand_by` is first: only server1 with the Lease gets past it.
-2. `know_the_pool` stops a node whose glusterd is blank while others remember a volume; `create_volume` uses
+2. `await_glusterd` stops a node whose glusterd is blank while others remember a volume; `create_volume` uses
    no disk that has held a brick.
 3. `gates.why_unsafe` and `why_unsafe_to_replace` are checked before every step that could cost a copy.
 4. `None` never satisfies a gate, and a brick that is not in `Notes.whole` is not known to be in sync.
@@ -23,14 +23,29 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.settings import Settings
 
 from . import guard
-from .configuration import give_way
+from .configuration import adopt_peer_config
 from .encryption import encrypt
 from .engine import Decision, Rule, acts, first
 from .growth import create_volume, expand, set_options, start_volume
 from .heal import launch_heal
 from .health import needs_heals, note_health
-from .own import dissolve, join_again, meet_again, restart_by_leave, revive_bricks, take_out
-from .pool import await_starts, grant_starts, invite, keep_members, know_the_pool, see_the_volume, stand_by
+from .own import (
+    dissolve,
+    probe_forgotten_peers,
+    rejoin_pool,
+    restart_when_granted,
+    revive_bricks,
+    stop_hung_brick,
+)
+from .pool import (
+    await_glusterd,
+    await_starts,
+    await_volume_state,
+    grant_starts,
+    invite,
+    keep_members,
+    stand_by,
+)
 from .removal import drain, release, watch_removal
 from .replacement import move_off, replace_away, replace_lost
 from .roll import roll
@@ -50,13 +65,13 @@ def plan_own(cluster: Cluster, settings: Settings) -> Decision:
 
 
 OWN_RULES: Final[tuple[Rule, ...]] = (
-    join_again,
+    rejoin_pool,
     dissolve,
-    meet_again,
-    give_way,
-    take_out,
+    probe_forgotten_peers,
+    adopt_peer_config,
+    stop_hung_brick,
     revive_bricks,
-    restart_by_leave,
+    restart_when_granted,
 )
 
 
@@ -65,10 +80,10 @@ RULES: Final[tuple[Rule, ...]] = (
     guard.tear_down,
     keep_members,
     guard.free_volumes,
-    know_the_pool,
+    await_glusterd,
     guard.hold_data,
     grant_starts,
-    see_the_volume,
+    await_volume_state,
     note_health,
     await_starts,
     watch_removal,

@@ -24,7 +24,7 @@ TIE_AFTER: Final = timedelta(minutes=3)
 `has_older` has given way by then."""
 
 
-def give_way(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def adopt_peer_config(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Restarts glusterd with its volume version lowered by one, so that it adopts its peers' configuration.
 
     This loses nothing: if all nodes did it at once, each would keep its configuration.

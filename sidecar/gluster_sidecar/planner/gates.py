@@ -82,8 +82,8 @@ def unknown_to_memory(cluster: Cluster, others: tuple[Brick, ...]) -> str:
     others = tuple(other for other in others if not is_taken_as_right(cluster, other))
     if unknown := [other.id for other in others if other.id not in cluster.notes.whole]:
         return (
-            f"{the_bricks(unknown, 'copy')} may lack writes, for the leader has yet to see all copies of the"
-            " set in sync"
+            f"{the_bricks(unknown, 'copy')} may lack writes, because the leader has yet to see all copies of"
+            " the set in sync"
         )
     if silent := [b for b in others if not answered(cluster, b)]:
         return (

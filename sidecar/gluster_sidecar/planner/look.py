@@ -42,7 +42,7 @@ def is_ready(pod: Pod | None) -> bool:
 
 
 def pool_of(cluster: Cluster) -> Pool:
-    """Returns the pool, for rules that run after `know_the_pool`."""
+    """Returns the pool, for rules that run after `await_glusterd`."""
     if cluster.pool is None:
         raise ValueError("asked for the pool before it was known")
     return cluster.pool

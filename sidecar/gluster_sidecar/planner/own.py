@@ -33,7 +33,7 @@ JOINED_AFTER: Final = timedelta(minutes=3)
 """How long a node may take to rejoin the pool through its own restarts, `RESTART_AFTER` apart."""
 
 
-def join_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def rejoin_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Rejoins the pool after this node lost its disk: its glusterd is blank but has its UUID back.
 
     The peers reject it until it probes one of them. It then learns the rest at a restart (seen on glusterd
@@ -58,10 +58,10 @@ def join_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             yield RestartGlusterd("it is in the pool again and does not know the volume yet")
 
 
-def meet_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def probe_forgotten_peers(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Probes forgotten peers. A glusterd that learns of a peer while its disk is full forgets the peer and
     then refuses its locks. If the peer is the leader, every pool command fails (seen on 11.1). Only a probe
-    followed by a restart (`restart_by_leave`) fixes that."""
+    followed by a restart (`restart_when_granted`) fixes that."""
     since = cluster.own.unwell_since
     if since is None or cluster.at - since < SETTLED_AFTER or cluster.own.service.disk:
         return
@@ -70,7 +70,7 @@ def meet_again(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             yield ProbePeer(host)
 
 
-def take_out(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def stop_hung_brick(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Kills a brick whose disk accepts no writes, if enough other copies serve to accept them. Otherwise the
     brick keeps its connections, and clients wait for it for half an hour (frame-timeout).
 
@@ -119,7 +119,7 @@ def dissolve(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             yield DetachPeer(host, force=not is_well(peer))
 
 
-def restart_by_leave(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def restart_when_granted(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Restarts glusterd to finish admitting a half-joined peer, or to replace a dead or stuck heal daemon.
     Nothing else replaces the heal daemon.
 

@@ -41,7 +41,7 @@ def await_starts(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"glusterd on node {starting[0]} is restarting: the volume is changed when it answers")
 
 
-def know_the_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def await_glusterd(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if cluster.own.ending:
         yield Wait(f"glusterd on node {cluster.me} is restarting")
     elif cluster.pool is None:
@@ -81,7 +81,7 @@ def keep_members(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             yield HoldMember(node)
 
 
-def see_the_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+def await_volume_state(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Waits until the state of bricks and tasks is known, so that later rules can rely on it."""
     volume = volume_of(cluster)
     if volume and volume.started and not volume.detailed:

@@ -207,7 +207,7 @@ def _no_room(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
         return
     for brick in volume.bricks:
         if is_overdue(cluster, brick) and (why := lacks_room(cluster, volume, brick)):
-            yield f"node {brick.node} stays away and is not replaced, for {why}"
+            yield f"node {brick.node} stays away and is not replaced, because {why}"
 
 
 def _guard_troubles(cluster: Cluster, volume: Volume | None) -> Iterator[str]:

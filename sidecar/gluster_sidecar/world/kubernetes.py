@@ -135,7 +135,7 @@ class Api:
         try:
             decoded: Object = json.loads(answer.read())
         except (urllib3.exceptions.HTTPError, OSError, ValueError) as error:
-            raise ApiError(f"{method} {path}: no whole answer: {error}") from error
+            raise ApiError(f"{method} {path}: incomplete answer: {error}") from error
         return decoded
 
     def get(self, path: str, query: Mapping[str, str] | None = None) -> Object:
