@@ -126,6 +126,24 @@ def test_the_sidecars_token_runs_no_program_and_takes_no_disk(cluster: Stack) ->
     _patch_as_sidecar(cluster, "rc/gluster-1", {"metadata": {"annotations": {"allowed": "yes"}}})
 
 
+def test_a_sidecar_frees_a_released_volume_for_the_same_claim_only(cluster: Stack) -> None:
+    spec = {
+        "capacity": {"storage": "1Gi"},
+        "accessModes": ["ReadWriteOnce"],
+        "hostPath": {"path": "/nowhere"},
+        "claimRef": {"namespace": NAMESPACE, "name": "gone", "uid": "0"},
+    }
+    volume = {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left"}, "spec": spec}
+    cluster.lab.kubectl("create", "-f", "-", stdin=json.dumps(volume))
+    try:
+        wait_for("it is released", lambda: "Released" in cluster.kubectl("get", "pv/left"))
+        _patch_as_sidecar(cluster, "pv/left", {"spec": {"claimRef": {"uid": None}}})
+        with pytest.raises(LabError, match=reach.RELEASED):
+            _patch_as_sidecar(cluster, "pv/left", {"spec": {"claimRef": {"uid": None, "name": "mine"}}})
+    finally:
+        cluster.kubectl("delete", "pv/left")
+
+
 def _patch_as_sidecar(stack: Stack, name: str, change: object) -> None:
     """`kubectl patch` reads the object first, which the sidecars may not. The group adds that right;
     admission policies apply to it all the same."""

@@ -507,8 +507,8 @@ LAWS: Final = (
     mutant(
         "law 3: a change while a glusterd is started anew",
         "planner",
-        "    await_starts,\n",
-        "",
+        "    note_health,\n    await_starts,\n",
+        "    note_health,\n",
         "test_starts.py::test_the_leader_waits_while_a_glusterd_has_permission_to_restart",
     ),
     mutant(
@@ -606,7 +606,7 @@ LAWS: Final = (
     mutant(
         "law 3: an empty brick that looks whole, over thousands of histories",
         "planner",
-        "    yield NoteUnproven(unproven | {new})  # and the old one: it may yet not be replaced\n",
+        "    yield NoteUnproven(unproven | {new})",
         "",
         "../simulation/test_histories.py::test_no_acknowledged_write_is_lost_and_the_plan_comes_to_hold",
     ),

@@ -260,10 +260,11 @@ def test_the_sample_app_comes_last_and_is_an_ordinary_deployment(odd: Recording)
     assert only["name"] == "app"
     assert "env" not in only
     assert "privileged" not in only["securityContext"]
-    assert only["volumeMounts"] == [
+    assert only["securityContext"]["readOnlyRootFilesystem"]
+    assert only["volumeMounts"][:1] == [
         {"name": "files", "mountPath": "/mnt/glusterfs", "mountPropagation": "HostToContainer"}
     ]
-    (volume,) = template["spec"]["volumes"]
+    volume, _ = template["spec"]["volumes"]
     assert volume["persistentVolumeClaim"] == {"claimName": "files"}
     for probe in ("readinessProbe", "livenessProbe"):
         assert only[probe]["exec"]["command"][-1] == "--check"
