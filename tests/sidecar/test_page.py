@@ -18,7 +18,7 @@ from gluster_sidecar.cli.export import document
 from gluster_sidecar.cli.objects import Objects
 from gluster_sidecar.cli.screen import WORDS, copy_words
 from gluster_sidecar.cli.status import happened, status
-from gluster_sidecar.cli.view import Forecast, Happened
+from gluster_sidecar.cli.view import Forecast, Happened, Progress
 from gluster_sidecar.cli.who import User
 from gluster_sidecar.page.board import Board
 from gluster_sidecar.page.document import Shown
@@ -82,6 +82,13 @@ def test_it_says_when_the_volume_is_full() -> None:
     assert view.volume
     full = replace(view.volume, full=Forecast(8 * 3600, 3))
     assert "It is full in about 8 hours" in read(pages.of_view(replace(view, volume=full))).text
+
+
+def test_it_shows_how_far_data_has_moved() -> None:
+    view = states.view(states.shrink)
+    assert view.volume
+    moving = replace(view.volume, progress=Progress(percent=40, bytes_left=1 << 30, seconds_left=None))
+    assert "40 % done" in read(pages.of_view(replace(view, volume=moving))).text
 
 
 def test_names_cannot_become_markup() -> None:

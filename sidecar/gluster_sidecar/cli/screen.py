@@ -62,7 +62,8 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
     if view.volume:
         lines += ["", *_wrap(_volume(view.volume, len(view.sets)), width, "  ")]
         lines += _wrap(forecast_words(view.volume.full), width, "  ") if view.volume.full else []
-        lines += _wrap(_progress(view.volume.progress), width, "  ") if view.volume.tasks else []
+        if view.volume.tasks:
+            lines += _wrap(f"Moving data: {progress_words(view.volume.progress)}", width, "  ")
     lines += _wrap(f"Clients: {client_words(view.clients)}", width, "  ") if view.clients else []
     if view.leader:
         where = f"node {view.leader.node}" if view.leader.node else f"pod {view.leader.pod}"
@@ -108,11 +109,11 @@ def _volume(volume: Volume, sets: int) -> str:
     return ", ".join(said)
 
 
-def _progress(progress: Progress | None) -> str:
+def progress_words(progress: Progress | None) -> str:
     if progress is None:
-        return "Moving data: the progress is not known"
+        return "the progress is not known"
     time = "no estimate yet" if progress.seconds_left is None else about(progress.seconds_left)
-    return f"Moving data: {progress.percent} % done, {size(progress.bytes_left)} to go, {time}"
+    return f"{progress.percent} % done, {size(progress.bytes_left)} to go, {time}"
 
 
 def forecast_words(full: Forecast) -> str:

@@ -8,7 +8,7 @@ from datetime import tzinfo
 from typing import Final
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.cli.screen import WORDS, forecast_words, room_words, unplanned
+from gluster_sidecar.cli.screen import WORDS, forecast_words, progress_words, room_words, unplanned
 from gluster_sidecar.cli.view import CopyState, Happened, Level, Room, View
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.world.disk import is_full
@@ -109,6 +109,8 @@ def _facts(view: View) -> Iterator[Element]:
             "Inodes", *_room(volume.inodes, f"{volume.inodes.percent} % used" if volume.inodes else "")
         )
         yield _fact("Entries to heal", "not known" if now.pending is None else str(now.pending))
+        if volume.tasks:
+            yield _fact("Moving data", progress_words(volume.progress))
     if leader := view.leader:
         where = f"node {leader.node}" if leader.node else f"pod {leader.pod}"
         follows = tag("small", f"If it fails, node {leader.next} leads.") if leader.next else None
