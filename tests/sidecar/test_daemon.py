@@ -138,6 +138,8 @@ def glusterd_that(does: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
     (folder / "glusterd").chmod(0o755)
     monkeypatch.setenv("PATH", str(folder), prepend=":")
     monkeypatch.setattr(glusterd, "RESTART_SECONDS", 0)
+    # Outside of a container, `supervise` would kill the heal daemons of every lab on this machine.
+    monkeypatch.setattr("gluster_sidecar.daemon.healers.unknown", list)
 
 
 def supervised(
