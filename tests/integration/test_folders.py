@@ -6,6 +6,7 @@ posix-renamed-folders.patch.
 
 from __future__ import annotations
 
+import re
 import subprocess
 from collections.abc import Iterator
 
@@ -75,9 +76,8 @@ def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: 
     files = " ".join(str(number) for number in range(20))
     pool.shell(CLIENT, f"mkdir -p /m/{first}/old && cd /m/{first}/old && touch {files}")
     volume = pool.gluster(1, "system::", "getspec", "data")
-    one_set = volume[
-        : volume.index("end-volume", volume.index("volume data-replicate-1")) + len("end-volume\n")
-    ]
+    # Without the other set: the client would take that one's connections for its own, and start too early.
+    one_set = "".join(re.findall(r"(?ms)^volume data-(?:client-[23]|replicate-1)$.*?^end-volume\n", volume))
     (pool.files(CLIENT) / "etc/one-set.vol").write_text(one_set)
     # Use fresh mount points: when an unmounted client exits, it unmounts whatever is there by then.
     one, whole = f"/one-{first}", f"/whole-{first}"
