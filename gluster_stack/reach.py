@@ -10,9 +10,8 @@ from __future__ import annotations
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, NODE_LABEL, controller_name
+from gluster_sidecar.contract import CLUSTER_LABEL, NODE_LABEL, controller_name, pod_label_name
 from pulumi_kubernetes.admissionregistration import v1 as admission
-from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import access, layout
 from gluster_stack.args import GlusterClusterArgs
@@ -23,7 +22,7 @@ OWN: Final = "the sidecars change only objects of their own storage cluster"
 NODES: Final = "the sidecars delete only the pods of nodes"
 GUARDS: Final = "the sidecars change only the annotations of controllers and claims"
 RELEASED: Final = "the sidecars only free a released volume for the same claim"
-IMPOSTOR: Final = f"only a node's controller may give a pod the label {NODE_LABEL}"
+IMPOSTOR: Final = "only a node's controller may give a pod the labels of that node"
 CONTROLLERS: Final = [
     "system:serviceaccount:kube-system:replication-controller",
     "system:kube-controller-manager",
@@ -88,22 +87,23 @@ def _of_node_pods(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPoli
     """Sidecars and clients find a node by the labels of its pod. Another pod with the same labels would
     receive the node's traffic."""
     label = f"metadata.?labels[?'{NODE_LABEL}']"
+    name = "metadata.?labels[?'name']"  # controllers and Services select by this one
+    names = f"^{pod_label_name(0).removesuffix('0')}[0-9]+$"
+    labelled = f"object.{label}.hasValue() || object.{name}.orValue('').matches('{names}')"
     prefix = controller_name(0).removesuffix("0")
     by_its_controller = (
         f"request.userInfo.username in {CONTROLLERS}"
         f" && object.metadata.?generateName.orValue('') == '{prefix}' + object.{label}.orValue('') + '-'"
     )
-    allowed = f"request.operation == 'CREATE' ? {by_its_controller} : {_unchanged(label)}"
+    allowed = f"request.operation == 'CREATE' ? {by_its_controller} : {_unchanged(label, name)}"
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
         match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule(["pods"], ["CREATE", "UPDATE"])],
+            resource_rules=[rule(["pods", "pods/status"], ["CREATE", "UPDATE"])],
             match_policy="Equivalent",
             namespace_selector=only_in(args.namespace),
-            object_selector=meta.LabelSelectorArgs(
-                match_expressions=[meta.LabelSelectorRequirementArgs(key=NODE_LABEL, operator="Exists")]
-            ),
         ),
+        match_conditions=[admission.MatchConditionArgs(name="labelled-as-a-node", expression=labelled)],
         # Some small distributions run their controllers as an administrator.
         validations=[
             _require(["pods"], f"'system:masters' in request.userInfo.groups || ({allowed})", IMPOSTOR)

@@ -161,6 +161,7 @@ def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
         cluster.kubectl("--as=editor", *run)
         for attempt in (
             ("--as=editor", *run, copied),
+            ("--as=editor", *run, "--labels=role=gluster,environment=test,name=gluster-node-1"),
             ("--as=editor", "label", "pod", cluster.app_pod(), f"{NODE_LABEL}=1", "--dry-run=server"),
             (f"--as={reach.CONTROLLERS[0]}", *run, copied),
         ):
