@@ -74,7 +74,7 @@ def main() -> int:
         renew_volume_files(state)
         durable, own_host = Durable(disk, life()), settings.host(identity.node)
         if unclean := durable.unclean():
-            latest = remove_half_made(disk, unclean.since)
+            latest = durable.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
             unclean = replace(unclean, latest=latest if has_contents else 0)
@@ -97,6 +97,7 @@ def main() -> int:
     # Start before glusterd, because copies that lost power together wait for each other's marks.
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     said = await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
+    marker.brick_may_run = True
     if unclean and (right := str(said.get(RIGHT_BRICKS) or "").split()):
         known = clients(state, settings.volume_name)
         withdraw_marks(disk, unclean.since, [name for brick, name in known.items() if brick not in right])

@@ -17,6 +17,7 @@ import struct
 import sys
 import uuid
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -83,10 +84,13 @@ def _list(brick: str, path: str, folder: str) -> None:
     index = Path(brick, folder)
     index.mkdir(parents=True, exist_ok=True)
     listed = index / str(uuid.UUID(bytes=os.getxattr(f"{brick}{path}", GFID, follow_symlinks=False)))
-    if not listed.exists():  # index entries are hard links to one file, as the brick creates them
-        base = min(index.glob(f"{index.name}-*"), default=index / f"{index.name}-{uuid.uuid4()}")
+    # Entries are hard links, as the brick makes them. They share 256 files, because ext4 allows 65,000 links
+    # to one. The brick deletes such a file whenever it has no links.
+    base = index / f"{index.name}-{uuid.UUID(listed.name[:2].ljust(32, 'f'))}"
+    while not os.path.lexists(listed):
         base.touch()
-        listed.hardlink_to(base)
+        with suppress(FileNotFoundError, FileExistsError):
+            listed.hardlink_to(base)
 
 
 def _counters(entry: str, mark: str) -> Counters:

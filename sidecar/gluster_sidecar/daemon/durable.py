@@ -58,6 +58,19 @@ class Durable:
             log.warning("%s cannot be read, so all of the disk may lack changes: %s", NOTE, error)
             return Unclean(self.life, 0)
 
+    def latest_before_cut(self, found: int) -> int:
+        """Returns `Unclean.latest` as the first start after the cut has `found` it.
+
+        Marks change ctimes. After a restart of the daemon, they would make this copy look like the newest.
+        """
+        try:
+            record = {"latest": found, **json.loads((self.disk / NOTE).read_text())}
+            found = int(record["latest"])
+            self._write(record)
+        except (OSError, ValueError, TypeError) as error:
+            log.warning("the time of the latest change is not saved in %s: %s", NOTE, error)
+        return found
+
     def run(self, stop: threading.Event) -> None:
         """Syncs periodically. Start it with glusterd: until then the previous record must stay."""
         self._syncs = True
@@ -73,12 +86,7 @@ class Durable:
         SidecarError or OSError."""
         until = time.time()  # noqa: TID251
         sync(self.disk)
-        draft = (self.disk / NOTE).with_suffix(".new")
-        with draft.open("w") as file:
-            json.dump({"life": self.life, "until": until, "clean": clean}, file)
-            file.flush()
-            os.fsync(file.fileno())  # or a power cut may replace the last record with an empty file
-        draft.rename(self.disk / NOTE)
+        self._write({"life": self.life, "until": until, "clean": clean})
         if clean:
             sync(self.disk)
 
@@ -89,3 +97,11 @@ class Durable:
                 self.note(clean=True)
             except (SidecarError, OSError) as error:
                 log.warning("the stop counts as a power cut: %s", error)
+
+    def _write(self, record: object) -> None:
+        draft = (self.disk / NOTE).with_suffix(".new")
+        with draft.open("w") as file:
+            json.dump(record, file)
+            file.flush()
+            os.fsync(file.fileno())  # or a power cut may replace the last record with an empty file
+        draft.rename(self.disk / NOTE)

@@ -5,6 +5,7 @@ GlusterFS heals only marked entries, and a power cut leaves no marks: a copy wou
 
 from __future__ import annotations
 
+import errno
 import glob
 import json
 import logging
@@ -12,7 +13,7 @@ import os
 import stat
 import threading
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import chain
 from pathlib import Path
@@ -60,6 +61,8 @@ class Marker:
     mark_file: Path = Path(MARK_FILE)
     marked_file: Path = Path(MARKED_FILE)
     state: Path = STATE
+    brick_may_run: bool = False
+    """Set before glusterd starts, which does not wait for the marks for ever."""
     _done: dict[str, Marked] = field(default_factory=dict)
 
     def run(self, stop: threading.Event) -> None:
@@ -103,8 +106,11 @@ class Marker:
         for path, operations in chain(changed_since(brick, since), by_handle):
             if arbiter and operations == FILE:
                 operations = ATTRIBUTES  # blaming all copies with contents would make the file unreadable
-            with suppress(FileNotFoundError):  # deleted meanwhile; its folder records that
+            with _unless_unreachable(path):
                 _mark_entry(marking.standing, brick, path, operations, own, others)
+                # GlusterFS would merge a dirty folder instead of following this copy.
+                if marking.standing is Standing.CHOSEN and operations == FOLDER and not self.brick_may_run:
+                    clear_dirty(brick, path)
                 count += 1
         return count
 
@@ -113,12 +119,8 @@ def _mark_entry(
     standing: Standing, brick: str, path: str, operations: Counters, own: Sequence[str], others: Sequence[str]
 ) -> None:
     match standing:
-        case Standing.SURVIVOR:
+        case Standing.SURVIVOR | Standing.CHOSEN:
             blame(brick, path, operations, others)
-        case Standing.CHOSEN:
-            blame(brick, path, operations, others)
-            if operations == FOLDER:  # GlusterFS would merge a dirty folder instead of following this copy
-                clear_dirty(brick, path)
         case Standing.BEHIND:
             # The other copy cannot mark what it has lost (patches/afr-self-blame.patch). GlusterFS ignores
             # the blame of a copy that blames itself, so an entry with a write that the other missed is left
@@ -151,7 +153,7 @@ def changed_by_handle(brick: str, since: float) -> Iterator[tuple[str, Counters]
     """Like `changed_since`, but finds the entries by their GFID handles. A walk by name misses what clients
     rename meanwhile, and a handle stays in its place."""
     for handle in glob.iglob(f"{glob.escape(brick)}{OWN}/??/??/*"):
-        with suppress(FileNotFoundError, NotADirectoryError):
+        with _unless_unreachable(handle):
             place = os.path.realpath(handle) if leads_to_a_directory(handle) else handle
             seen = os.lstat(place)
             is_ours = place.startswith(f"{brick}/") and (place != handle or seen.st_nlink > 1)
@@ -160,11 +162,23 @@ def changed_by_handle(brick: str, since: float) -> Iterator[tuple[str, Counters]
 
 
 def _entries(folder: str) -> Iterator[tuple[str, os.stat_result]]:
-    """Skips what is deleted meanwhile: its parent records that."""
-    with suppress(FileNotFoundError), os.scandir(folder) as entries:
+    with _unless_unreachable(folder), os.scandir(folder) as entries:
         for entry in entries:
-            with suppress(FileNotFoundError):
+            with _unless_unreachable(entry.path):
                 yield entry.name, entry.stat(follow_symlinks=False)
+
+
+@contextmanager
+def _unless_unreachable(path: str) -> Iterator[None]:
+    """Skips an entry that a client is just creating or has deleted: its folder records that. Also skips one
+    that no retry would reach, so that it does not keep all others unmarked."""
+    try:
+        yield
+    except OSError as error:
+        if error.errno in (errno.ENAMETOOLONG, errno.ELOOP, errno.EPERM):
+            log.error("%.200r is not compared after the power cut: %s", path, error.strerror)
+        elif error.errno not in (errno.ENOENT, errno.ENOTDIR, errno.ENODATA):
+            raise
 
 
 def changed_at(seen: os.stat_result) -> float:
