@@ -109,6 +109,8 @@ def test_a_heal_daemon_that_glusterd_has_forgotten_is_ended(pool: Pool, unharmed
     all_well(pool)
     old = pool.shell(NODE, f"cat {HEALER}; rm {HEALER}").strip()
     lives = f"p=$(cat {HEALER} 2>/dev/null) && test $p != {old} && kill -0 $p && echo lives || true"
+    # A glusterd that has just started may name the old one again, or a new one that lives for a moment only.
+    ended = f"grep -qx {old} {HEALER} && rm {HEALER}; kill -0 {old} || echo ended"
+    wait_for("the old one has ended", lambda: pool.shell(NODE, ended) == "ended\n")
     wait_for("glusterd knows another one", lambda: pool.shell(NODE, lives) == "lives\n")
-    assert pool.shell(NODE, f"kill -0 {old} 2>/dev/null || echo ended") == "ended\n"
     all_well(pool)
