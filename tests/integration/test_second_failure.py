@@ -10,6 +10,7 @@ import os
 from collections.abc import Iterator
 
 import pytest
+from gluster_sidecar.daemon.evidence import Scan, scan
 
 from tests.integration.pool import Pool, running, wait_for
 from tests.integration.seen import all_well, await_copies, come_back, starts
@@ -59,7 +60,8 @@ def test_all_copies_end_identical_and_in_sync(pool: Pool, third: str) -> None:
             writes.end()
         # The leader's notes may be from before the cut: a lock that it left in glusterd lasts three minutes.
         wait_for(
-            "no copy has marks", lambda: all(pool.data(f"gluster-member-{n}")["heals"] == "0" for n in COPIES)
+            "no copy has marks",
+            lambda: all(scan(str(pool.files(n) / "data/brick")) == Scan() for n in COPIES),
         )
         all_well(pool)
         assert {pool.shell(node, f"cat /data/brick/{synced}") for node in COPIES} == {"kept\n"}
