@@ -122,6 +122,17 @@ def test_nobody_may_start_before_the_copy_that_runs_is_marked_too() -> None:
     assert marked(replace(cluster, own=replace(cluster.own, marked={**half, "life2": Marked.RIGHT}))) == half
 
 
+@pytest.mark.parametrize("whole", [(), (1,), (1, 2, 3)])
+def test_a_copy_that_the_disks_blame_is_no_survivor(whole: tuple[int, ...]) -> None:
+    """Seen on 11.1: it was away too briefly for any report, and its heal deleted a synced file."""
+    cluster = three(1, 2, 3, whole=whole)
+    members = {
+        node: replace(one, unclean=one.unclean and replace(one.unclean, blames=frozenset({brick(1)})))
+        for node, one in cluster.members.items()
+    }
+    assert orders(replace(cluster, members=members)) == {2: Standing.BEHIND}
+
+
 def test_no_second_copy_is_chosen_when_the_first_has_started() -> None:
     """Seen on 11.1: the two that still waited were a majority again."""
     cluster = three(1, 1, 3, whole=())

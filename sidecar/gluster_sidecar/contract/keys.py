@@ -54,7 +54,8 @@ class MemberKey(StrEnum):
     UNCLEAN = "unclean"
     """`LIFE SINCE LATEST`, set after the node's machine lost power. LIFE identifies this start. The brick may
     lack changes made after SINCE (seconds since the epoch). LATEST is the time of its latest change
-    (milliseconds). Empty once the good copies have marked what the brick lacks."""
+    (milliseconds). Empty once the good copies have marked what the brick lacks.
+    The bricks that its disk blames follow the three words."""
     MARKED = "marked"
     """The power cuts of other nodes for which this node's brick needs no further marking. Each line has the
     other node's `LIFE` and one of `Marked`."""

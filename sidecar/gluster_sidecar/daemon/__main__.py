@@ -47,7 +47,7 @@ from .durable import Durable, life
 from .glusterd import Running, configuration, end_bricks, supervise
 from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
-from .left_by_cut import remove_half_made, withdraw_marks
+from .left_by_cut import blamed_bricks, remove_half_made, withdraw_marks
 from .marking import Marker
 from .own_disk import check_disk, place_state
 from .stranded import Stranded
@@ -77,7 +77,8 @@ def main() -> int:
             latest = durable.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
-            unclean = replace(unclean, latest=latest if has_contents else 0)
+            blames = blamed_bricks(clients(state, settings.volume_name), own_host)
+            unclean = replace(unclean, latest=latest if has_contents else 0, blames=blames)
     except SettingsError as error:
         for problem in error.problems:
             print(f"gluster daemon: {problem}", file=sys.stderr)

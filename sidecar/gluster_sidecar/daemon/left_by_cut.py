@@ -13,13 +13,13 @@ import contextlib
 import logging
 import os
 import stat
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
 from gluster_sidecar.world.disk import bricks_at
 from gluster_sidecar.world.entries import MARK, gfid_at, handle_of, leads_to_a_directory
 
-from .evidence import DIRTY_INDEX, INDEX
+from .evidence import DIRTY_INDEX, INDEX, scan
 from .marking import changed_at, changed_since
 
 log = logging.getLogger(__name__)
@@ -61,6 +61,14 @@ def _remove(place: str) -> bool:
     else:
         os.unlink(place)
     return True
+
+
+def blamed_bricks(clients: Mapping[str, str], own_host: str) -> frozenset[str]:
+    """Returns the bricks that this node's brick blames. `clients`: as `glusterd_files.clients`."""
+    own = {brick for brick in clients if brick.startswith(f"{own_host}:")}
+    scans = (scan(brick.partition(":")[2]) for brick in own)
+    names = {name for scanned in scans if scanned for name in scanned.blamed}
+    return frozenset(brick for brick, name in clients.items() if name in names) - own
 
 
 def withdraw_marks(disk: Path, since: float, spared: Collection[str]) -> None:

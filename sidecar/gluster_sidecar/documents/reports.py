@@ -122,13 +122,15 @@ def format_unclean(unclean: Unclean | None) -> str:
     >>> format_unclean(Unclean("a1b2c3d4", 1800000000, 1800000009123))
     'a1b2c3d4 1800000000 1800000009123'
     """
-    return f"{unclean.life} {unclean.since} {unclean.latest}" if unclean else ""
+    if unclean is None:
+        return ""
+    return " ".join([unclean.life, str(unclean.since), str(unclean.latest), *sorted(unclean.blames)])
 
 
 def _unclean(text: str) -> Unclean | None:
-    life, *times = text.split() or [""]
-    since, latest, *_ = *(count_of(time) or 0 for time in times), 0, 0
-    return Unclean(life, since, latest) if life else None
+    life, *words = text.split() or [""]
+    since, latest, *_ = *(count_of(time) or 0 for time in words[:2]), 0, 0
+    return Unclean(life, since, latest, frozenset(words[2:])) if life else None
 
 
 def _state(text: str | None) -> MemberState:

@@ -47,6 +47,8 @@ class Unclean:
     """The disk may lack changes made after this time, in seconds since the epoch."""
     latest: int = 0
     """The time of the latest change on the brick, in milliseconds since the epoch."""
+    blames: frozenset[str] = frozenset()
+    """The other bricks that the marks on its disk blamed at this start."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,8 +20,9 @@ def right_copies(cluster: Cluster, me: Member, others: list[Member]) -> list[Mem
     if me.unclean and (told := [o for o in others if o.marked.get(me.unclean.life) is Marked.RIGHT]):
         return told
     noted = [member for member in (me, *others) if member.brick in cluster.notes.whole]
-    kept = [member for member in noted if member.unclean is None and member.caught_up]
-    return kept or _by_notes(cluster, noted, others) or _by_reports(cluster, in_set(cluster, [me, *others]))
+    its_set = in_set(cluster, [me, *others])
+    kept = [member for member in noted if _survived(member, its_set)]
+    return kept or _by_notes(cluster, noted, others) or _by_reports(cluster, its_set)
 
 
 def in_set(cluster: Cluster, copies: list[Member]) -> list[Member]:
@@ -49,6 +50,14 @@ def latest(copy: Member) -> int:
     return copy.unclean.latest if copy.unclean else 0
 
 
+def _survived(copy: Member, copies: list[Member]) -> bool:
+    """Whether it kept its power and is in sync. Reports miss the last seconds before a cut, so the disks
+    count too. With two copies they do not: the cut may have brought old marks back, and no third copy
+    decides."""
+    is_blamed = len(copies) > 2 and any(one.unclean and copy.brick in one.unclean.blames for one in copies)
+    return copy.unclean is None and bool(copy.caught_up) and not is_blamed
+
+
 def _by_notes(cluster: Cluster, noted: list[Member], others: list[Member]) -> list[Member]:
     # Ignore a copy that was behind, or no copy would be right while a disk is lost. But the notes may be
     # stale, and such a copy may be in sync by now.
@@ -63,7 +72,7 @@ def _by_reports(cluster: Cluster, copies: list[Member]) -> list[Member]:
     if not is_majority_cut(copies):
         return []
     clear = [copy for copy in copies if _was_in_sync(cluster, copy, copies)]
-    if kept := [m for m in clear if m.unclean is None and m.caught_up and is_ready(cluster.pod(m.node))]:
+    if kept := [m for m in clear if _survived(m, copies) and is_ready(cluster.pod(m.node))]:
         return kept
     # Half of the copies can have acknowledged a later write that no report names yet.
     return [
