@@ -1,13 +1,15 @@
 """A file that moves to another replica set keeps its names, its mode and its contents.
 
-The first four tests fail without sidecar/patches/rebalance-*.patch. One client moves a single file on
+The tests cover sidecar/patches/rebalance-*.patch. One client moves a single file on
 request, with the code that a rebalance uses; `test_crowd.py` runs whole rebalances.
 """
 
 from __future__ import annotations
 
 import os
+import signal
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -15,9 +17,10 @@ from pathlib import Path
 from uuid import UUID
 
 import pytest
+from gluster_sidecar.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
-from tests.integration.pool import Pool
+from tests.integration.pool import PATIENCE, Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
@@ -26,6 +29,7 @@ NODES, MOVER, CLIENT = (1, 2), 3, 4
 SIZE = 200 << 20
 """Large enough to stop the mover in the middle of its copy."""
 MIGRATE = "setfattr -n trusted.distribute.migrate-data -v force"
+LINKTO = "trusted.glusterfs.dht.linkto"
 
 
 @pytest.fixture(scope="module")
@@ -128,6 +132,15 @@ def test_a_deleted_name_does_not_come_back(folder: Folder) -> None:
     assert data_files(folder) == {f"a/{folder.file}": b"data\n"}
 
 
+def test_the_data_of_an_earlier_attempt_does_not_fill_holes(folder: Folder) -> None:
+    """Fails without rebalance-power-cuts.patch. A mover that dies leaves its data in the link file."""
+    folder.run(CLIENT, f"truncate -s 1M {folder.file} && sync {folder.file}")
+    for place in folder.on("a"):
+        (place / folder.file).write_bytes(b"x" * (1 << 20))
+    folder.run(MOVER, f"{MIGRATE} {folder.file}")
+    assert data_files(folder) == {f"a/{folder.file}": bytes(5)}
+
+
 def test_a_rename_replaces_its_target_without_a_link_file(folder: Folder) -> None:
     """After a change of the layout, a name has no link file until a new client looks for it."""
     folder.run(CLIENT, f"echo old > {folder.other}")
@@ -147,3 +160,31 @@ def test_the_search_for_link_files_needs_no_permission(pool: Pool) -> None:
     """POSIX lets a user remove a folder that they cannot read."""
     as_user = "setpriv --reuid 1000 --regid 1000 --clear-groups"
     pool.shell(CLIENT, f"mkdir -m 777 /m/open && mkdir -m 700 /m/open/shut && {as_user} rmdir /m/open/shut")
+
+
+def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Folder) -> None:
+    """Fails without afr-unmarked-links.patch. A listing from that copy has the name twice."""
+    good, healing = (place / folder.file for place in folder.on("a"))
+    gfid = UUID(bytes=os.getxattr(healing, "trusted.gfid"))
+    healing.unlink()
+    (healing.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
+    blame(str(good.parents[1]), f"/{folder.name}", LACKS["names"], ["data-client-1"])
+    marks = good.parents[1] / ".glusterfs/indices/xattrop"
+    seen = set[bool]()
+
+    def healed() -> bool:
+        with suppress(FileNotFoundError):
+            if "trusted.gfid" in (keys := os.listxattr(healing)):
+                seen.add(LINKTO in keys)
+        return all(name.startswith("xattrop-") for name in os.listdir(marks)) and bool(seen)
+
+    command = "while :; do gluster volume heal data > /dev/null; sleep 1; done"
+    with subprocess.Popen(
+        ["nsenter", *folder.pool.into(1), "sh", "-c", command], start_new_session=True
+    ) as heals:
+        deadline = time.monotonic() + PATIENCE
+        while not healed() and time.monotonic() < deadline:
+            pass
+        os.killpg(heals.pid, signal.SIGKILL)
+    assert healed()
+    assert seen == {True}

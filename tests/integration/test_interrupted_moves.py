@@ -1,0 +1,197 @@
+"""A file stays on exactly one replica set, wherever its move to another set is interrupted.
+
+The tests fail without sidecar/patches/rebalance-power-cuts.patch. As in `test_migration.py`, one client
+moves a single file. Here each set has machines of its own, so one set can lose power without the other.
+"""
+
+from __future__ import annotations
+
+import os
+import stat
+import subprocess
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.profiles import COMMON
+
+from tests.integration.bare import await_bricks, bare, become_peers, power_on
+from tests.integration.pool import Pool, wait_for
+from tests.integration.test_migration import MIGRATE
+from tests.simulation.pool import host
+
+pytestmark = [pytest.mark.lab]
+
+SOURCE, COPY, MOVER, CLIENT = (1, 2), (3, 4), 5, 6
+NODES = (*SOURCE, *COPY)
+MODE, MOVING, LINK_FILE = 0o2666, 0o3666, 0o1000
+"""The mode of the file, of its source during the move, and of a DHT link file."""
+STEPS = {
+    "the source is marked": (MOVING, LINK_FILE),
+    "the copy is finished": (MOVING, MODE),
+    "the source is given up": (LINK_FILE, MODE),
+}
+"""The modes of the source and of the copy after each step."""
+DELAY = {
+    "debug.delay-gen": "posix",
+    "delay-gen.enable": "fxattrop,setattr",
+    "delay-gen.delay-percentage": "100",
+    "delay-gen.delay-duration": "200000",
+}
+"""Delays each step of the mover by 0.2 s or more, so that a test can stop it between two of them."""
+AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups"
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
+    with bare(tmp_path_factory.mktemp("moves"), *NODES, MOVER, CLIENT) as pool:
+        for node in NODES[1:]:
+            become_peers(pool, 1, node)
+        bricks = [f"{host(node)}:/data/brick" for node in NODES]
+        pool.gluster(1, "volume", "create", "data", "replica", "2", *bricks, "force")
+        options = {**COMMON, **DELAY}
+        pool.gluster(1, "volume", "set", "data", *(word for option in options.items() for word in option))
+        pool.gluster(1, "volume", "start", "data")
+        for node in (MOVER, CLIENT):
+            mount(pool, node)
+        yield pool
+
+
+def mount(pool: Pool, node: int) -> None:
+    pool.shell(node, f"umount -l /m; mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
+    await_bricks(pool, node, len(NODES))
+
+
+@dataclass(frozen=True)
+class Folder:
+    """A folder with one file, whose data is on `SOURCE` and whose name belongs on `COPY`."""
+
+    pool: Pool
+    name: str
+    file: str
+
+    def script(self, text: str) -> str:
+        return f"cd /m/{self.name} && F={self.file} && {text}"
+
+    def run(self, node: int, text: str) -> str:
+        return self.pool.shell(node, self.script(text))
+
+    def start(self, node: int, text: str) -> subprocess.Popen[bytes]:
+        return subprocess.Popen(["nsenter", *self.pool.into(node), "sh", "-c", self.script(text)])
+
+    def on(self, node: int) -> Path:
+        return self.pool.files(node) / "data/brick" / self.name
+
+    def data_files(self) -> list[Path]:
+        """Returns the files on all bricks, without DHT's link files."""
+        files = (file for node in NODES for file in self.on(node).iterdir())
+        return [file for file in files if stat.S_IMODE(file.lstat().st_mode) != LINK_FILE]
+
+    def assert_one_plain_file(self, contents: str) -> None:
+        files = self.data_files()
+        assert [(file.read_text(), stat.S_IMODE(file.stat().st_mode)) for file in files] == [
+            (contents, MODE)
+        ] * 2
+        assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
+
+
+def misplaced(pool: Pool, name: str, create: str) -> Folder:
+    """Returns a new folder. `create` is a shell command that creates `$F`."""
+    pool.shell(CLIENT, f"mkdir -m 777 /m/{name} && cd /m/{name} && tee $(seq 30) < /dev/null")
+    here, there = (os.listdir(pool.files(one[0]) / "data/brick" / name) for one in (SOURCE, COPY))
+    pool.shell(CLIENT, f"cd /m/{name} && rm * && F={here[0]} && {create} && mv $F {there[0]}")
+    for node in NODES:
+        pool.shell(node, "sync -f /data")
+    return Folder(pool, name, there[0])
+
+
+@pytest.fixture
+def name(request: pytest.FixtureRequest) -> str:
+    return "".join(filter(str.isalnum, request.node.name))
+
+
+@pytest.fixture
+def folder(pool: Pool, name: str) -> Folder:
+    return misplaced(pool, name, f"echo data > $F && chmod {MODE:o} $F && sync $F")
+
+
+@contextmanager
+def mover_dies(folder: Folder, reached: Callable[[], bool]) -> Iterator[None]:
+    """Stops the mover as soon as it has `reached` a step, and kills it after the `with` block."""
+    pool = folder.pool
+    with folder.start(MOVER, f"{MIGRATE} -h $F") as mover:
+        while mover.poll() is None and not reached():
+            with suppress(subprocess.TimeoutExpired):
+                mover.wait(0.005)
+        pool.shell(MOVER, "pkill -STOP -x glusterfs")
+        try:
+            assert reached()
+            yield
+        finally:
+            pool.shell(MOVER, "pkill -KILL -x glusterfs")
+            mover.wait()
+            mount(pool, MOVER)
+
+
+def after(folder: Folder, step: str) -> Callable[[], bool]:
+    files = [folder.on(node) / folder.file for node in NODES]
+    source, copy = STEPS[step]
+    return lambda: [stat.S_IMODE(file.stat().st_mode) for file in files] == [source, source, copy, copy]
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_the_next_listing_settles_the_move(folder: Folder, step: str) -> None:
+    with mover_dies(folder, after(folder, step)):
+        pass
+    assert folder.run(CLIENT, f"{AS_USER} ls") == f"{folder.file}\n"
+    folder.assert_one_plain_file("data\n")
+
+
+def test_the_next_move_keeps_what_was_written_meanwhile(folder: Folder) -> None:
+    with mover_dies(folder, after(folder, "the copy is finished")):
+        pass
+    folder.run(MOVER, "echo more >> $F && sync $F")
+    folder.assert_one_plain_file("data\nmore\n")
+
+
+@pytest.mark.parametrize(("change", "names"), [("rm $F", ""), ("mv $F new", "new\n")], ids=["rm", "mv"])
+def test_a_name_that_waited_for_the_mover_does_not_come_back(folder: Folder, change: str, names: str) -> None:
+    with mover_dies(folder, after(folder, "the copy is finished")):
+        waiting = folder.start(CLIENT, f"{AS_USER} {change}")
+        wait_for("the client waits for the mover's lock", lambda: is_blocked(folder.pool))
+    assert waiting.wait() == 0
+    assert folder.run(MOVER, "ls") == names
+    assert len(folder.data_files()) == 2 * len(names.split())
+
+
+def is_blocked(pool: Pool) -> bool:
+    """Whether the client has sent a blocking request for a lock."""
+    return "INODELK" in pool.shell(CLIENT, "cat /m/.meta/frames").upper()
+
+
+def test_a_symbolic_link_is_listed_once(pool: Pool, name: str) -> None:
+    folder = misplaced(pool, name, "ln -s target $F")
+    with mover_dies(folder, lambda: all((folder.on(node) / folder.file).is_symlink() for node in NODES)):
+        pass
+    assert folder.run(CLIENT, "ls") == f"{folder.file}\n"
+    assert [os.readlink(file) for file in folder.data_files()] == ["target"] * 2
+
+
+@pytest.mark.parametrize("cut", [SOURCE, COPY], ids=["source", "copy"])
+def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[int, ...]) -> None:
+    """The other set has synced everything. Without the patch, a cut of the copy lost the file."""
+    file = misplaced(pool, f"{name}file", f"echo data > $F && chmod {MODE:o} $F && sync $F")
+    link = misplaced(pool, f"{name}link", "ln -s target $F")
+    for folder in (file, link) if cut == COPY else (link, file):
+        folder.run(MOVER, f"{MIGRATE} -h $F")
+    for node in set(NODES) - set(cut):
+        pool.shell(node, "sync -f /data")
+    pool.cut_power(*cut)
+    power_on(pool, *cut)
+    for node in (MOVER, CLIENT):
+        mount(pool, node)
+    assert file.run(CLIENT, "ls && cat $F") == f"{file.file}\ndata\n"
+    assert link.run(CLIENT, "ls && readlink $F") == f"{link.file}\ntarget\n"
+    file.assert_one_plain_file("data\n")
