@@ -24,9 +24,7 @@ def main() -> int:
     parser.add_argument("--minutes", type=float, default=10, help="how long new faults come (10)")
     parser.add_argument("--seed", default="", help="chooses the faults; by default another each time")
     parser.add_argument("--folder", type=Path, default=Path("build/chaos"), help="for the report")
-    parser.add_argument(
-        "--updates", action="store_true", help="also kill `pulumi up` in a shrink, growth and roll"
-    )
+    parser.add_argument("--updates", action="store_true", help="also interrupt shrinks, growths and rolls")
     arguments = parser.parse_args()
     seed = arguments.seed or str(random.randrange(10**6))
     try:

@@ -195,8 +195,11 @@ OF_MACHINE: dict[str, MachineDeed] = {
     "containerd stopped": stops(CONTAINERD),
 }
 BLACKOUT = "power of all machines"
+IN_SHRINK, IN_GROWTH = "power of a set, in a shrink", "power of a set, in a growth"
 ENDS = {
     BLACKOUT: End.SET,
+    IN_SHRINK: End.SET,
+    IN_GROWTH: End.SET,
     "power of a copy": End.COPY,
     "disk read-only": End.COPY,
     "power of the set": End.SET,

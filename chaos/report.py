@@ -14,6 +14,7 @@ from chaos.journal import Event, pauses
 from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
+from chaos.states import State
 
 STYLE = """
 body { font: 15px system-ui, sans-serif; margin: 2em; max-width: 75em }
@@ -21,6 +22,8 @@ table { border-collapse: collapse } td, th { text-align: left; padding: .2em .8e
 .lane { position: relative; height: 1.6em; background: #8882; margin: .2em 0 }
 .lane i { position: absolute; top: 0; bottom: 0; min-width: 3px; background: #c33 }
 .lane i.heals { background: #e90; opacity: .5 } .lane i.pause { background: #36c }
+.lane i.state { background: #3a54; border-left: 1px solid; overflow: hidden; font: 12px/2 system-ui }
+.lane i.reduced { background: #e908 }
 """
 
 
@@ -63,6 +66,8 @@ class Report:
     """The output of `kubectl gluster scrub` if copies differ."""
     pending: tuple[str, ...] = ()
     """The steps that `pulumi preview` plans after the run."""
+    states: tuple[State, ...] = ()
+    """The leader and the copies in sync, as the sidecars reported them."""
 
     @property
     def unfinished(self) -> tuple[str, ...]:
@@ -112,7 +117,8 @@ def page(report: Report) -> str:
         tag("h2", "Timeline"),
         tag(
             "p",
-            "Red: a fault. Orange: the recovery. Blue: a writer had no answer.",
+            "Red: a fault. Orange: the recovery. Blue: a writer had no answer. The leader and the copies"
+            " in sync are samples of `kubectl gluster status`; a gap means that it did not know.",
         ),
         *_lanes(report),
         tag("h2", "Faults"),
@@ -142,10 +148,10 @@ def _findings(report: Report) -> list[Element]:
 
 
 def _lanes(report: Report) -> list[Element]:
-    def bar(since: float, until: float, title: str, kind: str = "") -> Element:
+    def bar(since: float, until: float, title: str, kind: str = "", text: str = "") -> Element:
         total = max(report.until - report.began, 1e-3)
         left, width = (100 * (since - report.began) / total, 100 * (until - since) / total)
-        return tag("i", title=title, class_=kind, style=f"left:{left:.2f}%;width:{width:.2f}%")
+        return tag("i", text, title=title, class_=kind, style=f"left:{left:.2f}%;width:{width:.2f}%")
 
     found: dict[str, list[Child]] = {}
     for one in report.faults:
@@ -153,6 +159,9 @@ def _lanes(report: Report) -> list[Element]:
         bars.append(bar(one.since, one.until, one.kind))
         if one.well is not None:
             bars.append(bar(one.until, one.well, f"after: {one.kind}", "heals"))
+    for state in report.states:
+        kind = "state reduced" if state.reduced else "state"
+        found.setdefault(state.row, []).append(bar(state.since, state.until, state.said, kind, state.said))
     for writer in report.writers:
         found[f"{writer.name}, pauses"] = [
             bar(since, until, f"{until - since:.1f} s", "pause") for since, until in writer.pauses

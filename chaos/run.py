@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
@@ -18,6 +18,7 @@ from chaos.promise import End, Ended, risks
 from chaos.report import Report, WriterReport
 from chaos.scan import Tree
 from chaos.schedule import Lane, Planned
+from chaos.states import states
 from chaos.storage import Storage, free_machines, holds
 from chaos.updates import updating
 from lab.cluster import Lab
@@ -69,9 +70,11 @@ def under_writers(
     machines = sorted(free_machines(lab, sets), key=storage.has_client)[:WRITERS]
     if not machines:
         raise LabError("every machine has a brick: the writers need one without (LAB_NODES, nodeCount)")
-    with crew.at_work(lab, machines, f"chaos-{seed}-{time.monotonic_ns()}") as clients:
+    folder = f"chaos-{seed}-{time.monotonic_ns()}"
+    with crew.at_work(lab, machines, folder) as clients, ExitStack() as sampling:
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
+        samples = sampling.enter_context(storage.sampled())
         happened = disturb(clients)
         say(f"{len(happened)} faults have ended; waiting until all copies are in sync")
         ended = time.monotonic()
@@ -84,6 +87,7 @@ def under_writers(
         found: list[Tree | None] = [None for _ in (*clients.writers, "shared")]
         differences: tuple[str, ...] = ()
         hung = clients.hung(ended)
+        sampling.close()
         until = time.monotonic()
         if hung:
             say(f"{' and '.join(hung)} had no answer since the last fault, so nothing is read")
@@ -114,6 +118,7 @@ def under_writers(
         ],
         shared=judged(clients.rivals, shared, (*at_risk, *partial), say),
         differences=differences,
+        states=states(samples, until),
     )
 
 

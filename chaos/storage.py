@@ -5,14 +5,18 @@ from __future__ import annotations
 import json
 import os
 import subprocess
+import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
+from threading import Event, Thread
 from typing import Any
 
 from gluster_sidecar import parse
 
 from chaos.promise import Durability
+from chaos.states import Sample
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.run import run
@@ -22,6 +26,7 @@ from lab.waiting import wait_for
 SECONDS = 120.0
 """The timeout of one command. A gluster command waits for machines that are down."""
 SCRUB_SECONDS = 900.0
+SAMPLE_SECONDS = 15.0
 HEALTHY_SECONDS = 600.0
 """The time that the cluster has to become healthy after the last fault."""
 
@@ -46,6 +51,27 @@ class Storage:
             return dict(json.loads(self._command(SECONDS, "status", "-o", "json").stdout))
         except ValueError as error:
             raise LabError(f"kubectl gluster status: {error}") from error
+
+    @contextmanager
+    def sampled(self) -> Iterator[list[Sample]]:
+        """Yields a list that gets the status every `SAMPLE_SECONDS`, until the `with` block ends."""
+        samples, over = list[Sample](), Event()
+
+        def sample() -> None:
+            while not over.wait(SAMPLE_SECONDS if samples else 0):
+                asked = time.monotonic()
+                try:
+                    samples.append((asked, self.status()))
+                except LabError:
+                    samples.append((asked, {}))
+
+        thread = Thread(target=sample)
+        thread.start()
+        try:
+            yield samples
+        finally:
+            over.set()
+            thread.join()
 
     def differences(self) -> tuple[str, ...]:
         """Returns the output lines of `kubectl gluster scrub` if the copies differ. Raises LabError."""
@@ -80,6 +106,21 @@ class Storage:
                 return str(error)
 
         wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, why_not)
+
+    def wait_until_files_move(self) -> None:
+        """Waits until a rebalance or a removal of bricks has moved a file, or has begun and ended.
+
+        Raises LabError if either takes more than `HEALTHY_SECONDS`.
+        """
+
+        def running() -> bool:
+            return "in progress" in self.gluster("volume", "status", "data", "tasks")
+
+        def moved() -> bool:
+            return "so far" in str(self.status().get("leader")) or not running()
+
+        wait_for("a rebalance or a removal runs", lambda: holds(running), HEALTHY_SECONDS)
+        wait_for("it has moved a file", lambda: holds(moved), HEALTHY_SECONDS)
 
     def durability(self) -> Durability:
         on = "storage.sync-metadata: on" in self.gluster("volume", "info", "data")

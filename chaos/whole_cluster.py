@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from threading import Event
 
 from chaos import deeds
@@ -21,13 +21,33 @@ Fault = tuple[str, AbstractContextManager[None]]
 
 
 def killed_updates(storage: Storage, updates: Updates) -> Iterator[Fault]:
-    """Kills `pulumi up` in each kind of change. The last change restores the project's settings."""
+    """Kills `pulumi up` in each kind of change, and cuts the power while files move. The last change
+    restores the project's settings."""
     # The shrink comes first, because the growth needs the machines that it frees.
     if staying := storage.sets()[:-1]:
         yield "up killed in a shrink", updates.killed(nodeCount=sum(map(len, staying)))
         yield "up killed in a growth", updates.killed()
+        yield from _cut_in_a_move(storage, updates.killed(nodeCount=sum(map(len, staying))), deeds.IN_SHRINK)
+        yield from _cut_in_a_move(storage, updates.killed(), deeds.IN_GROWTH)
     yield "up killed in a roll", updates.killed(sleepSeconds=OTHER_SLEEP_SECONDS)
     yield "up killed in a roll", updates.killed()
+
+
+def _cut_in_a_move(storage: Storage, update: AbstractContextManager[None], kind: str) -> Iterator[Fault]:
+    """Cuts the power of the first set while the update moves files. That set gets the files in a shrink,
+    and gives them up in a growth."""
+    machines = [copy.machine for copy in storage.sets()[0]]
+    with ExitStack() as updating:
+        # The fault begins only now, because the checker excuses what was not synced since its beginning.
+        updating.enter_context(update)
+        storage.wait_until_files_move()
+
+        @contextmanager
+        def fault() -> Iterator[None]:
+            with updating.pop_all(), deeds.without_power(storage.lab, machines):
+                yield
+
+        yield kind, fault()
 
 
 def blackout(storage: Storage) -> Iterator[Fault]:

@@ -15,6 +15,7 @@ from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
 from chaos.report import Report, WriterReport, as_json, page
+from chaos.states import State, states
 from chaos.storage import Copy, copies
 from lab.errors import LabError
 
@@ -60,6 +61,25 @@ def test_page_and_json_report_faults_pauses_and_violations() -> None:
     assert read["well"] is False
     assert read["faults"][0]["kind"] == "power of a copy"
     assert read["writers"][0]["findings"] == [[19, "lost: <a>: gone"]]
+
+
+def test_the_timeline_shows_the_leader_and_the_copies_in_sync() -> None:
+    def status(leader: int, second: str) -> dict[str, object]:
+        copies = [{"state": "in-sync"}, {"state": second}]
+        return {"leader": {"node": leader}, "sets": [{"number": 1, "copies": copies}]}
+
+    samples = [(10, status(1, "in-sync")), (12, status(1, "down")), (14, {}), (16, status(2, "down"))]
+    found, row = states(samples, 20), "set 1, copies in sync"
+    assert found == (
+        State("leader", "node 1", False, 10, 14),
+        State("leader", "node 2", False, 16, 20),
+        State(row, "2/2", False, 10, 12),
+        State(row, "1/2", True, 12, 14),
+        State(row, "1/2", True, 16, 20),
+    )
+    assert 'class="state reduced" style="left:60.00%;width:40.00%">1/2<' in page(
+        replace(REPORT, states=found)
+    )
 
 
 def test_copies_are_found_by_the_machine_that_they_are_on() -> None:
