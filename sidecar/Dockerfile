@@ -42,8 +42,8 @@ RUN cd /src/glusterfs-*/ \
     && for part in libglusterfs/src rpc/xdr/src rpc/rpc-lib/src; do $make -C "$part" || exit 1; done \
     && mkdir --parents /out/parts \
     && for part in rpc/rpc-transport/socket xlators/cluster/afr xlators/cluster/dht xlators/features/locks \
-        xlators/mgmt/glusterd xlators/mount/fuse xlators/performance/md-cache xlators/protocol/client \
-        xlators/protocol/server xlators/storage/posix; do \
+        xlators/mgmt/glusterd xlators/mount/fuse xlators/performance/io-threads xlators/performance/md-cache \
+        xlators/protocol/client xlators/protocol/server xlators/storage/posix; do \
         name="$(basename "$part")" \
         && $make -C "$part/src" "$name.la" \
         && strip -o "/out/parts/$name.so" "$part/src/.libs/$name.so" || exit 1; \

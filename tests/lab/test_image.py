@@ -28,7 +28,7 @@ UNWANTED = re.compile(
     r"|etc/apt/apt.conf.d/50build|etc/apt/sources.list.d/build.list"
 )
 REBUILT = re.compile(
-    r"usr/sbin/glusterfsd|.*/rpc-transport/socket\.so|.*/xlator/(cluster/(afr|dht)|features/locks|mgmt/glusterd|mount/fuse|performance/md-cache|protocol/(client|server)|storage/posix)\.so"
+    r"usr/sbin/glusterfsd|.*/rpc-transport/socket\.so|.*/xlator/(cluster/(afr|dht)|features/locks|mgmt/glusterd|mount/fuse|performance/(io-threads|md-cache)|protocol/(client|server)|storage/posix)\.so"
 )
 
 

@@ -1,0 +1,54 @@
+"""A brick whose heal waits for the disk leaves the processor to others.
+
+The test fails without sidecar/patches/io-threads-busy-wait.patch.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.profiles import COMMON
+
+from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.pool import Pool, wait_for
+from tests.simulation.pool import host
+
+pytestmark = [pytest.mark.lab]
+
+SLOW_DISK = {
+    "debug.delay-gen": "posix",
+    "delay-gen.enable": "mkdir",
+    "delay-gen.delay-percentage": "100",
+    "delay-gen.delay-duration": "2000000000",
+    "cluster.self-heal-daemon": "off",
+}
+"""A `mkdir` takes half an hour."""
+HEALER = "--client-pid=-6"
+"""The heal daemon's number. A brick runs one request of such clients at a time."""
+
+
+def workers(pool: Pool, file: str) -> list[str]:
+    """Returns that file of /proc for each worker thread of the first brick."""
+    threads = "$(dirname $(grep -l iotwr /proc/$(pgrep -x glusterfsd)/task/*/comm))"
+    return pool.shell(1, f"for thread in {threads}; do echo $(cat $thread/{file}); done").splitlines()
+
+
+def test_idle_threads_sleep_while_requests_of_a_heal_wait(tmp_path: Path) -> None:
+    with bare(tmp_path, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, **SLOW_DISK})
+        pool.shell(1, f"mkdir -p /m /heal && mount -t glusterfs {host(1)}:/data /m")
+        await_bricks(pool, 1, 2)
+        pool.shell(1, f"glusterfs -s {host(1)} --volfile-id data {HEALER} /heal")
+        pool.shell(1, "mkdir /heal/folder > /dev/null 2>&1 &")
+        wait_for(
+            "a thread waits for the disk", lambda: any("nanosleep" in one for one in workers(pool, "wchan"))
+        )
+        pool.shell(1, "stat -f /heal > /dev/null 2>&1 &")
+        wait_for(
+            "a second request is sent",
+            lambda: "request_wait" in pool.shell(1, "cat /proc/$(pgrep -x stat)/wchan || true"),
+        )
+        pool.shell(1, "echo served > /m/file")
+        wait_for("all threads sleep", lambda: all(") S " in one for one in workers(pool, "stat")))
