@@ -89,7 +89,6 @@ def seen(pool: Pool, folder: str) -> dict[int, Tree]:
 @pytest.mark.parametrize("kind", CUTS)
 def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> None:
     what, nodes = CUTS[kind]
-    broken = list[str]()
     for place, numbers in enumerate(batches()):
         folder = f"{kind.replace(' ', '-')}-{place}"
         pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m && mkdir /m/{folder}")
@@ -100,7 +99,7 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> Non
         since, until = cut(pool, nodes)
         pool.shell(CLIENT, "umount /m")
         allowed = tuple(risks(Durability.SYNCED, [Ended(since, until, what)], ""))
-        trees = seen(pool, folder)
+        trees, broken = seen(pool, folder), list[str]()
         for number, answers in zip(numbers, told, strict=True):
             tested = KNOWN[number]
             assert len(answers) == len(tested)
@@ -110,5 +109,5 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> Non
             for _, finding in check(events, allowed, trees.get(number, {}), time.monotonic()).findings:
                 broken.append(f"{number} {tested}: {finding}")
         one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
+        assert not broken, "\n".join(broken)
         assert one == other
-    assert not broken, "\n".join(broken)
