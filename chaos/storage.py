@@ -7,13 +7,11 @@ import os
 import subprocess
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from threading import Event, Thread
 from typing import Any
-
-from gluster_sidecar import parse
 
 from chaos.promise import Durability
 from chaos.states import Sample
@@ -89,8 +87,14 @@ class Storage:
         """
         if not all(copy.in_sync for copy in members):
             return False
-        left = parse.heals(ET.fromstring(self.gluster("--xml", "volume", "heal", "data", "info", "summary")))
-        return all(left.get(copy.brick) == 0 for copy in members)
+        bricks = {copy.brick for copy in members}
+
+        def listed() -> set[str]:
+            return unhealed(self.gluster("--xml", "volume", "heal", "data", "info"), bricks)
+
+        # A brick also lists what a client is changing just now, and on a busy machine there is always some.
+        first = listed()
+        return not (first and first & listed())
 
     def wait_until_healthy(self) -> None:
         """Raises LabError after `HEALTHY_SECONDS`."""
@@ -166,6 +170,17 @@ def _copy(said: dict[str, Any]) -> Copy:
     if not machine.isdecimal() or said["node"] is None:
         raise LabError(f"{said['brick']} has no machine now")
     return Copy(said["node"], int(machine), said["pod"], said["brick"], said["state"] == "in-sync")
+
+
+def unhealed(heal_info: str, bricks: Collection[str]) -> set[str]:
+    """Returns the GFIDs that these bricks list in `volume heal NAME info --xml`, and the names of those
+    that did not answer. Raises ET.ParseError."""
+    found = set(bricks)
+    for brick in ET.fromstring(heal_info).iterfind("healInfo/bricks/brick"):
+        if (name := brick.findtext("name")) in bricks and brick.findtext("status") == "Connected":
+            found.discard(name)
+            found.update(file.get("gfid", "") for file in brick.iterfind("file"))
+    return found
 
 
 def holds(condition: Callable[[], bool]) -> bool:

@@ -16,7 +16,7 @@ from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
 from chaos.report import Report, WriterReport, as_json, page
 from chaos.states import State, states
-from chaos.storage import Copy, copies
+from chaos.storage import Copy, copies, unhealed
 from lab.errors import LabError
 
 EVENTS = tuple(Tried(at, Operation(1, "mkdir", "a"), at - 0.1) for at in (11.0, 17.0))
@@ -80,6 +80,18 @@ def test_the_timeline_shows_the_leader_and_the_copies_in_sync() -> None:
     assert 'class="state reduced" style="left:60.00%;width:40.00%">1/2<' in page(
         replace(REPORT, states=found)
     )
+
+
+def test_a_brick_is_unhealed_if_it_lists_entries_or_does_not_answer() -> None:
+    def brick(name: str, status: str, files: str = "") -> str:
+        return f"<brick><name>{name}</name>{files}<status>{status}</status></brick>"
+
+    bricks = (
+        brick("a", "Connected") + brick("b", "Connected", '<file gfid="7">/f</file>') + brick("c", "Down")
+    )
+    said = f"<cliOutput><healInfo><bricks>{bricks}</bricks></healInfo></cliOutput>"
+    assert unhealed(said, ["a"]) == set()
+    assert unhealed(said, ["a", "b", "c", "d"]) == {"7", "c", "d"}
 
 
 def test_copies_are_found_by_the_machine_that_they_are_on() -> None:
