@@ -29,7 +29,8 @@ def test_a_seed_determines_the_faults_and_every_kind_occurs(lane: Lane) -> None:
 def test_every_kind_of_fault_can_be_injected() -> None:
     assert set(KINDS[Lane.SET]) == set(deeds.OF_SET)
     assert {*KINDS[Lane.CLIENT], *KINDS[Lane.CONTROL]} == set(deeds.OF_MACHINE)
-    assert set(deeds.ENDS) - {deeds.BLACKOUT} < {*deeds.OF_SET, *deeds.OF_MACHINE}
+    of_cluster = {deeds.BLACKOUT, deeds.IN_SHRINK, deeds.IN_GROWTH}
+    assert set(deeds.ENDS) - of_cluster < {*deeds.OF_SET, *deeds.OF_MACHINE}
 
 
 def plans(*kinds: str, hold: float = 0) -> Iterator[Planned]:
