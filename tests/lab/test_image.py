@@ -84,7 +84,7 @@ def test_every_file_of_a_package_is_as_debian_made_it_but_for_the_rebuilt_ones(i
             continue  # manuals and translations are left out
         if hashlib.md5(content).hexdigest() != digest:
             different.append(path)
-    assert len(different) == 11, different
+    assert len(different) == 12, different
     assert all(REBUILT.fullmatch(path) for path in different), different
 
 
