@@ -1,6 +1,6 @@
 """Cuts the power after every short sequence of operations, and checks the result against the guarantees.
 
-`CUT_SEQUENCES=all` runs all sequences for each kind of cut, which takes an hour. A number runs that many,
+`CUT_SEQUENCES=all` runs all sequences for each kind of cut, which takes hours. A number runs that many,
 evenly spaced. In `test_unclean.py`, the cut hits a running writer instead.
 """
 
