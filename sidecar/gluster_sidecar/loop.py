@@ -33,7 +33,7 @@ from .report.writer import Writer
 from .settings import Settings
 from .wording import words
 from .world import clock, disk, hosts
-from .world.run_files import MARK_FILE, REPLACED_FILE, START_FILE, put
+from .world.run_files import MARK_FILE, RANKED_FILE, REPLACED_FILE, START_FILE, put
 
 log = logging.getLogger(__name__)
 
@@ -178,6 +178,8 @@ class Loop:
         if self.encrypt(own_stage(cluster)):
             self._let_glusterd_start(cluster, cluster.me in known)
         self._ask(MARK_FILE, json.dumps(encode(to_mark(cluster))))
+        if cluster.own.was_cut and cluster.own.unclean is None:
+            self._ask(RANKED_FILE, "")
         ready, pending = self._report_own(seen)
         self.announcer.tell_ended(seen)
         acted = False

@@ -53,6 +53,18 @@ def test_a_cleanly_stopped_disk_lacks_nothing(disk: Path) -> None:
     assert Durable(disk, "life2").unclean() is None
 
 
+@pytest.mark.parametrize("clean", [True, False], ids=["pod restart", "second cut"])
+def test_the_record_of_a_power_cut_stays_until_the_copies_are_ranked(disk: Path, clean: bool) -> None:
+    (disk / durable.NOTE).write_text('{"life": "life1", "until": 100, "clean": false}')
+    ranked = disk / "ranked"
+    running = Durable(disk, "life2", ranked)
+    running.note(clean=clean)
+    assert Durable(disk, "life3").unclean() == Unclean("life3", 100)
+    ranked.touch()
+    running.note(clean=clean)
+    assert Durable(disk, "life3").unclean() != Unclean("life3", 100)
+
+
 @pytest.mark.parametrize("text", ["", "{}", "[1]", '{"life": "x", "until": null, "clean": false}'])
 def test_a_note_destroyed_by_a_power_cut_means_anything_may_be_missing(disk: Path, text: str) -> None:
     (disk / durable.NOTE).write_text(text)

@@ -40,9 +40,10 @@ def test_its_own_marks_do_not_make_a_copy_the_newest(tmp_path: Path, monkeypatch
     monkeypatch.setattr(durable, "sync", lambda disk: None)
     Durable(tmp_path, "first").note()
     assert Durable(tmp_path, "second").latest_before_cut(5) == 5
-    again = Durable(tmp_path, "third")
+    again = Durable(tmp_path, "third", tmp_path / "ranked")
     assert again.unclean()
     assert again.latest_before_cut(9) == 5
+    again.ranked_file.touch()
     again.note()
     assert Durable(tmp_path, "fourth").latest_before_cut(12) == 12
 

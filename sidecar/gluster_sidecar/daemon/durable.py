@@ -4,6 +4,9 @@ A copy that loses power lacks the changes that were acknowledged but not yet on 
 mark for them. So the daemon syncs the disk every `EVERY_SECONDS` and records the time. If it starts and finds
 no record of a clean stop, it reports to the sidecar since when changes may be missing, and waits until other
 copies have marked them.
+
+glusterd may have to start before a copy has answered. The record from before the cut then stays until that
+copy is ranked, so the next start reports the cut again.
 """
 
 from __future__ import annotations
@@ -20,13 +23,13 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.model import Unclean
-from gluster_sidecar.world.run_files import LIFE_FILE, put
+from gluster_sidecar.world.run_files import LIFE_FILE, RANKED_FILE, put
 
 from .own_disk import sync
 
 log = logging.getLogger(__name__)
 
-EVERY_SECONDS: Final = 30.0
+EVERY_SECONDS: Final = 30
 NOTE: Final = "gluster-durable.json"
 """A file at the root of the disk."""
 
@@ -43,6 +46,7 @@ def life(file: Path = Path(LIFE_FILE)) -> str:
 class Durable:
     disk: Path
     life: str
+    ranked_file: Path = Path(RANKED_FILE)
     _syncs: bool = field(default=False, init=False)
 
     def unclean(self) -> Unclean | None:
@@ -75,17 +79,26 @@ class Durable:
         """Syncs periodically. Start it with glusterd: until then the previous record must stay."""
         self._syncs = True
         while not stop.is_set():
+            was_unranked = self._is_unranked()
             try:
                 self.note()
             except (SidecarError, OSError) as error:
                 log.warning("the disk was not synced: %s", error)  # the last note still holds
-            stop.wait(EVERY_SECONDS)
+            for _ in range(EVERY_SECONDS):
+                if stop.wait(1) or (was_unranked and self.ranked_file.exists()):
+                    break
+
+    def _is_unranked(self) -> bool:
+        """Whether the disk has the record of a power cut that some copy has yet to answer."""
+        return not self.ranked_file.exists() and self.unclean() is not None
 
     def note(self, *, clean: bool = False) -> None:
-        """Syncs the disk and records the time. `clean` means that all writers have stopped. Raises
-        SidecarError or OSError."""
+        """Syncs the disk, and records the time unless the record of a power cut is still needed. `clean`
+        means that all writers have stopped. Raises SidecarError or OSError."""
         until = time.time()  # noqa: TID251
         sync(self.disk)
+        if self._is_unranked():
+            return
         self._write({"life": self.life, "until": until, "clean": clean})
         if clean:
             sync(self.disk)

@@ -26,6 +26,10 @@ MARK_FILE: Final = f"{_FOLDER}/mark.json"
 MARKED_FILE: Final = f"{_FOLDER}/marked"
 """From the daemon: the completed markings, in the form of `MemberKey.MARKED`."""
 
+RANKED_FILE: Final = f"{_FOLDER}/ranked"
+"""From the sidecar, empty: this node no longer reports its power cut (`planner.unclean.open_cut`), so the
+daemon may overwrite the record of it."""
+
 RESTART_FILE: Final = f"{_FOLDER}/restart"
 """From the sidecar: a request to restart glusterd, which starts dead bricks and leaves running ones alone.
 The daemon renames the file once the old glusterd has exited."""
