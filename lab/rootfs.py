@@ -25,10 +25,11 @@ _OPAQUE: Final = ".wh..wh..opq"
 
 
 def ensure(tools: Tools, say: Say) -> Path:
-    """Returns a folder with the image's file system. Do not write to it; mount an overlay on top."""
+    """Returns a folder with the image's file system, which stays as long as this process lives. Do not write
+    to it; mount an overlay on top."""
     image = images.ensure(tools, say)
     target = cache.folder("rootfs", image.archive.parent.name)
-    return cache.obtain(target, lambda draft: unpack(image.archive, draft), keep_seconds=600)
+    return cache.hold(cache.obtain(target, lambda draft: unpack(image.archive, draft), keep_seconds=600))
 
 
 def image() -> Path:

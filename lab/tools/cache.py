@@ -13,7 +13,8 @@ import math
 import os
 import shutil
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -83,6 +84,13 @@ def obtain(target: Path, make: Callable[[Path], None], keep_seconds: float = KEE
     return target
 
 
+@cache
+def hold(target: Path) -> Path:
+    """Protects the folder from `prune` until this process ends, and returns it. Raises OSError."""
+    fcntl.flock(os.open(target, os.O_RDONLY), fcntl.LOCK_SH)
+    return target
+
+
 @contextmanager
 def locked(target: Path) -> Iterator[None]:
     """Holds an exclusive lock for the target. The kernel releases it if the process dies."""
@@ -94,7 +102,8 @@ def locked(target: Path) -> Iterator[None]:
 
 
 def prune(newest: Path, keep_seconds: float) -> None:
-    """Removes generations of this kind that were unused for `keep_seconds`, except the latest `KEEP`."""
+    """Removes generations of this kind that were unused for `keep_seconds`, except the latest `KEEP` and
+    those that a process holds."""
     os.utime(newest)
     kind = newest.name.rpartition("-")[0]
     # A generation is `kind-digest`; a kind whose name begins with this one's is another kind.
@@ -103,7 +112,17 @@ def prune(newest: Path, keep_seconds: float) -> None:
     now = newest.stat().st_mtime
     for number, old in enumerate(sorted(others, key=lambda path: -used[path]), start=1):
         if number >= KEEP and now - used[old] > keep_seconds:
+            _remove_unless_held(old)
+
+
+def _remove_unless_held(old: Path) -> None:
+    with suppress(FileNotFoundError, BlockingIOError):
+        handle = os.open(old, os.O_RDONLY)
+        try:
+            fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
             shutil.rmtree(old, ignore_errors=True)
+        finally:
+            os.close(handle)
 
 
 def _last_used(path: Path) -> float:

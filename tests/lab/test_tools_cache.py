@@ -96,6 +96,15 @@ def test_old_generations_go_and_recent_ones_stay() -> None:
     assert left == {newest, cache.folder("kind", "now"), other}
 
 
+def test_a_generation_that_is_held_stays() -> None:
+    """A pool runs on a root file system for hours, while its checkout builds newer ones."""
+    held = cache.hold(cache.obtain(cache.folder("kind", "held"), lambda draft: None))
+    os.utime(held, (0, 0))
+    for pin in ("newer", "newest"):
+        cache.obtain(cache.folder("kind", pin), lambda draft: None)
+    assert held.is_dir()
+
+
 def test_use_refreshes_the_age_of_a_generation() -> None:
     used = cache.obtain(cache.folder("kind", "pin"), lambda draft: None)
     os.utime(used, (0, 0))
