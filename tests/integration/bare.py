@@ -69,13 +69,25 @@ def start_volume(
     name: str = "data",
     folders: Iterable[str] = ("brick",),
     options: Mapping[str, str] = COMMON,
+    copies: int | None = None,
 ) -> None:
-    """Creates and starts a volume with one replica set per folder and a copy on each of these nodes."""
+    """Creates and starts a volume with a brick in each folder of each node. A replica set has `copies`
+    consecutive nodes, by default all."""
     bricks = [f"{host(node)}:/data/{folder}" for folder in folders for node in nodes]
-    pool.gluster(nodes[0], "volume", "create", name, "replica", str(len(nodes)), *bricks, "force")
+    pool.gluster(nodes[0], "volume", "create", name, "replica", str(copies or len(nodes)), *bricks, "force")
     for option in options.items():
         pool.gluster(nodes[0], "volume", "set", name, *option)
     pool.gluster(nodes[0], "volume", "start", name)
+
+
+def slow_disk(operations: str, seconds: float) -> dict[str, str]:
+    """Returns the volume options that delay these operations, separated by commas, on every brick."""
+    return {
+        "debug.delay-gen": "posix",
+        "delay-gen.enable": operations,
+        "delay-gen.delay-percentage": "100",
+        "delay-gen.delay-duration": f"{seconds * 1e6:.0f}",
+    }
 
 
 def await_bricks(pool: Pool, client: int, count: int) -> None:

@@ -10,19 +10,13 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, start_volume
 from tests.integration.pool import Pool, wait_for
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
-SLOW_DISK = {
-    "debug.delay-gen": "posix",
-    "delay-gen.enable": "mkdir",
-    "delay-gen.delay-percentage": "100",
-    "delay-gen.delay-duration": "2000000000",
-    "cluster.self-heal-daemon": "off",
-}
+SLOW_DISK = {**slow_disk("mkdir", 1800), "cluster.self-heal-daemon": "off"}
 """A `mkdir` takes half an hour."""
 HEALER = "--client-pid=-6"
 """The heal daemon's number. A brick runs one request of such clients at a time."""

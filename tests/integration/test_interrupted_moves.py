@@ -8,40 +8,32 @@ from __future__ import annotations
 
 import os
 import stat
-import subprocess
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, power_on
+from tests.integration.bare import await_bricks, bare, become_peers, power_on, slow_disk, start_volume
+from tests.integration.moves import AS_USER, LINK_FILE, MIGRATE, Folder, is_link_file, stopped_move
 from tests.integration.pool import Pool, wait_for
-from tests.integration.test_migration import MIGRATE
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
 SOURCE, COPY, MOVER, CLIENT = (1, 2), (3, 4), 5, 6
 NODES = (*SOURCE, *COPY)
-MODE, MOVING, LINK_FILE = 0o2666, 0o3666, 0o1000
-"""The mode of the file, of its source during the move, and of a DHT link file."""
+MODE, MOVING = 0o2666, 0o3666
+"""The mode of the file, and of its source during the move."""
 STEPS = {
     "the source is marked": (MOVING, LINK_FILE),
     "the copy is finished": (MOVING, MODE),
     "the source is given up": (LINK_FILE, MODE),
 }
 """The modes of the source and of the copy after each step."""
-DELAY = {
-    "debug.delay-gen": "posix",
-    "delay-gen.enable": "fxattrop,setattr",
-    "delay-gen.delay-percentage": "100",
-    "delay-gen.delay-duration": "200000",
-}
+DELAY = slow_disk("fxattrop,setattr", 0.2)
 """Delays each step of the mover by 0.2 s or more, so that a test can stop it between two of them."""
-AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups"
 
 
 @pytest.fixture(scope="module")
@@ -49,11 +41,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with bare(tmp_path_factory.mktemp("moves"), *NODES, MOVER, CLIENT) as pool:
         for node in NODES[1:]:
             become_peers(pool, 1, node)
-        bricks = [f"{host(node)}:/data/brick" for node in NODES]
-        pool.gluster(1, "volume", "create", "data", "replica", "2", *bricks, "force")
-        options = {**COMMON, **DELAY}
-        pool.gluster(1, "volume", "set", "data", *(word for option in options.items() for word in option))
-        pool.gluster(1, "volume", "start", "data")
+        start_volume(pool, *NODES, options={**COMMON, **DELAY}, copies=2)
         for node in (MOVER, CLIENT):
             mount(pool, node)
         yield pool
@@ -64,41 +52,20 @@ def mount(pool: Pool, node: int) -> None:
     await_bricks(pool, node, len(NODES))
 
 
-@dataclass(frozen=True)
-class Folder:
-    """A folder with one file, whose data is on `SOURCE` and whose name belongs on `COPY`."""
+def data_files(folder: Folder) -> list[Path]:
+    """Returns the files on all bricks, without DHT's link files."""
+    return [file for node in NODES for file in folder.on(node).iterdir() if not is_link_file(file)]
 
-    pool: Pool
-    name: str
-    file: str
 
-    def script(self, text: str) -> str:
-        return f"cd /m/{self.name} && F={self.file} && {text}"
-
-    def run(self, node: int, text: str) -> str:
-        return self.pool.shell(node, self.script(text))
-
-    def start(self, node: int, text: str) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(["nsenter", *self.pool.into(node), "sh", "-c", self.script(text)])
-
-    def on(self, node: int) -> Path:
-        return self.pool.files(node) / "data/brick" / self.name
-
-    def data_files(self) -> list[Path]:
-        """Returns the files on all bricks, without DHT's link files."""
-        files = (file for node in NODES for file in self.on(node).iterdir())
-        return [file for file in files if stat.S_IMODE(file.lstat().st_mode) != LINK_FILE]
-
-    def assert_one_plain_file(self, contents: str) -> None:
-        files = self.data_files()
-        assert [(file.read_text(), stat.S_IMODE(file.stat().st_mode)) for file in files] == [
-            (contents, MODE)
-        ] * 2
-        assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
+def assert_one_plain_file(folder: Folder, contents: str) -> None:
+    files = data_files(folder)
+    assert [(file.read_text(), stat.S_IMODE(file.stat().st_mode)) for file in files] == [(contents, MODE)] * 2
+    assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
 
 
 def misplaced(pool: Pool, name: str, create: str) -> Folder:
-    """Returns a new folder. `create` is a shell command that creates `$F`."""
+    """Returns a new folder with one file, whose data is on `SOURCE` and whose name belongs on `COPY`.
+    `create` is a shell command that creates `$F`."""
     pool.shell(CLIENT, f"mkdir -m 777 /m/{name} && cd /m/{name} && tee $(seq 30) < /dev/null")
     here, there = (os.listdir(pool.files(one[0]) / "data/brick" / name) for one in (SOURCE, COPY))
     pool.shell(CLIENT, f"cd /m/{name} && rm * && F={here[0]} && {create} && mv $F {there[0]}")
@@ -120,19 +87,11 @@ def folder(pool: Pool, name: str) -> Folder:
 @contextmanager
 def mover_dies(folder: Folder, reached: Callable[[], bool]) -> Iterator[None]:
     """Stops the mover as soon as it has `reached` a step, and kills it after the `with` block."""
-    pool = folder.pool
-    with folder.start(MOVER, f"{MIGRATE} -h $F") as mover:
-        while mover.poll() is None and not reached():
-            with suppress(subprocess.TimeoutExpired):
-                mover.wait(0.005)
-        pool.shell(MOVER, "pkill -STOP -x glusterfs")
-        try:
-            assert reached()
+    try:
+        with stopped_move(folder, MOVER, reached, then="KILL"):
             yield
-        finally:
-            pool.shell(MOVER, "pkill -KILL -x glusterfs")
-            mover.wait()
-            mount(pool, MOVER)
+    finally:
+        mount(folder.pool, MOVER)
 
 
 def after(folder: Folder, step: str) -> Callable[[], bool]:
@@ -146,14 +105,14 @@ def test_the_next_listing_settles_the_move(folder: Folder, step: str) -> None:
     with mover_dies(folder, after(folder, step)):
         pass
     assert folder.run(CLIENT, f"{AS_USER} ls") == f"{folder.file}\n"
-    folder.assert_one_plain_file("data\n")
+    assert_one_plain_file(folder, "data\n")
 
 
-def test_the_next_move_keeps_what_was_written_meanwhile(folder: Folder) -> None:
+def test_an_append_after_an_interrupted_move_is_kept(folder: Folder) -> None:
     with mover_dies(folder, after(folder, "the copy is finished")):
         pass
     folder.run(MOVER, "echo more >> $F && sync $F")
-    folder.assert_one_plain_file("data\nmore\n")
+    assert_one_plain_file(folder, "data\nmore\n")
 
 
 @pytest.mark.parametrize(("change", "names"), [("rm $F", ""), ("mv $F new", "new\n")], ids=["rm", "mv"])
@@ -163,7 +122,7 @@ def test_a_name_that_waited_for_the_mover_does_not_come_back(folder: Folder, cha
         wait_for("the client waits for the mover's lock", lambda: is_blocked(folder.pool))
     assert waiting.wait() == 0
     assert folder.run(MOVER, "ls") == names
-    assert len(folder.data_files()) == 2 * len(names.split())
+    assert len(data_files(folder)) == 2 * len(names.split())
 
 
 def is_blocked(pool: Pool) -> bool:
@@ -176,7 +135,7 @@ def test_a_symbolic_link_is_listed_once(pool: Pool, name: str) -> None:
     with mover_dies(folder, lambda: all((folder.on(node) / folder.file).is_symlink() for node in NODES)):
         pass
     assert folder.run(CLIENT, "ls") == f"{folder.file}\n"
-    assert [os.readlink(file) for file in folder.data_files()] == ["target"] * 2
+    assert [os.readlink(file) for file in data_files(folder)] == ["target"] * 2
 
 
 @pytest.mark.parametrize("cut", [SOURCE, COPY], ids=["source", "copy"])
@@ -185,7 +144,7 @@ def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[
     file = misplaced(pool, f"{name}file", f"echo data > $F && chmod {MODE:o} $F && sync $F")
     link = misplaced(pool, f"{name}link", "ln -s target $F")
     for folder in (file, link) if cut == COPY else (link, file):
-        folder.run(MOVER, f"{MIGRATE} -h $F")
+        folder.run(MOVER, MIGRATE)
     for node in set(NODES) - set(cut):
         pool.shell(node, "sync -f /data")
     pool.cut_power(*cut)
@@ -194,4 +153,4 @@ def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[
         mount(pool, node)
     assert file.run(CLIENT, "ls && cat $F") == f"{file.file}\ndata\n"
     assert link.run(CLIENT, "ls && readlink $F") == f"{link.file}\ntarget\n"
-    file.assert_one_plain_file("data\n")
+    assert_one_plain_file(file, "data\n")

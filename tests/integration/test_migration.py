@@ -10,8 +10,8 @@ import os
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from uuid import UUID
@@ -20,6 +20,7 @@ import pytest
 from gluster_sidecar.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.moves import AS_USER, MIGRATE, Folder, is_link_file, stopped_move
 from tests.integration.pool import PATIENCE, Pool
 from tests.simulation.pool import host
 
@@ -28,7 +29,6 @@ pytestmark = [pytest.mark.lab]
 NODES, MOVER, CLIENT = (1, 2), 3, 4
 SIZE = 200 << 20
 """Large enough to stop the mover in the middle of its copy."""
-MIGRATE = "setfattr -n trusted.distribute.migrate-data -v force"
 LINKTO = "trusted.glusterfs.dht.linkto"
 
 
@@ -44,59 +44,25 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 @dataclass(frozen=True)
-class Folder:
-    """A folder of the volume. The data of `file` is on set b, and its name belongs on set a."""
+class Misplaced(Folder):
+    """The data of `file` is on set b, and its name belongs on set a."""
 
-    pool: Pool
-    name: str
-    file: str
     other: str
     """An unused name that belongs on set a."""
 
-    def run(self, node: int, script: str) -> str:
-        return self.pool.shell(node, f"cd /m/{self.name} && {script}")
-
-    def on(self, brick: str) -> list[Path]:
+    def copies(self, brick: str) -> list[Path]:
         """Returns the folder's copies on that set."""
-        return [self.pool.files(node) / "data" / brick / self.name for node in NODES]
+        return [self.on(node, brick) for node in NODES]
 
 
 @pytest.fixture
-def folder(pool: Pool, request: pytest.FixtureRequest) -> Folder:
+def folder(pool: Pool, request: pytest.FixtureRequest) -> Misplaced:
     name = request.node.name
     pool.shell(CLIENT, f"mkdir /m/{name} && cd /m/{name} && touch $(seq 60)")
     on_a, on_b = (os.listdir(pool.files(1) / "data" / brick / name) for brick in "ab")
-    made = Folder(pool, name, *on_a[:2])
-    made.run(
-        CLIENT, f"rm {' '.join([*on_a, *on_b[1:]])} && echo data > {on_b[0]} && mv {on_b[0]} {made.file}"
-    )
+    made = Misplaced(pool, name, *on_a[:2])
+    made.run(CLIENT, f"rm {' '.join([*on_a, *on_b[1:]])} && echo data > {on_b[0]} && mv {on_b[0]} $F")
     return made
-
-
-@contextmanager
-def half_moved(folder: Folder) -> Iterator[Callable[[str], None]]:
-    """Stops the mover while it copies the file. Yields a function that starts a script on the client."""
-    pool, scripts = folder.pool, list[subprocess.Popen[bytes]]()
-
-    def start(node: int, script: str) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(["nsenter", *pool.into(node), "sh", "-c", f"cd /m/{folder.name} && {script}"])
-
-    def meanwhile(script: str) -> None:
-        scripts.append(start(CLIENT, script))
-        with suppress(subprocess.TimeoutExpired):  # it may wait for the mover
-            scripts[-1].wait(2)
-
-    folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > {folder.file} && sync {folder.file}")
-    copy = folder.on("a")[0] / folder.file
-    with start(MOVER, f"{MIGRATE} {folder.file}") as mover:
-        while mover.poll() is None and not _has_data(copy):
-            pass
-        pool.shell(MOVER, "pkill -STOP -x glusterfs")
-        try:
-            yield meanwhile
-        finally:
-            pool.shell(MOVER, "pkill -CONT -x glusterfs")
-    assert not any(script.wait() for script in scripts)
 
 
 def _has_data(file: Path) -> bool:
@@ -104,67 +70,71 @@ def _has_data(file: Path) -> bool:
         return any(opened.read(64))
 
 
-def data_files(folder: Folder) -> dict[str, bytes]:
+def data_files(folder: Misplaced) -> dict[str, bytes]:
     """Returns the end of each file on the bricks, by set and name. Leaves out DHT's link files."""
     found = {}
     for brick in "ab":
-        for file in folder.on(brick)[0].iterdir():
-            if file.stat().st_mode & 0o777:
+        for file in folder.on(1, brick).iterdir():
+            if not is_link_file(file):
                 found[f"{brick}/{file.name}"] = file.read_bytes()[-5:]
     return found
 
 
-def test_an_append_after_a_chmod_is_not_lost(folder: Folder) -> None:
+def test_an_append_after_a_chmod_is_not_lost(folder: Misplaced) -> None:
     """Mode bits tell clients to write to both sets, and the chmod erased them."""
-    with half_moved(folder) as meanwhile:
-        meanwhile(f"chmod 600 {folder.file} && echo tail >> {folder.file} && sync {folder.file}")
+    folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > $F && sync $F")
+    copy = folder.on(1, "a") / folder.file
+    with stopped_move(folder, MOVER, lambda: _has_data(copy), then="CONT"):
+        append = folder.start(CLIENT, "chmod 600 $F && echo tail >> $F && sync $F")
+        with suppress(subprocess.TimeoutExpired):  # it may wait for the mover
+            append.wait(2)
+    assert append.wait() == 0
     assert list(data_files(folder).values()) == [b"tail\n"]
     folder.run(CLIENT, f"rm {folder.file}")
 
 
-def test_a_deleted_name_does_not_come_back(folder: Folder) -> None:
+def test_a_deleted_name_does_not_come_back(folder: Misplaced) -> None:
     """A client with an old layout leaves the link file of a name that it deletes."""
-    for place in folder.on("a"):
+    for place in folder.copies("a"):
         os.link(place / folder.file, place / folder.other)
         record = f"{UUID(bytes=os.getxattr(place, 'trusted.gfid'))}/{folder.other}"
         os.setxattr(place / folder.other, "trusted.gfid2path.0123456789abcdef", record.encode())
-    folder.run(MOVER, f"{MIGRATE} {folder.file}")
+    folder.run(MOVER, MIGRATE)
     assert data_files(folder) == {f"a/{folder.file}": b"data\n"}
 
 
-def test_the_data_of_an_earlier_attempt_does_not_fill_holes(folder: Folder) -> None:
+def test_the_data_of_an_earlier_attempt_does_not_fill_holes(folder: Misplaced) -> None:
     """Fails without rebalance-power-cuts.patch. A mover that dies leaves its data in the link file."""
     folder.run(CLIENT, f"truncate -s 1M {folder.file} && sync {folder.file}")
-    for place in folder.on("a"):
+    for place in folder.copies("a"):
         (place / folder.file).write_bytes(b"x" * (1 << 20))
-    folder.run(MOVER, f"{MIGRATE} {folder.file}")
+    folder.run(MOVER, MIGRATE)
     assert data_files(folder) == {f"a/{folder.file}": bytes(5)}
 
 
-def test_a_rename_replaces_its_target_without_a_link_file(folder: Folder) -> None:
+def test_a_rename_replaces_its_target_without_a_link_file(folder: Misplaced) -> None:
     """After a change of the layout, a name has no link file until a new client looks for it."""
     folder.run(CLIENT, f"echo old > {folder.other}")
-    for place in folder.on("a"):
+    for place in folder.copies("a"):
         (place / folder.file).unlink()
     folder.run(CLIENT, f"mv {folder.file} {folder.other}")
     assert data_files(folder) == {f"b/{folder.other}": b"data\n"}
 
 
-def test_a_stale_link_file_does_not_keep_a_folder(folder: Folder) -> None:
-    for place in folder.on("b"):
+def test_a_stale_link_file_does_not_keep_a_folder(folder: Misplaced) -> None:
+    for place in folder.copies("b"):
         (place / folder.file).unlink()
     folder.pool.shell(CLIENT, f"rmdir /m/{folder.name}")
 
 
 def test_the_search_for_link_files_needs_no_permission(pool: Pool) -> None:
     """POSIX lets a user remove a folder that they cannot read."""
-    as_user = "setpriv --reuid 1000 --regid 1000 --clear-groups"
-    pool.shell(CLIENT, f"mkdir -m 777 /m/open && mkdir -m 700 /m/open/shut && {as_user} rmdir /m/open/shut")
+    pool.shell(CLIENT, f"mkdir -m 777 /m/open && mkdir -m 700 /m/open/shut && {AS_USER} rmdir /m/open/shut")
 
 
-def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Folder) -> None:
+def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Misplaced) -> None:
     """Fails without afr-unmarked-links.patch. A listing from that copy has the name twice."""
-    good, healing = (place / folder.file for place in folder.on("a"))
+    good, healing = (place / folder.file for place in folder.copies("a"))
     gfid = UUID(bytes=os.getxattr(healing, "trusted.gfid"))
     healing.unlink()
     (healing.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
