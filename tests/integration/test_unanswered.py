@@ -5,6 +5,7 @@ The restart used to erase the record of the cut. Both copies then counted as in 
 
 from __future__ import annotations
 
+import signal
 from pathlib import Path
 
 import pytest
@@ -23,10 +24,15 @@ pytestmark = [pytest.mark.lab]
 CUT, SILENT, CLIENT = 1, 2, 3
 
 
+def boot(pool: Pool) -> None:
+    """Waits for the first report, so that the other node cannot answer one from before the boot."""
+    earlier = pool.data(member_name(CUT)).get(MemberKey.UNCLEAN, "")
+    pool.power_on(CUT)
+    wait_for("it has reported", lambda: pool.data(member_name(CUT)).get(MemberKey.UNCLEAN, "") != earlier)
+
+
 def start_alone(pool: Pool) -> None:
     """Lets glusterd start without an answer, as its sidecar does after three minutes."""
-    pool.power_on(CUT)
-    wait_for("it reports the cut", lambda: bool(pool.data(member_name(CUT)).get(MemberKey.UNCLEAN)))
     pool.shell(CUT, f"echo '{{\"uuid\": null}}' > /run/start && mv /run/start {START_FILE}")
     wait_for("its glusterd answers", lambda: answers(pool, CUT))
 
@@ -40,14 +46,17 @@ def test_the_copies_are_still_compared(tmp_path: Path) -> None:
         await_bricks(pool, CLIENT, 2)
         before = starts(pool, CUT)
         pool.shell(CLIENT, "mkdir /m/f && cd /m/f && touch old gone && sync * . /m")
-        pool.shell(CUT, "sync -f /data")
+        pool.signal(CUT, "daemon", signal.SIGSTOP)  # its probe of the disk would commit the journal
+        pool.shell(CUT, "mount -o remount,commit=3600 /data && sync -f /data")
         pool.shell(CLIENT, "cd /m/f && mv old new && rm gone && cd / && umount /m")
         pool.cut(SILENT)
         pool.cut_power(CUT)
         pool.announce(SILENT, ready=False)
+        boot(pool)
         start_alone(pool)
+        assert sorted(copy_of(pool, CUT, "brick/f")) == ["gone", "old"]
         pool.shut_down(CUT)
-        pool.power_on(CUT)
+        boot(pool)
         pool.mend(SILENT)
         pool.announce(SILENT)
         await_copies(pool, before, CUT)
