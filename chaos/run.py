@@ -19,7 +19,7 @@ from chaos.report import Report, WriterReport
 from chaos.scan import Tree
 from chaos.schedule import Lane, Planned
 from chaos.states import states
-from chaos.storage import Storage, free_machines, holds
+from chaos.storage import Storage, copies, free_machines, holds
 from chaos.updates import updating
 from lab.cluster import Lab
 from lab.errors import LabError
@@ -158,7 +158,7 @@ def _runners(storage: Storage, clients: crew.Crew, seed: str, most: Mapping[Lane
 
     def of_set(number: int) -> Runner:
         def in_sync() -> bool:
-            sets[number] = storage.sets()[number]  # the copies may have moved
+            sets[number] = copies(storage.status())[number]  # the copies may have moved
             return storage.in_sync(sets[number])
 
         def deed(plan: Planned) -> AbstractContextManager[None]:

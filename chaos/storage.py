@@ -19,7 +19,7 @@ from lab.cluster import Lab
 from lab.errors import LabError
 from lab.run import run
 from lab.stack import SAMPLE_APP
-from lab.waiting import wait_for
+from lab.waiting import looks, wait_for
 
 SECONDS = 120.0
 """The timeout of one command. A gluster command waits for machines that are down."""
@@ -77,8 +77,15 @@ class Storage:
         return tuple(f"{done.stdout}{done.stderr}".splitlines()) if done.returncode else ()
 
     def sets(self) -> list[list[Copy]]:
-        """The copies of each replica set. Raises LabError while one has no machine."""
-        return copies(self.status())
+        """Returns the copies of each replica set. Waits while Kubernetes does not answer or a copy has no
+        machine, and raises LabError after `SECONDS`."""
+        for waited in looks():
+            try:
+                return copies(self.status())
+            except LabError:
+                if waited > SECONDS:
+                    raise
+        raise AssertionError("`looks` never ends")
 
     def in_sync(self, members: Sequence[Copy]) -> bool:
         """Whether these copies are in sync according to the sidecars and to the bricks, which know it first.
