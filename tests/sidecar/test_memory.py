@@ -5,10 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 
+import pytest
 from gluster_sidecar import actions as do
 from gluster_sidecar import planner, report
 from gluster_sidecar.memory import Lasting, Memory
 from gluster_sidecar.model import Task, TaskState
+from gluster_sidecar.planner.heal import PATIENCE
 from gluster_sidecar.settings import Settings
 from gluster_sidecar.tries import FILES_LEFT, REFUSED, Tries
 
@@ -112,6 +114,27 @@ def test_heals_of_pending_entries_are_retried_with_pauses() -> None:
     assert memory.added_to(world.cluster(1)).own.heals_wait_since == world.now, "they become fewer"
     world.heals = 0
     assert memory.added_to(world.cluster(1)).own.heals_wait_since is None
+
+
+@pytest.mark.parametrize(("start", "nodes"), [(do.StartRebalance, 4), (do.StartRemoval, 2)])
+def test_heals_are_launched_while_data_moves(start: type, nodes: int) -> None:
+    """`make chaos`, seed 41: a set had no copy in sync for minutes, although one heal would have fixed it."""
+    world = formed()
+    world.add_nodes(3, 4)
+    world.want(1, 2, 3, 4)
+    if nodes == 2:
+        world.run()
+        world.want(1, 2)
+    while not any(isinstance(step, start) for step in world.done):
+        for step in world.decide().steps:
+            if not isinstance(step, do.Wait):
+                world.apply(step)
+    world.heals, world.words = 2, {1: 2}
+    for step in world.decide().steps:  # records which bricks are no longer in sync
+        if isinstance(step, do.NoteHealth):
+            world.apply(step)
+    cluster = replace(world.cluster(1), own=replace(world.cluster(1).own, heals_wait_since=START))
+    assert do.LaunchHeal("data") in planner.plan(replace(cluster, at=START + PATIENCE), Settings()).steps
 
 
 def test_no_heal_is_launched_for_a_brick_that_is_down() -> None:

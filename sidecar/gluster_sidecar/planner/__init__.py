@@ -87,6 +87,7 @@ RULES: Final[tuple[Rule, ...]] = (
     await_volume_state,
     note_health,
     await_starts,
+    launch_heal,  # before the two rules that wait for as long as data moves, which can take days
     watch_removal,
     watch_rebalance,
     encrypt,
@@ -94,7 +95,6 @@ RULES: Final[tuple[Rule, ...]] = (
     create_volume,
     set_options,
     start_volume,
-    launch_heal,
     replace_lost,
     replace_away,
     drain,
