@@ -54,7 +54,7 @@ def sequences() -> Iterator[Sequence]:
     for length in range(1, MOST + 1):
         for chosen in itertools.product(CHANGES, repeat=length):
             numbered = tuple(one._replace(number=n) for n, one in enumerate(chosen, len(START) + 1))
-            if (files := _after(numbered)) is None:
+            if (files := after(numbered)) is None:
                 continue
             yield numbered
             last = numbered[-1]
@@ -64,7 +64,7 @@ def sequences() -> Iterator[Sequence]:
                     yield (*numbered, Operation(len(START) + 1 + length, "fsync", synced))
 
 
-def _after(chosen: Sequence) -> Files | None:
+def after(chosen: Sequence) -> Files | None:
     """Returns the state after the operations, or None if one of them would fail."""
     files = Files()
     for operation in (*START, *chosen):

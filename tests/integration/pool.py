@@ -178,6 +178,8 @@ class Pool:
     """The hosts file that a machine boots with."""
     file_system: str = "ext4"
     """The file system of the disks."""
+    disk_size: str = DISK_SIZE
+    """The size of new disks, as `truncate` takes it."""
     encryption: str = ""
     """The value of `PlanKey.ENCRYPTION`."""
     name: str = field(default_factory=lambda: f"it{secrets.token_hex(2)}")
@@ -378,6 +380,14 @@ class Pool:
         )
         wait_for("it has booted", lambda: self._has_booted(node))
 
+    def stop_syncs(self, node: int) -> None:
+        """Until the node's next boot, its disk syncs only on request: the daemon and its probe of the disk
+        stop, and so does ext4's timer. xfs has one timer for the whole host, which stays."""
+        self.signal(node, "daemon", signal.SIGSTOP)
+        if self.file_system == "ext4":
+            self.shell(node, "mount -o remount,commit=3600 /data")
+        self.shell(node, "sync -f /data")
+
     def cut_power(self, *nodes: int) -> None:
         """Cuts the power of these nodes at once. The page cache and the journal's next transaction are lost
         (FS_IOC_SHUTDOWN with NOLOGFLUSH, as in xfstests). Disks that ignore flushes or tear sectors are not
@@ -420,7 +430,7 @@ class Pool:
 
     def _make_disk(self, node: int) -> None:
         disk = str(self.folder / f"n{node}/disk.img")
-        run("truncate", "-s", DISK_SIZE, disk)
+        run("truncate", "-s", self.disk_size, disk)
         options = {"ext4": ("-F", "-m0"), "xfs": ("-f",)}
         run(f"mkfs.{self.file_system}", "-q", *options[self.file_system], disk)
 
@@ -480,10 +490,13 @@ def unstarted(
 
 
 @contextmanager
-def running(folder: Path, *nodes: int, environment: str = "", file_system: str = "ext4") -> Iterator[Pool]:
+def running(
+    folder: Path, *nodes: int, environment: str = "", file_system: str = "ext4", disk_size: str = DISK_SIZE
+) -> Iterator[Pool]:
     """Yields a pool in which these machines run and have a pod, and removes it afterwards. Raises
     LabError."""
     with unstarted(folder, environment=environment, file_system=file_system) as pool:
+        pool.disk_size = disk_size
         pool.start()
         for node in nodes:
             pool.power_on(node)

@@ -1,7 +1,11 @@
 """Cuts the power after every short sequence of operations, and checks the result against the guarantees.
 
-`CUT_SEQUENCES=all` runs all sequences for each kind of cut, which takes hours. A number runs that many,
-evenly spaced. In `test_unclean.py`, the cut hits a running writer instead.
+`CUT_SEQUENCES=all` runs all sequences for each kind of cut. A number runs that many, evenly spaced. In
+`test_unclean.py`, the cut hits a running writer instead.
+
+Many sequences share one cut. A sync commits the whole journal, and so also covers all earlier sequences. A
+batch therefore has only one kind of fsync: if that kind does not reach the disk, no other hides it. A fault
+that shows in a single sequence can still be hidden by the next one.
 """
 
 from __future__ import annotations
@@ -10,15 +14,17 @@ import json
 import os
 import time
 from collections.abc import Iterator
+from os.path import dirname
 
 import pytest
 
 from chaos import crew
 from chaos.check import check
 from chaos.journal import Tried
-from chaos.promise import Durability, End, Ended, risks
+from chaos.promise import Durability, End, Ended, Risk, risks
 from chaos.scan import Tree, parse
-from chaos.sequences import START, sequences
+from chaos.sequences import START, Sequence, after, sequences
+from tests.integration.bare import await_bricks
 from tests.integration.pool import Pool, running
 from tests.integration.seen import all_well, come_back, starts
 from tests.integration.test_unclean import CLIENT, COPIES
@@ -29,24 +35,46 @@ pytestmark = [pytest.mark.lab]
 
 Answers = list[tuple[float, float, str]]
 """The results of `chaos.sequences.run`."""
-BATCH = 150
-"""The number of sequences per cut. They finish within one commit interval of the journal."""
+SLICE = 120
+BATCH = 450
+"""The most sequences per cut. Their changes fit into one transaction of the journal."""
+DISK_SIZE = "4G"
+"""All sequences need about 100,000 inodes."""
 KNOWN = list(sequences())
 PROGRAM = "cd /run/chaos-home && PYTHONPATH=. python3 -B -m chaos."
 CUTS = {"of one copy": (End.COPY, (2,)), "of all copies": (End.SET, COPIES)}
 
 
-def batches() -> list[list[int]]:
-    """Returns the numbers of this run's sequences, in batches."""
-    count = os.environ.get("CUT_SEQUENCES", str(BATCH))
+def fsync_of(sequence: Sequence) -> str:
+    """Returns what the sequence syncs at its end."""
+    *_, last = sequence
+    if last.kind != "fsync":
+        return "nothing"
+    files = after(sequence)
+    assert files
+    return "folder" if not last.path or files.files[files.paths()[last.path]].is_folder else "file"
+
+
+def moves(sequence: Sequence) -> bool:
+    """Whether it moves a name to another folder, which a brick syncs by itself."""
+    return any(one.kind == "rename" and dirname(one.path) != dirname(one.to) for one in sequence)
+
+
+def batches() -> Iterator[list[int]]:
+    """Yields the numbers of this run's sequences. Those that a brick syncs by itself come first."""
+    count = os.environ.get("CUT_SEQUENCES", str(SLICE))
     many = len(KNOWN) if count == "all" else int(count)
-    numbers = [place * len(KNOWN) // many for place in range(many)]
-    return [numbers[place : place + BATCH] for place in range(0, many, BATCH)]
+    chosen = [place * len(KNOWN) // many for place in range(many)]
+    for synced in ("nothing", "file", "folder"):
+        numbers = [number for number in chosen if fsync_of(KNOWN[number]) == synced]
+        numbers.sort(key=lambda number: not moves(KNOWN[number]))
+        yield from (numbers[place : place + BATCH] for place in range(0, len(numbers), BATCH))
 
 
 @pytest.fixture(scope="module", params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    with running(tmp_path_factory.mktemp(request.param), *COPIES, CLIENT, file_system=request.param) as pool:
+    folder = tmp_path_factory.mktemp(request.param)
+    with running(folder, *COPIES, CLIENT, file_system=request.param, disk_size=DISK_SIZE) as pool:
         pool.want(*COPIES, spares=(CLIENT,), grace=3600)
         pool.settled(*COPIES)
         crew.install(pool.files(CLIENT) / "run/chaos-home")
@@ -59,24 +87,18 @@ def perform(pool: Pool, folder: str, what: str, numbers: list[int]) -> list[Answ
     return list(json.loads(pool.shell(CLIENT, words)))
 
 
-def cut(pool: Pool, nodes: tuple[int, ...]) -> tuple[float, float]:
-    """Cuts the power and waits until the nodes are in sync. Returns the times before and after the cut."""
-    before, since = starts(pool, *COPIES), time.monotonic()
+def cut(pool: Pool, nodes: tuple[int, ...], before: dict[int, str]) -> float:
+    """Cuts the power and waits until the nodes are in sync. Returns a time at which they were off."""
     pool.cut_power(*nodes)
-    until = time.monotonic()
+    off = time.monotonic()
     come_back(pool, before, *nodes)
     all_well(pool)
-    return since, until
+    return off
 
 
 def seen(pool: Pool, folder: str) -> dict[int, Tree]:
-    """Scans the folder through a new client, and returns the tree of each sequence."""
-    mount = f"mkdir -p /new && mount -t glusterfs {host(1)}:/data /new"
-    try:
-        pool.shell(CLIENT, mount)
-        found = parse(json.loads(pool.shell(CLIENT, f"{PROGRAM}scan /new/{folder}")))
-    finally:
-        pool.shell(CLIENT, "umount /new")
+    """Scans the folder through the mount, and returns the tree of each sequence."""
+    found = parse(json.loads(pool.shell(CLIENT, f"{PROGRAM}scan /m/{folder}")))
     trees = dict[int, Tree]()
     for path, entry in found.items():
         number, _, name = path.partition("/")
@@ -86,28 +108,42 @@ def seen(pool: Pool, folder: str) -> dict[int, Tree]:
     return trees
 
 
+def findings(number: int, answers: Answers, allowed: tuple[Risk, ...], found: Tree) -> list[str]:
+    """Returns the ways in which the sequence's folder differs from what is `allowed`."""
+    tested = KNOWN[number]
+    assert [error for _, _, error in answers] == [""] * len(tested), tested
+    events = [Tried(1, one, 0) for one in START]
+    events += [Tried(at, one, asked) for one, (asked, at, _) in zip(tested, answers, strict=True)]
+    verdict = check(events, allowed, found, time.monotonic())
+    return [f"{number} {tested}: {said}" for _, said in verdict.findings]
+
+
 @pytest.mark.parametrize("kind", CUTS)
 def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> None:
     what, nodes = CUTS[kind]
-    for place, numbers in enumerate(batches()):
-        folder = f"{kind.replace(' ', '-')}-{place}"
-        pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m && mkdir /m/{folder}")
+    folders = {f"{what.name}-{place}": numbers for place, numbers in enumerate(batches())}
+    mount = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
+    pool.shell(CLIENT, f"{mount} && cd /m && mkdir {' '.join(folders)}")
+    # After a cut, the copies compare all recent changes. So prepare early, and delete each finished batch.
+    for folder, numbers in folders.items():
         perform(pool, f"/m/{folder}", "start", numbers)
-        for node in COPIES:
-            pool.shell(node, "sync -f /data")
-        told = perform(pool, f"/m/{folder}", "run", numbers)
-        since, until = cut(pool, nodes)
-        pool.shell(CLIENT, "umount /m")
-        allowed = tuple(risks(Durability.SYNCED, [Ended(since, until, what)], ""))
-        trees, broken = seen(pool, folder), list[str]()
-        for number, answers in zip(numbers, told, strict=True):
-            tested = KNOWN[number]
-            assert len(answers) == len(tested)
-            assert not any(error for _, _, error in answers), (tested, answers)
-            events = [Tried(1, one, 0) for one in START]
-            events += [Tried(at, one, asked) for one, (asked, at, _) in zip(tested, answers, strict=True)]
-            for _, finding in check(events, allowed, trees.get(number, {}), time.monotonic()).findings:
-                broken.append(f"{number} {tested}: {finding}")
+    undone = 0
+    for folder, numbers in folders.items():
+        await_bricks(pool, CLIENT, len(COPIES))
+        before, since = starts(pool, *COPIES), time.monotonic()
+        for node in nodes:
+            pool.stop_syncs(node)
+        told = dict(zip(numbers, perform(pool, f"/m/{folder}", "run", numbers), strict=True))
+        allowed = tuple(risks(Durability.SYNCED, [Ended(since, cut(pool, nodes, before), what)], ""))
+        pool.shell(CLIENT, f"umount /m && {mount}")
         one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
+        trees = seen(pool, folder)
+        broken = [line for n in numbers for line in findings(n, told[n], allowed, trees.get(n, {}))]
         assert not broken, "\n".join(broken)
         assert one == other
+        lost = sum(bool(findings(n, told[n], (), trees[n])) for n in numbers)
+        print(f"{folder}: {lost} of {len(numbers)} sequences lost an unsynced change", flush=True)
+        undone += lost
+        pool.shell(CLIENT, f"rm -r /m/{folder}")
+    pool.shell(CLIENT, "umount /m")
+    assert undone or what is End.COPY, "the cuts lost nothing, so they showed nothing"

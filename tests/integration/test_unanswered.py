@@ -5,7 +5,6 @@ The restart used to erase the record of the cut. Both copies then counted as in 
 
 from __future__ import annotations
 
-import signal
 from pathlib import Path
 
 import pytest
@@ -46,8 +45,7 @@ def test_the_copies_are_still_compared(tmp_path: Path) -> None:
         await_bricks(pool, CLIENT, 2)
         before = starts(pool, CUT)
         pool.shell(CLIENT, "mkdir /m/f && cd /m/f && touch old gone && sync * . /m")
-        pool.signal(CUT, "daemon", signal.SIGSTOP)  # its probe of the disk would commit the journal
-        pool.shell(CUT, "mount -o remount,commit=3600 /data && sync -f /data")
+        pool.stop_syncs(CUT)
         pool.shell(CLIENT, "cd /m/f && mv old new && rm gone && cd / && umount /m")
         pool.cut(SILENT)
         pool.cut_power(CUT)
