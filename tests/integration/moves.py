@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import signal
 import stat
 import subprocess
 from collections.abc import Callable, Iterator
@@ -44,16 +46,20 @@ def is_link_file(file: Path) -> bool:
 
 
 @contextmanager
-def stopped_move(folder: Folder, node: int, reached: Callable[[], bool], then: str) -> Iterator[None]:
+def stopped_move(
+    folder: Folder, node: int, reached: Callable[[], bool], then: signal.Signals
+) -> Iterator[None]:
     """Moves the file with the client of `node`, and stops that client as soon as it has `reached` a step.
-    After the `with` block, sends it the signal named `then`, and waits for the end of the move."""
+    After the `with` block, sends it the signal `then`, and waits for the end of the move."""
+    # Found beforehand: on a busy machine, the client would pass its step while `pkill` starts.
+    client = folder.pool.host_pid(node, "glusterfs")
     with folder.start(node, MIGRATE) as mover:
         while mover.poll() is None and not reached():
             with suppress(subprocess.TimeoutExpired):
                 mover.wait(0.001)
-        folder.pool.shell(node, "pkill -STOP -x glusterfs")
+        os.kill(client, signal.SIGSTOP)
         try:
             assert reached()
             yield
         finally:
-            folder.pool.shell(node, f"pkill -{then} -x glusterfs")
+            os.kill(client, then)

@@ -442,6 +442,10 @@ class Pool:
         """Returns the path of a machine's root directory, as seen from the host."""
         return Path(f"/proc/{self._init(node)}/root")
 
+    def host_pid(self, node: int, program: str) -> int:
+        """Returns the host's PID of the machine's newest process with that name."""
+        return int(run("pgrep", "--ns", self._init(node), "--nslist", "pid", "--newest", "--exact", program))
+
     def _init(self, node: int) -> str:
         """Returns the PID of the machine's first process, or an empty string before it exists."""
         pid = self.processes[f"n{node}"].pid

@@ -7,6 +7,7 @@ moves a single file. Here each set has machines of its own, so one set can lose 
 from __future__ import annotations
 
 import os
+import signal
 import stat
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -88,7 +89,7 @@ def folder(pool: Pool, name: str) -> Folder:
 def mover_dies(folder: Folder, reached: Callable[[], bool]) -> Iterator[None]:
     """Stops the mover as soon as it has `reached` a step, and kills it after the `with` block."""
     try:
-        with stopped_move(folder, MOVER, reached, then="KILL"):
+        with stopped_move(folder, MOVER, reached, then=signal.SIGKILL):
             yield
     finally:
         mount(folder.pool, MOVER)

@@ -84,7 +84,7 @@ def test_an_append_after_a_chmod_is_not_lost(folder: Misplaced) -> None:
     """Mode bits tell clients to write to both sets, and the chmod erased them."""
     folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > $F && sync $F")
     copy = folder.on(1, "a") / folder.file
-    with stopped_move(folder, MOVER, lambda: _has_data(copy), then="CONT"):
+    with stopped_move(folder, MOVER, lambda: _has_data(copy), then=signal.SIGCONT):
         append = folder.start(CLIENT, "chmod 600 $F && echo tail >> $F && sync $F")
         with suppress(subprocess.TimeoutExpired):  # it may wait for the mover
             append.wait(2)
