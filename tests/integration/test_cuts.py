@@ -37,9 +37,9 @@ Answers = list[tuple[float, float, str]]
 """The results of `chaos.sequences.run`."""
 SLICE = 120
 BATCH = 450
-"""The most sequences per cut. Their changes fit into one transaction of the journal."""
+"""The most sequences per cut. A journal that fills up commits by itself."""
 DISK_SIZE = "4G"
-"""All sequences need about 100,000 inodes."""
+"""The default disk has too few inodes for the folders of all sequences."""
 KNOWN = list(sequences())
 PROGRAM = "cd /run/chaos-home && PYTHONPATH=. python3 -B -m chaos."
 CUTS = {"of one copy": (End.COPY, (2,)), "of all copies": (End.SET, COPIES)}
