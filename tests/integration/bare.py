@@ -99,6 +99,12 @@ def await_bricks(pool: Pool, client: int, count: int) -> None:
     )
 
 
+def workers(pool: Pool, file: str) -> list[str]:
+    """Returns that file of /proc for each worker thread of the first brick."""
+    threads = "$(dirname $(grep -l iotwr /proc/$(pgrep -x glusterfsd)/task/*/comm))"
+    return pool.shell(1, f"for thread in {threads}; do echo $(cat $thread/{file}); done").splitlines()
+
+
 def heal(pool: Pool, *nodes: int) -> None:
     """Heals until no copy blames another."""
 

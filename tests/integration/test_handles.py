@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import pytest
 
-from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, start_volume, workers
 from tests.integration.pool import Pool, wait_for
 from tests.simulation.pool import host
 
@@ -24,8 +24,7 @@ NODES = (1, 2)
 
 def frozen_workers(pool: Pool) -> int:
     """Counts the worker threads of the first brick that wait until its file system is thawed."""
-    threads = "$(dirname $(grep -l iotwr /proc/$(pgrep -x glusterfsd)/task/*/comm))"
-    return pool.shell(1, f"for thread in {threads}; do cat $thread/wchan; done").count("rwsem")
+    return sum("rwsem" in one for one in workers(pool, "wchan"))
 
 
 def test_the_second_request_accepts_the_handle_of_the_first(tmp_path: Path) -> None:

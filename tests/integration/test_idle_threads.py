@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, start_volume
-from tests.integration.pool import Pool, wait_for
+from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, start_volume, workers
+from tests.integration.pool import wait_for
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
@@ -20,12 +20,6 @@ SLOW_DISK = {**slow_disk("mkdir", 1800), "cluster.self-heal-daemon": "off"}
 """A `mkdir` takes half an hour."""
 HEALER = "--client-pid=-6"
 """The heal daemon's number. A brick runs one request of such clients at a time."""
-
-
-def workers(pool: Pool, file: str) -> list[str]:
-    """Returns that file of /proc for each worker thread of the first brick."""
-    threads = "$(dirname $(grep -l iotwr /proc/$(pgrep -x glusterfsd)/task/*/comm))"
-    return pool.shell(1, f"for thread in {threads}; do echo $(cat $thread/{file}); done").splitlines()
 
 
 def test_idle_threads_sleep_while_requests_of_a_heal_wait(tmp_path: Path) -> None:

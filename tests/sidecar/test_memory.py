@@ -73,15 +73,20 @@ def formed() -> World:
     return world
 
 
+def run_until(world: World, kind: type) -> None:
+    """Applies steps until one of that kind is done. No time passes, so a task that it starts still runs."""
+    while not any(isinstance(step, kind) for step in world.done):
+        for step in world.decide().steps:
+            if not isinstance(step, do.Wait):
+                world.apply(step)
+
+
 def test_an_incomplete_rebalance_is_retried_later_and_the_roll_continues() -> None:
     world = formed()
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)
     memory = Memory()
-    while not any(isinstance(step, do.StartRebalance) for step in world.done):
-        for step in world.decide().steps:
-            if not isinstance(step, do.Wait):
-                world.apply(step)
+    run_until(world, do.StartRebalance)
     assert world.volume
     failed = Task("task-9", TaskState.DONE, failures=3)
     world.volume = replace(world.volume, rebalance=failed)
@@ -125,10 +130,7 @@ def test_heals_are_launched_while_data_moves(start: type, nodes: int) -> None:
     if nodes == 2:
         world.run()
         world.want(1, 2)
-    while not any(isinstance(step, start) for step in world.done):
-        for step in world.decide().steps:
-            if not isinstance(step, do.Wait):
-                world.apply(step)
+    run_until(world, start)
     world.heals, world.words = 2, {1: 2}
     for step in world.decide().steps:  # records which bricks are no longer in sync
         if isinstance(step, do.NoteHealth):

@@ -35,11 +35,6 @@ from tests.stack.recording import (
 )
 
 
-@pytest.fixture(scope="module")
-def odd() -> Recording:
-    return record(**ODD)
-
-
 def pod_of(request: Request) -> dict[str, Any]:
     spec: dict[str, Any] = request.object["spec"]["template"]["spec"]
     return spec

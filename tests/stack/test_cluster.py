@@ -11,7 +11,7 @@ import pytest
 from gluster_sidecar import contract
 
 from gluster_stack import GlusterCluster, GlusterClusterArgs
-from tests.stack.examples import NODES, ODD, template
+from tests.stack.examples import NODES, template
 from tests.stack.recording import (
     BINDING,
     BUDGET,
@@ -32,17 +32,6 @@ from tests.stack.recording import (
     record,
     run,
 )
-
-
-@pytest.fixture(scope="module")
-def four() -> Recording:
-    return record(node_count=4)
-
-
-@pytest.fixture(scope="module")
-def odd() -> Recording:
-    return record(**ODD)
-
 
 # --- membership
 

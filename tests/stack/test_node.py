@@ -39,16 +39,6 @@ from tests.stack.recording import (
 )
 
 
-@pytest.fixture(scope="module")
-def four() -> Recording:
-    return record(node_count=4)
-
-
-@pytest.fixture(scope="module")
-def odd() -> Recording:
-    return record(**ODD)
-
-
 def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
     for kind in (NODE, DISK, CONTROLLER):
         assert len(four.of(kind)) == 4, kind

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import pytest
 from gluster_sidecar import contract
 
 from gluster_stack import authors
 from gluster_stack.access import RULES
 from reference.contract import keys_of
-from tests.stack.examples import ODD, strings, template
+from tests.stack.examples import strings, template
 from tests.stack.recording import (
     BINDING,
     CLAIM,
@@ -24,16 +23,6 @@ from tests.stack.recording import (
     Recording,
     record,
 )
-
-
-@pytest.fixture(scope="module")
-def four() -> Recording:
-    return record(node_count=4)
-
-
-@pytest.fixture(scope="module")
-def odd() -> Recording:
-    return record(**ODD)
 
 
 def test_the_sidecars_may_change_controllers_and_claims_of_their_cluster_alone(four: Recording) -> None:
