@@ -9,6 +9,8 @@ from chaos.scan import Tree
 
 MOST_FILES = 40
 """Above this number files are deleted, because the writer rereads all of them after each error."""
+MOST_FOLDERS = 20
+"""At this number no folder is created. Otherwise heals would take ever longer in a long run."""
 MODES = (0o600, 0o640, 0o644, 0o755)
 SIZES = (1, 8, 512, 4096)
 """Write sizes in blocks, from less than a sector to several pages."""
@@ -58,7 +60,7 @@ def choose(files: Files, number: int, chance: random.Random) -> Operation:
     if len(plain) > MOST_FILES:
         return Operation(number, "unlink", chance.choice(plain))
     kind = chance.choices(list(KINDS), list(KINDS.values()))[0]
-    if kind == "mkdir" and new.count("/") < 3:
+    if kind == "mkdir" and new.count("/") < 3 and len(folders) < MOST_FOLDERS:
         return Operation(number, kind, new)
     if kind == "rmdir" and empty:
         return Operation(number, kind, chance.choice(empty))

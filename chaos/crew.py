@@ -1,5 +1,6 @@
 """The clients: pods that change files through the claim and log what was acknowledged. The logs are on the
-machines and outlive the pods. Each machine has a writer with its own folder, and a rival in a shared one."""
+machines and outlive the pods. Each machine has a writer with its own folder, and a rival in a shared one.
+One machine has the sweeper, which deletes the rivals' old files."""
 
 from __future__ import annotations
 
@@ -19,7 +20,7 @@ from lab.errors import LabError
 from lab.images import PRODUCT
 from lab.waiting import wait_for
 
-PROGRAM = ("__init__", "choose", "contents", "files", "rival", "scan", "sequences", "writer")
+PROGRAM = ("__init__", "choose", "contents", "files", "rival", "scan", "sequences", "sweeper", "writer")
 """The modules that run in the pods."""
 CLAIM = "glusterfs-cluster"
 VOLUME = "/mnt/volume"
@@ -43,6 +44,7 @@ class Kind(StrEnum):
 
     WRITER = "writer"
     RIVAL = "rival"
+    SWEEPER = "sweeper"
 
 
 @dataclass(frozen=True)
@@ -59,7 +61,7 @@ class Client:
 
     @property
     def folder(self) -> str:
-        return f"{VOLUME}/{self.run}/{'shared' if self.kind is Kind.RIVAL else self.name}"
+        return f"{VOLUME}/{self.run}/{self.name if self.kind is Kind.WRITER else 'shared'}"
 
     @property
     def _log(self) -> Path:
@@ -109,9 +111,11 @@ class Crew:
     lab: Lab
     writers: tuple[Client, ...]
     rivals: tuple[Client, ...]
+    sweeper: Client
 
     @property
     def all(self) -> tuple[Client, ...]:
+        """The clients that work without a break, which the sweeper does not."""
         return *self.writers, *self.rivals
 
     def hung(self, since: float) -> list[str]:
@@ -126,7 +130,7 @@ class Crew:
 
     def stop(self) -> None:
         """Stops the clients. Each finishes its current operation first."""
-        names = [client.name for client in self.all]
+        names = [client.name for client in (*self.all, self.sweeper)]
         self.lab.kubectl("delete", "pod", *names, "--ignore-not-found", "--timeout=120s")
 
     def found(self) -> list[Tree]:
@@ -145,13 +149,17 @@ class Crew:
 @contextmanager
 def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Crew]:
     """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there."""
-    crew = Crew(lab, *(tuple(Client(lab, machine, run, kind) for machine in machines) for kind in Kind))
+
+    def clients(kind: Kind) -> tuple[Client, ...]:
+        return tuple(Client(lab, machine, run, kind) for machine in machines)
+
+    crew = Crew(lab, clients(Kind.WRITER), clients(Kind.RIVAL), clients(Kind.SWEEPER)[0])
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
     try:
         for machine in machines:
             install(lab.paths.node(machine) / HOME)
-        for client in crew.all:
+        for client in (*crew.all, crew.sweeper):
             client.start(f"{run}-{client.machine}")
         wait_for("all clients are at work", lambda: all(client.answered() for client in crew.all), 120)
         yield crew

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 
 from chaos import journal
-from chaos.rival import LOCK, NAMES, Asked
-from chaos.scan import Tree
+from chaos.rival import LOCK, NAMES, ROUNDS_PER_FOLDER, Asked
+from chaos.scan import Tree, parse
 
 DONE, REFUSED, UNKNOWN = "done", "refused", "unknown"
 NOBODY_KNOWS = -1
@@ -17,6 +17,7 @@ LOST = -2
 """Stands for a missing file. No operation creates a file with this number."""
 PLACES = (*NAMES, LOCK)
 
+Periods = Sequence[tuple[float, float]]
 Round = dict[str, object]
 """The input format of lab/tools/linearizable."""
 
@@ -63,21 +64,55 @@ def _answered(rival: int, lines: Iterable[dict[str, object]]) -> Iterator[Answer
         yield last
 
 
-def rounds(logs: Iterable[str], found: Tree, without: Sequence[tuple[float, float]] = ()) -> list[Round]:
-    """Groups the operations in all rivals' `logs` by round. `found`: the final contents of their folder.
-    `without`: periods without guarantees; rounds that overlap them are omitted."""
+@dataclass(frozen=True)
+class Swept:
+    """The contents of a folder, as the sweeper read them before it deleted them."""
+
+    since: float
+    until: float
+    found: Tree
+
+    def is_final(self, operations: Sequence[Answered], without: Periods) -> bool:
+        """Whether the scan followed these operations, and ran while all replica sets were there."""
+        follows = all((one.until or one.since) < self.since for one in operations)
+        return follows and not any(since <= self.until and self.since <= until for since, until in without)
+
+
+def sweeps(text: str) -> dict[int, Swept]:
+    """Parses the sweeper's log. Only the first scan of a folder counts: later ones lack what it deleted."""
+    first: dict[int, Swept] = {}
+    for line in journal.lines(text):
+        swept = Swept(float(str(line["since"])), float(str(line["at"])), parse(line["look"]))  # type: ignore[arg-type]
+        first.setdefault(int(str(line["folder"])), swept)
+    return first
+
+
+def rounds(logs: Iterable[str], found: Tree, without: Periods = (), swept: str = "") -> list[Round]:
+    """Groups the operations in all rivals' `logs` by round.
+
+    `found` is the final contents of their folder, and `swept` the sweeper's log. `without` are the periods
+    without guarantees. A round is omitted if it overlaps one, or if its folder was swept during one.
+    """
     by_round: dict[int, list[Answered]] = {}
     makers: dict[int, int] = {}
     for one in (one for rival, log in enumerate(logs, 1) for one in read(rival, log)):
         by_round.setdefault(one.asked.round, []).append(one)
         if one.asked.kind == "make" and one.answer == DONE:
             makers[one.inode] = len(makers) + 1
-    files = {path.rpartition("/")[2]: makers.get(entry.inode, NOBODY_KNOWS) for path, entry in found.items()}
-    return [
-        {"name": str(number), "operations": list(_operations(number, by_round[number], makers, files))}
-        for number in sorted(by_round)
-        if not any(_overlaps(by_round[number], *times) for times in without)
-    ]
+    scans = sweeps(swept)
+    checked: list[Round] = []
+    for number, operations in sorted(by_round.items()):
+        scan = scans.get(number // ROUNDS_PER_FOLDER)
+        if any(_overlaps(operations, *times) for times in without):
+            continue
+        if scan and not scan.is_final(operations, without):
+            continue
+        files = {
+            path.rpartition("/")[2]: makers.get(entry.inode, NOBODY_KNOWS)
+            for path, entry in (scan.found if scan else found).items()
+        }
+        checked.append({"name": str(number), "operations": [*_operations(number, operations, makers, files)]})
+    return checked
 
 
 def _overlaps(operations: Sequence[Answered], since: float, until: float) -> bool:

@@ -13,9 +13,7 @@ from chaos.schedule import Planned
 from lab.errors import LabError
 
 LOOK_SECONDS = 2.0
-MOST_LOOK_SECONDS = 15.0
-"""The limits of the pause between two checks of whether the next fault may begin. It lasts twice as long as
-the last check took: on a small machine, the checks would otherwise slow the heal that they wait for."""
+"""The pause between two checks of whether the next fault may begin."""
 CLUSTER = "cluster"
 """The lane of the faults that hit the whole cluster."""
 
@@ -58,11 +56,9 @@ class Runner:
 
     def _recovers(self, over: Event) -> bool:
         last = self.happened[-1] if self.happened else None
-        asked = time.monotonic()
         while not self.well(last.until if last else 0.0):
-            if over.wait(min(max(LOOK_SECONDS, 2 * (time.monotonic() - asked)), MOST_LOOK_SECONDS)):
+            if over.wait(LOOK_SECONDS):
                 return False
-            asked = time.monotonic()
         if last:
             last.well = time.monotonic()
         return not over.is_set()

@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
+from typing import NamedTuple
 
 from chaos import crew, deeds, history, journal, lanes, schedule, whole_cluster
 from chaos.check import check
@@ -18,8 +19,8 @@ from chaos.promise import End, Ended, risks
 from chaos.report import Report, WriterReport
 from chaos.scan import Tree
 from chaos.schedule import Lane, Planned
-from chaos.states import states
-from chaos.storage import Storage, copies, free_machines, holds
+from chaos.states import Sample, states
+from chaos.storage import Storage, WatchedSet, free_machines
 from chaos.updates import updating
 from lab.cluster import Lab
 from lab.errors import LabError
@@ -27,6 +28,15 @@ from lab.errors import LabError
 WRITERS = 2
 
 Say = Callable[[str], None]
+
+
+class Scene(NamedTuple):
+    """A cluster in use, ready for faults."""
+
+    storage: Storage
+    clients: crew.Crew
+    samples: Sequence[Sample]
+    """The status over time. It grows while the run lasts."""
 
 
 def run(
@@ -37,11 +47,10 @@ def run(
     Raises LabError unless the cluster is healthy and some machine has no brick.
     """
 
-    def faults(clients: crew.Crew) -> Sequence[Happened]:
-        storage = Storage(lab)
-        # The updates come first: the rivals leave ever more files, which a shrink would have to move.
+    def faults(scene: Scene) -> Sequence[Happened]:
+        storage = scene.storage
         killed = whole_cluster.killed_updates(storage, updates) if with_updates else ()
-        happened = [*whole_cluster.run(storage, killed, (), say), *random_faults(clients, seconds, seed, say)]
+        happened = [*whole_cluster.run(storage, killed, (), say), *random_faults(scene, seconds, seed, say)]
         return [*happened, *whole_cluster.run(storage, whole_cluster.blackout(storage), happened, say)]
 
     with updating(lab, project) as updates:
@@ -49,19 +58,16 @@ def run(
 
 
 def random_faults(
-    clients: crew.Crew, seconds: float, seed: str, say: Say, most: Mapping[Lane, int] | None = None
+    scene: Scene, seconds: float, seed: str, say: Say, most: Mapping[Lane, int] | None = None
 ) -> Sequence[Happened]:
     """Injects faults in all lanes for `seconds`, or until each lane has had its number in `most`."""
-    storage = Storage(clients.lab)
     try:
-        return lanes.run(list(_runners(storage, clients, seed, most or {})), seconds, say)
+        return lanes.run(list(_runners(scene, seed, most or {})), seconds, say)
     finally:
-        deeds.end_all(clients.lab)
+        deeds.end_all(scene.storage.lab)
 
 
-def under_writers(
-    lab: Lab, disturb: Callable[[crew.Crew], Sequence[Happened]], seed: str, say: Say
-) -> Report:
+def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed: str, say: Say) -> Report:
     """As `run`, with anything in place of the random faults. `disturb` returns the faults that it caused."""
     storage = Storage(lab)
     storage.wait_until_healthy()
@@ -75,7 +81,7 @@ def under_writers(
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
         samples = sampling.enter_context(storage.sampled())
-        happened = disturb(clients)
+        happened = disturb(Scene(storage, clients, samples))
         say(f"{len(happened)} faults have ended; waiting until all copies are in sync")
         ended = time.monotonic()
         try:
@@ -116,19 +122,20 @@ def under_writers(
             for writer, tree in zip(clients.writers, found, strict=True)
             for events in [journal.read(writer.log())]
         ],
-        shared=judged(clients.rivals, shared, (*at_risk, *partial), say),
+        shared=judged(clients, shared, (*at_risk, *partial), say),
         differences=differences,
         states=states(samples, until),
     )
 
 
 def judged(
-    rivals: Sequence[crew.Client], found: Tree | None, without: Sequence[tuple[float, float]], say: Say
+    clients: crew.Crew, found: Tree | None, without: Sequence[tuple[float, float]], say: Say
 ) -> Judgement:
     """Checks whether the rivals' operations are linearizable. `found` is None if nothing was read."""
     if found is None:
         return Judgement(rounds=0)
-    return judge(history.rounds((rival.log() for rival in rivals), found, without), say)
+    logs = (rival.log() for rival in clients.rivals)
+    return judge(history.rounds(logs, found, without, clients.sweeper.log()), say)
 
 
 def ends(happened: Sequence[Happened]) -> Iterator[Ended]:
@@ -145,7 +152,8 @@ def without_a_set(happened: Sequence[Happened]) -> Iterator[tuple[float, float]]
             yield one.since, math.inf if one.well is None else one.well
 
 
-def _runners(storage: Storage, clients: crew.Crew, seed: str, most: Mapping[Lane, int]) -> Iterator[Runner]:
+def _runners(scene: Scene, seed: str, most: Mapping[Lane, int]) -> Iterator[Runner]:
+    storage, clients, samples = scene
     sets = storage.sets()
 
     def runner(
@@ -157,15 +165,13 @@ def _runners(storage: Storage, clients: crew.Crew, seed: str, most: Mapping[Lane
         return Runner(name, islice(schedule.planned(lane, f"{seed} {name}"), most.get(lane)), deed, well)
 
     def of_set(number: int) -> Runner:
-        def in_sync() -> bool:
-            sets[number] = copies(storage.status())[number]  # the copies may have moved
-            return storage.in_sync(sets[number])
+        watched = WatchedSet(storage, samples, number, sets[number])
 
         def deed(plan: Planned) -> AbstractContextManager[None]:
             # Not looked up again: another lane may have silenced the API server by now.
-            return deeds.OF_SET[plan.kind](storage, sets[number], plan.victim % len(sets[number]))
+            return deeds.OF_SET[plan.kind](storage, watched.copies, plan.victim % len(watched.copies))
 
-        return runner(f"set {number + 1}", Lane.SET, deed, lambda _: holds(in_sync))
+        return runner(f"set {number + 1}", Lane.SET, deed, watched.in_sync_after)
 
     def on(machines: Sequence[int]) -> Callable[[Planned], AbstractContextManager[None]]:
         return lambda plan: deeds.OF_MACHINE[plan.kind](storage.lab, machines[plan.victim % len(machines)])

@@ -7,7 +7,7 @@ import os
 import subprocess
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from threading import Event, Thread
@@ -19,12 +19,13 @@ from lab.cluster import Lab
 from lab.errors import LabError
 from lab.run import run
 from lab.stack import SAMPLE_APP
-from lab.waiting import looks, wait_for
+from lab.waiting import looks, pause_after, wait_for
 
 SECONDS = 120.0
 """The timeout of one command. A gluster command waits for machines that are down."""
 SCRUB_SECONDS = 900.0
-SAMPLE_SECONDS = 15.0
+LEAST_REST, MOST_REST = 5.0, 15.0
+"""The limits of the seconds between two queries of the status. Each query starts several processes."""
 HEALTHY_SECONDS = 600.0
 """The time that the cluster has to become healthy after the last fault."""
 
@@ -52,16 +53,18 @@ class Storage:
 
     @contextmanager
     def sampled(self) -> Iterator[list[Sample]]:
-        """Yields a list that gets the status every `SAMPLE_SECONDS`, until the `with` block ends."""
+        """Yields a list that gets the status every few seconds, until the `with` block ends."""
         samples, over = list[Sample](), Event()
 
         def sample() -> None:
-            while not over.wait(SAMPLE_SECONDS if samples else 0):
+            pause = 0.0
+            while not over.wait(pause):
                 asked = time.monotonic()
                 try:
                     samples.append((asked, self.status()))
                 except LabError:
                     samples.append((asked, {}))
+                pause = pause_after(time.monotonic() - asked, LEAST_REST, MOST_REST)
 
         thread = Thread(target=sample)
         thread.start()
@@ -116,7 +119,7 @@ class Storage:
             except LabError as error:
                 return str(error)
 
-        wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, why_not)
+        wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, why_not, MOST_REST)
 
     def wait_until_files_move(self) -> None:
         """Waits until a rebalance or a removal of bricks has moved a file, or has begun and ended.
@@ -164,7 +167,33 @@ class Storage:
         return {**os.environ, **self.lab.environment()}
 
 
-def copies(status: dict[str, Any]) -> list[list[Copy]]:
+@dataclass
+class WatchedSet:
+    """Follows a replica set in the samples of the status, which all sets share."""
+
+    storage: Storage
+    samples: Sequence[Sample]
+    index: int
+    copies: Sequence[Copy]
+    """As last seen. They may move to other machines."""
+    seen: float = 0.0
+    """The time of the last sample that was used."""
+
+    def in_sync_after(self, since: float) -> bool:
+        """Whether a new sample, taken after `since`, shows all copies in sync, and the bricks agree."""
+        asked, status = self.samples[-1] if self.samples else (0.0, {})
+        if asked <= max(since, self.seen):
+            return False
+        self.seen = asked
+
+        def in_sync() -> bool:
+            self.copies = copies(status)[self.index]
+            return self.storage.in_sync(self.copies)
+
+        return holds(in_sync)
+
+
+def copies(status: Mapping[str, Any]) -> list[list[Copy]]:
     """Returns the copies of each set. Raises LabError if a copy has no machine or there is no volume."""
     found = [[_copy(copy) for copy in one["copies"]] for one in status.get("sets", ())]
     if not found:

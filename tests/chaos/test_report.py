@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -15,8 +16,8 @@ from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
 from chaos.report import Report, WriterReport, as_json, page
-from chaos.states import State, states
-from chaos.storage import Copy, copies, unhealed
+from chaos.states import Sample, State, states
+from chaos.storage import Copy, Storage, WatchedSet, copies, unhealed
 from lab.errors import LabError
 
 EVENTS = tuple(Tried(at, Operation(1, "mkdir", "a"), at - 0.1) for at in (11.0, 17.0))
@@ -101,3 +102,18 @@ def test_copies_are_found_by_the_machine_that_they_are_on() -> None:
         copies({"sets": [{"copies": [{**one, "machine": ""}]}]})
     with pytest.raises(LabError, match="no replica set"):
         copies({"summary": "There is no volume."})
+
+
+def test_a_set_has_recovered_only_in_a_new_sample_after_its_fault() -> None:
+    one = {"node": 2, "machine": "kn4", "pod": "gluster-2-x", "brick": "h:/data/brick", "state": "in-sync"}
+    status, samples = {"sets": [{"copies": [one]}]}, list[Sample]()
+    watched = WatchedSet(Mock(Storage, in_sync=lambda _: True), samples, 0, ())
+    assert not watched.in_sync_after(10)
+    samples.append((9, status))
+    assert not watched.in_sync_after(10), "the sample is older than the fault"
+    samples.append((11, {}))
+    assert not watched.in_sync_after(10), "the status had no answer"
+    samples.append((12, status))
+    assert watched.in_sync_after(10)
+    assert [copy.machine for copy in watched.copies] == [4]
+    assert not watched.in_sync_after(10), "each sample costs only one query of the bricks"

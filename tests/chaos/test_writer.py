@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from chaos import crew, writer
+from chaos import choose, crew, writer
 from chaos.check import check
-from chaos.files import Operation
+from chaos.files import Files, Operation
 from chaos.journal import Looked, pauses, read
 from chaos.scan import scan
 from lab.waiting import wait_for
@@ -82,3 +82,11 @@ def test_pauses_are_times_without_an_answer() -> None:
     said = ('"ask":[1,"mkdir","a","",0]', '"ok":1', '"ask":[2,"mkdir","b","",0]', '"error":"EIO"')
     text = "\n".join(f'{{"at":{at},{what}}}' for at, what in zip((10, 10.5, 10.6, 15), said, strict=True))
     assert pauses(read(text), 10, 20) == ((10.5, 20),)
+
+
+def test_a_long_run_does_not_fill_the_volume() -> None:
+    files, chance = Files(), random.Random(1)
+    for number in range(1, 1500):
+        for effect in files.effects(choose.choose(files, number, chance)):
+            files.apply(effect)
+    assert len(files.paths()) <= choose.MOST_FOLDERS + choose.MOST_FILES + 1

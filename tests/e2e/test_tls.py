@@ -13,7 +13,7 @@ from gluster_sidecar.keys import TURN_SECONDS
 from chaos.crew import Crew
 from chaos.journal import LEAST_PAUSE
 from chaos.lanes import Happened
-from chaos.run import under_writers
+from chaos.run import Scene, under_writers
 from tests.e2e.bench import Stack, wait_for
 from tests.e2e.clients import pod_on
 
@@ -23,8 +23,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 def without_an_error(stack: Stack, name: str, change: Callable[[Crew], None]) -> None:
     """Makes the change under the writers, and prints their longest pause."""
 
-    def disturb(clients: Crew) -> Sequence[Happened]:
-        change(clients)
+    def disturb(scene: Scene) -> Sequence[Happened]:
+        change(scene.clients)
         return ()
 
     report = under_writers(stack.lab, disturb, name, print)
