@@ -13,8 +13,9 @@ from pathlib import Path
 from typing import Final
 
 from bench.sidecars import AS_SHIPPED, processor_seconds, scratch
+from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.pool import Pool, unstarted, wait_for
+from tests.integration.pool import Pool, unstarted
 from tests.integration.seen import SUM, all_well, answers, bricks, fill, replaced, spread_over
 
 NODES: Final = 64

@@ -14,7 +14,8 @@ from pathlib import Path
 from gluster_sidecar import parse, profiles
 
 from tests.integration.bare import NodeGluster, bare
-from tests.integration.pool import Pool, unstarted, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, unstarted
 from tests.integration.seen import MOUNT, answers, metrics
 from tests.simulation.pool import host
 

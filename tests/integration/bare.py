@@ -15,7 +15,9 @@ from gluster_sidecar.profiles import COMMON
 from gluster_sidecar.world.gluster import READ_SECONDS
 from gluster_sidecar.world.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
 
-from tests.integration.pool import LOCAL_HOSTS, Pool, address, once_unlocked, unstarted, wait_for
+from tests.integration.commands import once_unlocked, wait_for
+from tests.integration.machines import LOCAL_HOSTS, address
+from tests.integration.pool import Pool, unstarted
 from tests.integration.seen import answers
 from tests.simulation.pool import host
 

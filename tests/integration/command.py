@@ -7,7 +7,8 @@ import shlex
 import subprocess
 import sys
 
-from tests.integration.pool import ROOT, Pool
+from tests.integration.machines import ROOT
+from tests.integration.pool import Pool
 
 
 def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:

@@ -12,7 +12,8 @@ from pathlib import Path
 from gluster_sidecar.world.entries import ELSEWHERE, GFID, MARK
 
 from lab.waiting import wait_for
-from tests.integration.pool import PATIENCE, Pool
+from tests.integration.commands import PATIENCE
+from tests.integration.pool import Pool
 from tests.integration.seen import bricks
 
 Facts = dict[tuple[str, str], object]

@@ -15,7 +15,8 @@ from chaos.check import check
 from chaos.journal import UNANSWERED, Tried
 from chaos.judge import Judgement, judge
 from chaos.scan import Tree, parse
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 HOME = "/run/chaos-home"

@@ -15,7 +15,8 @@ from typing import Final
 from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS
 from lab.waiting import looks
-from tests.integration.pool import PATIENCE, Pool
+from tests.integration.commands import PATIENCE
+from tests.integration.pool import Pool
 from tests.integration.seen import metrics
 from tests.monitoring import promtool
 

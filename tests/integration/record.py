@@ -13,7 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.integration.bare import NodeGluster, bare, power_on
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.integration.seen import MOUNT
 from tests.simulation.pool import host
 

@@ -10,7 +10,8 @@ from gluster_sidecar.contract.lists import brick_lines, parse_bricks
 from gluster_sidecar.daemon.evidence import Scan, scan
 
 from tests.integration.command import kubectl_gluster
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 
 SERVER = "gluster-1.default.svc.cluster.local"
 MOUNT = f"mkdir -p /run/t; mountpoint -q /run/t || mount -t glusterfs {SERVER}:/data /run/t; "

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.command import kubectl_gluster
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.prometheus import watched
 from tests.integration.seen import MOUNT, all_well, blame, fill, metrics, spread_over
 

@@ -16,7 +16,9 @@ from gluster_sidecar.contract import (
     controller_name,
 )
 
-from tests.integration.pool import SIDECAR, Pool, declared, run, unstarted, wait_for
+from tests.integration.commands import run, wait_for
+from tests.integration.machines import SIDECAR
+from tests.integration.pool import Pool, declared, unstarted
 from tests.integration.prometheus import watched
 from tests.integration.seen import all_well, fill, metrics
 

@@ -14,7 +14,9 @@ from contextlib import contextmanager
 import pytest
 
 from tests.integration.bare import HOSTS, SPOKEN, TABLE, become_peers, listed, power_on, start_volume
-from tests.integration.pool import Pool, address, unstarted, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.machines import address
+from tests.integration.pool import Pool, unstarted
 from tests.integration.seen import MOUNT
 
 pytestmark = pytest.mark.lab

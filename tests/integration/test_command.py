@@ -15,7 +15,8 @@ from gluster_sidecar.cli.reader import observations
 from gluster_sidecar.contract import OBSERVED_NAME
 
 from tests.integration.command import kubectl_gluster
-from tests.integration.pool import Pool, declared, running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, declared, running
 from tests.integration.seen import MOUNT, all_well, blame, bricks, fill, trouble
 
 pytestmark = [pytest.mark.lab]

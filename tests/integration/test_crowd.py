@@ -11,8 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests.integration.bare import bare, become_peers, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.crowd import crowd
-from tests.integration.pool import running, wait_for
+from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab]
 

@@ -23,7 +23,9 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.daemon.service import _CALL, _LAST_FRAGMENT
 
-from tests.integration.pool import Pool, address, running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.machines import address
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well
 from tests.integration.writer import writer
 from tests.simulation.pool import host

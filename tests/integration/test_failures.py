@@ -8,7 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well, bricks, fill, in_sync, take_as_right, trouble, why
 
 pytestmark = [pytest.mark.lab]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.integration.bare import bare, become_peers
-from tests.integration.pool import wait_for
+from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -14,7 +14,8 @@ from uuid import uuid4
 import pytest
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume, workers
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

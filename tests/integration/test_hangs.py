@@ -10,7 +10,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well, fill, metrics, trouble, why
 
 pytestmark = [pytest.mark.lab]

@@ -11,7 +11,7 @@ import pytest
 from gluster_sidecar.profiles import COMMON
 
 from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, start_volume, workers
-from tests.integration.pool import wait_for
+from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -17,8 +17,9 @@ import pytest
 from gluster_sidecar.profiles import COMMON
 
 from tests.integration.bare import await_bricks, bare, become_peers, power_on, slow_disk, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.moves import AS_USER, LINK_FILE, MIGRATE, Folder, is_link_file, stopped_move
-from tests.integration.pool import Pool, wait_for
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -9,8 +9,9 @@ import pytest
 from gluster_sidecar.contract import LEASE_NAME
 from gluster_sidecar.lease import DURATION_SECONDS, RENEW_SECONDS
 
+from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well, bricks, fill, replaced
 from tests.simulation.pool import host
 

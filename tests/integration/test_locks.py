@@ -15,7 +15,8 @@ from dataclasses import dataclass
 import pytest
 
 from tests.integration.bare import bare, become_peers, start_volume
-from tests.integration.pool import PATIENCE, Pool, wait_for
+from tests.integration.commands import PATIENCE, wait_for
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -14,7 +14,9 @@ from contextlib import contextmanager
 import pytest
 
 from tests.integration.bare import bare, become_peers, start_volume
-from tests.integration.pool import Pool, address, run, wait_for
+from tests.integration.commands import run, wait_for
+from tests.integration.machines import address
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -20,8 +20,9 @@ import pytest
 from gluster_sidecar.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.commands import PATIENCE
 from tests.integration.moves import AS_USER, MIGRATE, Folder, is_link_file, stopped_move
-from tests.integration.pool import PATIENCE, Pool
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

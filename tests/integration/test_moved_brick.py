@@ -8,7 +8,7 @@ import pytest
 from gluster_sidecar.daemon.stranded import OWN_NAME
 
 from tests.integration.bare import bare, become_peers, start_volume
-from tests.integration.pool import wait_for
+from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract import BRICKS_ANNOTATION, HEALTH_PORT, MemberKey, member_name
 
+from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.pool import Pool, guarded, running, wait_for
+from tests.integration.pool import Pool, guarded, running
 from tests.integration.seen import SUM, all_well, answers, fill, trouble
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

@@ -11,7 +11,9 @@ import pytest
 from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
-from tests.integration.pool import Pool, address, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.machines import address
+from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

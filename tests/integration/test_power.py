@@ -14,7 +14,8 @@ import pytest
 from gluster_sidecar.profiles import COMMON, DURABILITY
 
 from tests.integration.bare import bare, become_peers, power_on, start_volume
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.integration.writer import copy_of, writer
 from tests.simulation.pool import host
 

@@ -11,7 +11,8 @@ import pytest
 from gluster_sidecar.contract import MemberKey, member_name
 
 from tests.integration import older
-from tests.integration.pool import Pool, parts, unstarted, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool, parts, unstarted
 from tests.integration.seen import MOUNT, all_well, await_copies, await_no_marks, starts
 from tests.integration.writer import Writer, copy_of, writer
 

@@ -10,8 +10,9 @@ from collections.abc import Iterator
 import pytest
 from gluster_sidecar.world.run_files import REPLACED_FILE
 
+from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well, bricks, fill, state, trouble
 
 pytestmark = [pytest.mark.lab]

@@ -8,8 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.command import kubectl_gluster
+from tests.integration.commands import wait_for
 from tests.integration.copies import differences
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import (
     MOUNT,
     all_well,

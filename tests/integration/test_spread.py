@@ -10,7 +10,8 @@ from gluster_sidecar import parse
 from gluster_sidecar.contract import SETTLED_NAME, SettledKey, host_name
 from gluster_sidecar.model import Task, TaskState
 
-from tests.integration.pool import running, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import running
 from tests.integration.seen import MOUNT, SUM, fill, spread_over
 
 pytestmark = pytest.mark.lab

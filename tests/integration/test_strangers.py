@@ -13,7 +13,9 @@ from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD
 from gluster_sidecar.daemon.service import _CALL, _LAST_FRAGMENT
 
 from tests.integration.bare import HOSTS, SPOKEN, TABLE, listed, power_on
-from tests.integration.pool import HUB, Pool, address, run, unstarted, wait_for
+from tests.integration.commands import run, wait_for
+from tests.integration.machines import HUB, address
+from tests.integration.pool import Pool, unstarted
 from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab

@@ -10,7 +10,9 @@ from collections.abc import Iterator
 import pytest
 from gluster_sidecar.contract import MemberKey, member_name
 
-from tests.integration.pool import HUB, Pool, run, running, wait_for
+from tests.integration.commands import run, wait_for
+from tests.integration.machines import HUB
+from tests.integration.pool import Pool, running
 from tests.integration.seen import (
     MOUNT,
     all_well,

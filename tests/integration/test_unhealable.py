@@ -6,8 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
-from tests.integration.pool import Pool, running, wait_for
+from tests.integration.pool import Pool, running
 from tests.integration.seen import MOUNT, all_well, fill, trouble
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

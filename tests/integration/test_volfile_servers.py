@@ -7,7 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.bare import bare
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.integration.seen import answers
 from tests.simulation.pool import host
 

@@ -20,7 +20,8 @@ from gluster_sidecar.settings import Settings
 from gluster_sidecar.world.kubernetes import Api
 
 from tests.integration.bare import KNOWN_FILE, NodeGluster, power_on
-from tests.integration.pool import Pool, wait_for
+from tests.integration.commands import wait_for
+from tests.integration.pool import Pool
 from tests.integration.seen import MOUNT, answers
 from tests.simulation.pool import GlusterPool, Node, Refused, node_of
 
