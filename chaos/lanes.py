@@ -49,7 +49,9 @@ class Runner:
 
     def run(self, over: Event, say: Callable[[str], None] = lambda line: None) -> None:
         for plan in self.plans:
-            if over.wait(plan.rest) or not self._recovers(over):
+            # The rest follows the recovery, so that the writers get work done between faults. Other lanes go
+            # on meanwhile, hence the second check.
+            if not self._recovers(over) or over.wait(plan.rest) or not self._recovers(over):
                 return
             self.happened.append(inject(self.lane, plan.kind, self._fault(plan), plan.hold, over))
             say(str(self.happened[-1]))
@@ -60,7 +62,7 @@ class Runner:
             if over.wait(LOOK_SECONDS):
                 return False
         if last:
-            last.well = time.monotonic()
+            last.well = last.well or time.monotonic()
         return not over.is_set()
 
     @contextmanager

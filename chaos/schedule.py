@@ -55,8 +55,9 @@ KINDS = {
 }
 HOLD = (3.0, 20.0)
 """Seconds that a fault lasts. After 50 s without its machine a pod would move to another."""
-REST = (1.0, 10.0)
-"""Seconds before the next fault."""
+REST = {Lane.SET: (1.0, 10.0), Lane.CLIENT: (5.0, 45.0), Lane.CONTROL: (1.0, 10.0)}
+"""Seconds from the recovery to the next fault. A writer must work most of the time, or the faults of the
+other lanes would hit an idle volume."""
 
 
 @dataclass(frozen=True)
@@ -73,4 +74,4 @@ def planned(lane: Lane, seed: str) -> Iterator[Planned]:
     chance = random.Random(seed)
     while True:
         for kind in chance.sample(KINDS[lane], len(KINDS[lane])):
-            yield Planned(kind, chance.randrange(720), chance.uniform(*REST), chance.uniform(*HOLD))
+            yield Planned(kind, chance.randrange(720), chance.uniform(*REST[lane]), chance.uniform(*HOLD))

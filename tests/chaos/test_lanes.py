@@ -64,8 +64,8 @@ def test_a_fault_starts_only_after_recovery_from_the_previous_one(monkeypatch: p
 
     runner = Runner("set 1", plans("one", "impossible", "two"), told(log), well)
     runner.run(Event())
-    looks = ["looks", "looks"]
-    assert log == [*looks, "one begins", "one ends", *looks, "looks", "two begins", "two ends"]
+    looks = ["looks"] * 3  # two until it has recovered, and one after the rest
+    assert log == [*looks, "one begins", "one ends", *looks, "looks", "looks", "two begins", "two ends"]
     assert [one.error for one in runner.happened] == ["", "no such machine", ""]
     assert [one.well is not None for one in runner.happened] == [True, True, False]
 
