@@ -1,7 +1,7 @@
 """Cuts the power after every short sequence of operations, and checks the result against the guarantees.
 
-`CUT_SEQUENCES=all` runs all sequences for each kind of cut. A number runs that many, evenly spaced. In
-`test_unclean.py`, the cut hits a running writer instead.
+`CUT_SEQUENCES=all` runs all sequences for each kind of cut. A number runs that many, evenly spaced. The
+cases are independent, so `-n` runs them side by side. In `test_unclean.py`, the cut hits a running writer.
 
 Many sequences share one cut. A sync commits the whole journal, and so also covers all earlier sequences. A
 batch therefore has only one kind of fsync: if that kind does not reach the disk, no other hides it. A fault
@@ -42,6 +42,7 @@ DISK_SIZE = "4G"
 """The default disk has too few inodes for the folders of all sequences."""
 KNOWN = list(sequences())
 PROGRAM = "cd /run/chaos-home && PYTHONPATH=. python3 -B -m chaos."
+MOUNT = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
 CUTS = {"of one copy": (End.COPY, (2,)), "of all copies": (End.SET, COPIES)}
 
 
@@ -60,15 +61,15 @@ def moves(sequence: Sequence) -> bool:
     return any(one.kind == "rename" and dirname(one.path) != dirname(one.to) for one in sequence)
 
 
-def batches() -> Iterator[list[int]]:
-    """Yields the numbers of this run's sequences. Those that a brick syncs by itself come first."""
+def batches(synced: str) -> Iterator[list[int]]:
+    """Yields the numbers of this run's sequences with that kind of fsync. Those that a brick syncs by itself
+    come first."""
     count = os.environ.get("CUT_SEQUENCES", str(SLICE))
     many = len(KNOWN) if count == "all" else int(count)
     chosen = [place * len(KNOWN) // many for place in range(many)]
-    for synced in ("nothing", "file", "folder"):
-        numbers = [number for number in chosen if fsync_of(KNOWN[number]) == synced]
-        numbers.sort(key=lambda number: not moves(KNOWN[number]))
-        yield from (numbers[place : place + BATCH] for place in range(0, len(numbers), BATCH))
+    numbers = [number for number in chosen if fsync_of(KNOWN[number]) == synced]
+    numbers.sort(key=lambda number: not moves(KNOWN[number]))
+    yield from (numbers[place : place + BATCH] for place in range(0, len(numbers), BATCH))
 
 
 @pytest.fixture(scope="module", params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
@@ -79,6 +80,15 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         pool.settled(*COPIES)
         crew.install(pool.files(CLIENT) / "run/chaos-home")
         yield pool
+
+
+@pytest.fixture
+def mounted(pool: Pool) -> Iterator[None]:
+    """Mounts the volume for one case. It first waits for the heals that a failed case may have left."""
+    all_well(pool)
+    pool.shell(CLIENT, MOUNT)
+    yield
+    pool.shell(CLIENT, "umount --lazy /m")
 
 
 def perform(pool: Pool, folder: str, what: str, numbers: list[int]) -> list[Answers]:
@@ -118,12 +128,13 @@ def findings(number: int, answers: Answers, allowed: tuple[Risk, ...], found: Tr
     return [f"{number} {tested}: {said}" for _, said in verdict.findings]
 
 
+@pytest.mark.usefixtures("mounted")
+@pytest.mark.parametrize("synced", ["nothing", "file", "folder"])
 @pytest.mark.parametrize("kind", CUTS)
-def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> None:
+def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced: str) -> None:
     what, nodes = CUTS[kind]
-    folders = {f"{what.name}-{place}": numbers for place, numbers in enumerate(batches())}
-    mount = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
-    pool.shell(CLIENT, f"{mount} && cd /m && mkdir {' '.join(folders)}")
+    folders = {f"{what.name}-{synced}-{place}": numbers for place, numbers in enumerate(batches(synced))}
+    pool.shell(CLIENT, f"cd /m && mkdir {' '.join(folders)}")
     # After a cut, the copies compare all recent changes. So prepare early, and delete each finished batch.
     for folder, numbers in folders.items():
         perform(pool, f"/m/{folder}", "start", numbers)
@@ -135,7 +146,7 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> Non
             pool.stop_syncs(node)
         told = dict(zip(numbers, perform(pool, f"/m/{folder}", "run", numbers), strict=True))
         allowed = tuple(risks(Durability.SYNCED, [Ended(since, cut(pool, nodes, before), what)], ""))
-        pool.shell(CLIENT, f"umount /m && {mount}")
+        pool.shell(CLIENT, f"umount /m && {MOUNT}")
         one, other = (copy_of(pool, node, f"brick/{folder}") for node in COPIES)
         trees = seen(pool, folder)
         broken = [line for n in numbers for line in findings(n, told[n], allowed, trees.get(n, {}))]
@@ -145,5 +156,5 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str) -> Non
         print(f"{folder}: {lost} of {len(numbers)} sequences lost an unsynced change", flush=True)
         undone += lost
         pool.shell(CLIENT, f"rm -r /m/{folder}")
-    pool.shell(CLIENT, "umount /m")
-    assert undone or what is End.COPY, "the cuts lost nothing, so they showed nothing"
+    if what is End.SET and synced == "nothing":
+        assert undone, "the cuts lost nothing, so they showed nothing"
