@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
@@ -154,7 +155,7 @@ def without_a_set(happened: Sequence[Happened]) -> Iterator[tuple[float, float]]
 
 def _runners(scene: Scene, seed: str, most: Mapping[Lane, int]) -> Iterator[Runner]:
     storage, clients, samples = scene
-    sets = storage.sets()
+    sets = [WatchedSet(storage, samples, index, copies) for index, copies in enumerate(storage.sets())]
 
     def runner(
         name: str,
@@ -164,21 +165,22 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int]) -> Iterator[Runn
     ) -> Runner:
         return Runner(name, islice(schedule.planned(lane, f"{seed} {name}"), most.get(lane)), deed, well)
 
-    def of_set(number: int) -> Runner:
-        watched = WatchedSet(storage, samples, number, sets[number])
-
+    def of_set(watched: WatchedSet) -> Runner:
         def deed(plan: Planned) -> AbstractContextManager[None]:
             # Not looked up again: another lane may have silenced the API server by now.
             return deeds.OF_SET[plan.kind](storage, watched.copies, plan.victim % len(watched.copies))
 
-        return runner(f"set {number + 1}", Lane.SET, deed, watched.in_sync_after)
+        return runner(f"set {watched.index + 1}", Lane.SET, deed, watched.in_sync_after)
 
-    def on(machines: Sequence[int]) -> Callable[[Planned], AbstractContextManager[None]]:
-        return lambda plan: deeds.OF_MACHINE[plan.kind](storage.lab, machines[plan.victim % len(machines)])
+    def on(machine: int, plan: Planned) -> AbstractContextManager[None]:
+        return deeds.OF_MACHINE[plan.kind](storage.lab, machine)
 
-    yield from map(of_set, range(len(sets)))
+    def on_a_server(plan: Planned) -> AbstractContextManager[None]:
+        machines = [copy.machine for one in sets for copy in one.copies]  # a drain moves a copy
+        return on(machines[plan.victim % len(machines)], plan)
+
+    yield from map(of_set, sets)
     for writer in clients.writers:
         writes = lambda last, writer=writer: writer.answered() > last  # noqa: E731
-        yield runner(writer.name, Lane.CLIENT, on([writer.machine]), writes)
-    storing = [copy.machine for one in sets for copy in one]
-    yield runner("control", Lane.CONTROL, on(storing), lambda _: True)
+        yield runner(writer.name, Lane.CLIENT, partial(on, writer.machine), writes)
+    yield runner("control", Lane.CONTROL, on_a_server, lambda _: True)
