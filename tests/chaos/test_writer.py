@@ -86,7 +86,9 @@ def test_pauses_are_times_without_an_answer() -> None:
 
 def test_a_long_run_does_not_fill_the_volume() -> None:
     files, chance = Files(), random.Random(1)
-    for number in range(1, 1500):
+    for number in range(1, 1000):
         for effect in files.effects(choose.choose(files, number, chance)):
             files.apply(effect)
-    assert len(files.paths()) <= choose.MOST_FOLDERS + choose.MOST_FILES + 1
+        folders = [files.files[at].is_folder for at in files.paths().values()]
+        assert folders.count(True) <= choose.MOST_FOLDERS
+        assert folders.count(False) <= choose.MOST_FILES + 1
