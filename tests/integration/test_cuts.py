@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from os.path import dirname
 
 import pytest
+from gluster_sidecar.daemon import durable, marking
 
 from chaos import crew
 from chaos.check import check
@@ -25,6 +26,7 @@ from chaos.promise import Durability, End, Ended, Risk, risks
 from chaos.scan import Tree, parse
 from chaos.sequences import START, Sequence, after, sequences
 from tests.integration.bare import await_bricks
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool, running
 from tests.integration.seen import all_well, come_back, starts
 from tests.integration.test_unclean import CLIENT, COPIES
@@ -97,6 +99,13 @@ def perform(pool: Pool, folder: str, what: str, numbers: list[int]) -> list[Answ
     return list(json.loads(pool.shell(CLIENT, words)))
 
 
+def await_old(pool: Pool) -> None:
+    """Waits until all changes so far are too old for the comparison that follows a cut."""
+    old = time.time() + marking.MARGIN_SECONDS  # noqa: TID251
+    notes = [pool.files(node) / "data" / durable.NOTE for node in COPIES]
+    wait_for("the disks are synced", lambda: all(json.loads(n.read_text())["until"] > old for n in notes))
+
+
 def cut(pool: Pool, nodes: tuple[int, ...], before: dict[int, str]) -> float:
     """Cuts the power and waits until the nodes are in sync. Returns a time at which they were off."""
     pool.cut_power(*nodes)
@@ -138,6 +147,8 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced
     # After a cut, the copies compare all recent changes. So prepare early, and delete each finished batch.
     for folder, numbers in folders.items():
         perform(pool, f"/m/{folder}", "start", numbers)
+    if len(folders) > 1:  # a single batch is compared in less time than this takes
+        await_old(pool)
     undone = 0
     for folder, numbers in folders.items():
         await_bricks(pool, CLIENT, len(COPIES))
