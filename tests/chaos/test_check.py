@@ -13,6 +13,7 @@ from chaos.check import check
 from chaos.files import FOLDER_MODE, Files, Operation
 from chaos.findings import Kind
 from chaos.journal import Looked, Tried
+from chaos.promise import Durability, End, Ended, risks
 from chaos.scan import Entry
 from tests.chaos.folder import Written, written
 
@@ -188,3 +189,17 @@ def test_an_fsync_does_not_tell_the_outcome_that_a_partial_scan_could_not_show()
     )
     assert not check(events, (), {"a": folder}, END, [(3.5, 4.5)]).findings
     assert check(events, (), {"a": folder, "a/b": folder}, END).findings, "a complete scan did show it"
+
+
+def test_a_partial_scan_shows_that_a_power_cut_has_undone_a_rename() -> None:
+    """Found by seed 41: the writer deleted the file by its old name, and it was reported as lost."""
+    events = (
+        Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
+        Tried(20.1, Operation(2, "rename", "old", "new"), 20.0),
+        Looked(24.0, {"old": Entry(FOLDER_MODE)}),
+        Tried(25.1, Operation(5, "rmdir", "old"), 25.0),
+    )
+    cut, away = tuple(risks(Durability.SYNCED, [Ended(21, 22, End.SET)], "")), [(21, 30)]
+    assert not check(events, cut, {}, END, away).findings
+    assert check(events[:-1], cut, {}, END, away).findings, "nobody deleted it"
+    assert check(events, (), {}, END, away).findings, "no power cut allows that"
