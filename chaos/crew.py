@@ -68,7 +68,8 @@ class Client:
         return self.lab.paths.node(self.machine) / HOME / f"{self.kind}.log"
 
     def log(self) -> str:
-        return self._log.read_text()
+        """Returns the log, which is empty if the program never started."""
+        return self._log.read_text() if self._log.exists() else ""
 
     def answered(self) -> float:
         """Returns the time of the last answered operation."""
