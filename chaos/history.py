@@ -99,7 +99,11 @@ def rounds(logs: Iterable[str], found: Tree, without: Periods = (), swept: str =
         by_round.setdefault(one.asked.round, []).append(one)
         if one.asked.kind == "make" and one.answer == DONE:
             makers[one.inode] = len(makers) + 1
-    scans = sweeps(swept)
+
+    def files_in(tree: Tree) -> dict[str, int]:
+        return {path.rpartition("/")[2]: makers.get(one.inode, NOBODY_KNOWS) for path, one in tree.items()}
+
+    scans, at_end = sweeps(swept), files_in(found)
     checked: list[Round] = []
     for number, operations in sorted(by_round.items()):
         scan = scans.get(number // ROUNDS_PER_FOLDER)
@@ -107,10 +111,7 @@ def rounds(logs: Iterable[str], found: Tree, without: Periods = (), swept: str =
             continue
         if scan and not scan.is_final(operations, without):
             continue
-        files = {
-            path.rpartition("/")[2]: makers.get(entry.inode, NOBODY_KNOWS)
-            for path, entry in (scan.found if scan else found).items()
-        }
+        files = files_in(scan.found) if scan else at_end
         checked.append({"name": str(number), "operations": [*_operations(number, operations, makers, files)]})
     return checked
 

@@ -129,9 +129,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
     )
 
 
-def judged(
-    clients: crew.Crew, found: Tree | None, without: Sequence[tuple[float, float]], say: Say
-) -> Judgement:
+def judged(clients: crew.Crew, found: Tree | None, without: history.Periods, say: Say) -> Judgement:
     """Checks whether the rivals' operations are linearizable. `found` is None if nothing was read."""
     if found is None:
         return Judgement(rounds=0)
