@@ -1,8 +1,9 @@
-"""The heal of a folder whose copies have unusual marks."""
+"""The heal of a folder whose copies have unusual marks, or that moves meanwhile."""
 
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -17,6 +18,13 @@ pytestmark = [pytest.mark.lab]
 
 COPIES = (1, 2, 3)
 DAEMON = "cluster.self-heal-daemon"
+RENAMES = """
+import os, select, sys
+while not select.select([sys.stdin], [], [], 0)[0]:
+    os.rename("/m/here/top", "/m/there/top")
+    os.rename("/m/there/top", "/m/here/top")
+"""
+"""Moves a folder back and forth until its input ends."""
 
 
 def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
@@ -95,3 +103,27 @@ def test_a_file_that_was_written_on_the_blamed_copy_alone_is_kept(tmp_path: Path
         pool.gluster(1, "volume", "set", "data", DAEMON, "on")
         heal(pool, 1, 2)
         assert [(brick / "folder/file").read_text() for brick in (first, second)] == 2 * ["synced\n"]
+
+
+def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Path) -> None:
+    """Fails without posix-unstable-paths.patch. The heal asks the stale copy for each name. If the brick
+    looks at the folder's old path and finds nothing, the heal has nothing to delete, and clears the mark."""
+    kept = {f"kept{number}" for number in range(20)}
+    deleted = {f"deleted{number}" for number in range(200)}
+    with bare(tmp_path, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
+        pool.shell(1, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
+        await_bricks(pool, 1, 2)
+        pool.shell(1, "mkdir -p /m/there /m/here/top/folder")
+        pool.shell(1, f"cd /m/here/top/folder && touch {' '.join(kept | deleted)}")
+        good, stale = (pool.files(node) / "data/brick" for node in (1, 2))
+        for name in deleted:
+            (good / "here/top/folder" / name).unlink()
+        blame(str(good), "/here/top/folder", LACKS["names"], ["data-client-1"])
+        command = ["nsenter", *pool.into(1), "python3", "-c", RENAMES]
+        with subprocess.Popen(command, stdin=subprocess.PIPE) as mover:
+            pool.gluster(1, "volume", "set", "data", DAEMON, "on")
+            heal(pool, 1, 2)
+        assert mover.returncode == 0
+        assert set(os.listdir(stale / "here/top/folder")) == kept
