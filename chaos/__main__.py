@@ -50,7 +50,7 @@ def main() -> int:
             say(f"{writer.name}: {said}")
     for line in report.shared.broken:
         say(f"not linearizable: {line}")
-    for line in (*report.differences, *report.pending, *report.unfinished):
+    for line in (*report.pending, *report.unfinished):
         say(line)
     print(report.summary())
     return 0 if report.well else 1

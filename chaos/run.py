@@ -103,6 +103,8 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
             found = [*clients.found()]
             say("comparing all copies")
             differences = storage.differences()
+            for line in differences:
+                say(line)
     took, partial = tuple(ends(happened)), tuple(without_a_set(happened))
     at_risk = [(risk.names_since, risk.until) for risk in risks(durability, took, "")]
     shared = found.pop()

@@ -28,6 +28,7 @@ LEAST_REST, MOST_REST = 5.0, 15.0
 """The limits of the seconds between two queries of the status. Each query starts several processes."""
 HEALTHY_SECONDS = 600.0
 """The time that the cluster has to become healthy after the last fault."""
+SHOWN_LINES = 30
 
 
 @dataclass(frozen=True)
@@ -113,13 +114,18 @@ class Storage:
             status = self.status()
             return status["exitCode"] == 0 and self.in_sync([copy for one in copies(status) for copy in one])
 
-        def why_not() -> str:
-            try:
-                return str(self.status()["summary"])
-            except LabError as error:
-                return str(error)
+        wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, self.why_not, MOST_REST)
 
-        wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, why_not, MOST_REST)
+    def why_not(self) -> str:
+        """Returns the verdict and the advice of the status, and the first lines of `heal info`."""
+        said = list[str]()
+        try:
+            status = self.status()
+            said += [f"{status['level']}: {status['summary']}", *status["advice"]]
+            said += filter(None, self.gluster("volume", "heal", "data", "info").splitlines()[:SHOWN_LINES])
+        except LabError as error:
+            said.append(str(error))
+        return "\n".join(said)
 
     def wait_until_files_move(self) -> None:
         """Waits until a rebalance or a removal of bricks has moved a file, or has begun and ended.

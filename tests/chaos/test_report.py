@@ -95,6 +95,14 @@ def test_a_brick_is_unhealed_if_it_lists_entries_or_does_not_answer() -> None:
     assert unhealed(said, ["a", "b", "c", "d"]) == {"7", "c", "d"}
 
 
+def test_an_unhealthy_cluster_is_described_with_its_advice_and_its_pending_heals() -> None:
+    status = {"level": "operator", "summary": "All files are available.", "advice": ["/f has waited"]}
+    storage = Mock(Storage, status=lambda: status, gluster=lambda *_: "Brick a\n/f\n\n")
+    assert Storage.why_not(storage) == "operator: All files are available.\n/f has waited\nBrick a\n/f"
+    storage.gluster = Mock(side_effect=LabError("no pod is Ready"))
+    assert Storage.why_not(storage).endswith("/f has waited\nno pod is Ready")
+
+
 def test_copies_are_found_by_the_machine_that_they_are_on() -> None:
     one = {"node": 2, "machine": "kn4", "pod": "gluster-2-x", "brick": "h:/data/brick", "state": "in-sync"}
     assert copies({"sets": [{"copies": [one]}]}) == [[Copy(2, 4, "gluster-2-x", "h:/data/brick", True)]]
