@@ -143,6 +143,8 @@ def findings(number: int, answers: Answers, allowed: tuple[Risk, ...], found: Tr
 def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced: str) -> None:
     what, nodes = CUTS[kind]
     folders = {f"{what.name}-{synced}-{place}": numbers for place, numbers in enumerate(batches(synced))}
+    if not folders:
+        pytest.skip("CUT_SEQUENCES is too small to reach a sequence with this kind of fsync")
     pool.shell(CLIENT, f"cd /m && mkdir {' '.join(folders)}")
     # After a cut, the copies compare all recent changes. So prepare early, and delete each finished batch.
     for folder, numbers in folders.items():
