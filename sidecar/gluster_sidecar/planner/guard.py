@@ -31,7 +31,7 @@ def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         return
     if cluster.torn_down:
         if cluster.controllers is None or cluster.claims is None:
-            yield Wait("the stack is being destroyed: Kubernetes has yet to list controllers and claims")
+            yield Wait("there is no plan, and Kubernetes has yet to list controllers and claims")
             return
         # Guards first: once the finalizers are lifted, the leader may be deleted at any moment.
         for node in sorted(cluster.controllers.keys() | cluster.claims.keys()):
