@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
@@ -94,11 +94,32 @@ def slow_disk(operations: str, seconds: float) -> dict[str, str]:
 
 def await_bricks(pool: Pool, client: int, count: int) -> None:
     """Waits until the mount `/m` of that machine is connected to `count` bricks."""
-    place = "/m/.meta/graphs/active/*-client-*/private"
-    wait_for(
-        f"{count} bricks serve the client",
-        lambda: pool.shell(client, f"cat {place}").count("connected = 1") == count,
-    )
+    wait_for(f"{count} bricks serve the client", lambda: _connected(pool, client) == count)
+
+
+def _connected(pool: Pool, client: int) -> int:
+    return pool.shell(client, "cat /m/.meta/graphs/active/*-client-*/private").count("connected = 1")
+
+
+def mount(pool: Pool, client: int, *, bricks: int) -> None:
+    """Mounts the volume at `/m` of that machine, and waits until it is connected to that many bricks."""
+    pool.shell(client, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
+    await_bricks(pool, client, bricks)
+
+
+@contextmanager
+def bricks_away(pool: Pool, client: int, nodes: Sequence[int], folder: str) -> Iterator[None]:
+    """Kills the brick in that folder on each node, and starts it again afterwards. Both times it waits until
+    the mount `/m` of `client` has noticed."""
+    before = _connected(pool, client)
+    for node in nodes:
+        pool.shell(node, f"kill -9 $(pgrep -f '^[^ ]*glusterfsd .*--brick-name /data/{folder} ')")
+    await_bricks(pool, client, before - len(nodes))
+    try:
+        yield
+    finally:
+        pool.gluster(1, "volume", "start", "data", "force")
+        await_bricks(pool, client, before)
 
 
 def workers(pool: Pool, file: str) -> list[str]:

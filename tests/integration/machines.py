@@ -147,9 +147,13 @@ class Machines:
         for node in nodes:
             self.cut(node)  # so that the node acknowledges nothing more
         for node in nodes:
-            self.shell(node, f'python3 -c "{FORGET}"')
+            self.shut_disk_down(node)
         for node in nodes:
             self.power_off(node)
+
+    def shut_disk_down(self, node: int) -> None:
+        """Makes the disk's file system drop what it has not synced, and fail every request from now on."""
+        self.shell(node, f'python3 -c "{FORGET}"')
 
     def power_off(self, node: int) -> None:
         """Cuts the network first, so that no connection is closed in an orderly way."""

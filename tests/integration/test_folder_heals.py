@@ -11,8 +11,16 @@ from gluster_sidecar.daemon.blame import COUNTERS, LACKS, blame
 from gluster_sidecar.daemon.evidence import DIRTY
 from gluster_sidecar.profiles import COMMON, DURABILITY
 
-from tests.integration.bare import await_bricks, await_peers, bare, become_peers, heal, start_volume
-from tests.simulation.pool import host
+from tests.integration.bare import (
+    await_peers,
+    bare,
+    become_peers,
+    bricks_away,
+    heal,
+    mount,
+    start_volume,
+)
+from tests.integration.commands import wait_for
 
 pytestmark = [pytest.mark.lab]
 
@@ -25,6 +33,8 @@ while not select.select([sys.stdin], [], [], 0)[0]:
     os.rename("/m/there/top", "/m/here/top")
 """
 """Moves a folder back and forth until its input ends."""
+BREAK = "mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 none {} 3<>/dev/fuse"
+"""Covers a folder with a mount that no process serves, so that its lookup fails."""
 
 
 def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
@@ -35,8 +45,7 @@ def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
         become_peers(pool, 1, 3)
         await_peers(pool, 2, 3)
         start_volume(pool, *COPIES)
-        pool.shell(1, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
-        await_bricks(pool, 1, len(COPIES))
+        mount(pool, 1, bricks=len(COPIES))
         pool.shell(1, "mkdir /m/folder && touch /m/folder/file && umount /m")
         lost = pool.files(3) / "data/brick/folder/file"
         lost.unlink()
@@ -62,9 +71,7 @@ def test_a_dead_client_does_not_bring_old_names_back(
             become_peers(pool, 1, node)
         await_peers(pool, *copies[-2:])
         start_volume(pool, *copies, options={**COMMON, **DURABILITY[durability], DAEMON: "off"})
-        mount = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
-        pool.shell(1, mount)
-        await_bricks(pool, 1, len(copies))
+        mount(pool, 1, bricks=len(copies))
         write = "for name in deleted replaced new; do echo $name > $name; done"
         pool.shell(1, f"mkdir /m/folder && (cd /m/folder && {write}) && umount /m")
         folders = {node: pool.files(node) / "data/brick/folder" for node in copies}
@@ -76,8 +83,7 @@ def test_a_dead_client_does_not_bring_old_names_back(
         for node in copies if durability == "acknowledged" else good:
             os.setxattr(folders[node], DIRTY, COUNTERS.pack(0, 0, 1))
         if healer == "client":
-            pool.shell(1, mount)
-            await_bricks(pool, 1, len(copies))
+            mount(pool, 1, bricks=len(copies))
             assert pool.shell(1, "test ! -e /m/folder/deleted && cat /m/folder/replaced") == "new\n"
             pool.shell(1, "umount /m")
         pool.gluster(1, "volume", "set", "data", DAEMON, "on")
@@ -91,8 +97,7 @@ def test_a_file_that_was_written_on_the_blamed_copy_alone_is_kept(tmp_path: Path
     with bare(tmp_path, 1, 2) as pool:
         become_peers(pool, 1, 2)
         start_volume(pool, 1, 2, options={**COMMON, **DURABILITY["acknowledged"], DAEMON: "off"})
-        pool.shell(1, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
-        await_bricks(pool, 1, 2)
+        mount(pool, 1, bricks=2)
         pool.shell(1, "mkdir /m/folder && echo synced > /m/folder/file && umount /m")
         first, second = (pool.files(node) / "data/brick" for node in (1, 2))
         (first / "folder/file").unlink()
@@ -113,8 +118,7 @@ def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Pat
     with bare(tmp_path, 1, 2) as pool:
         become_peers(pool, 1, 2)
         start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
-        pool.shell(1, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
-        await_bricks(pool, 1, 2)
+        mount(pool, 1, bricks=2)
         pool.shell(1, "mkdir -p /m/there /m/here/top/folder")
         pool.shell(1, f"cd /m/here/top/folder && touch {' '.join(kept | deleted)}")
         good, stale = (pool.files(node) / "data/brick" for node in (1, 2))
@@ -127,3 +131,27 @@ def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Pat
             heal(pool, 1, 2)
         assert mover.returncode == 0
         assert set(os.listdir(stale / "here/top/folder")) == kept
+
+
+def test_a_deleted_name_that_the_stale_copy_cannot_look_up_is_deleted_later(tmp_path: Path) -> None:
+    """Fails without afr-unanswered-names.patch."""
+    deleted = "/data/brick/folder/deleted"
+    with bare(tmp_path, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
+        mount(pool, 1, bricks=2)
+        pool.shell(1, "mkdir -p /m/folder/deleted")
+        with bricks_away(pool, 1, [2], "brick"):
+            pool.shell(1, "rmdir /m/folder/deleted")
+            pool.shell(2, BREAK.format(deleted))
+        pool.gluster(1, "volume", "set", "data", DAEMON, "on")
+        log = pool.files(2) / "var/log/glusterfs/bricks/data-brick.log"
+
+        def was_asked() -> bool:
+            pool.shell(1, "gluster --mode=script volume heal data || true")
+            return "deleted" in log.read_text()
+
+        wait_for("the heal has asked for the name", was_asked)
+        pool.shell(2, f"umount {deleted}")
+        heal(pool, 1, 2)
+        assert pool.shell(2, "ls /data/brick/folder") == ""

@@ -10,11 +10,11 @@ import os
 import re
 import subprocess
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 
 import pytest
 
-from tests.integration.bare import await_bricks, bare, become_peers, start_volume
+from tests.integration.bare import bare, become_peers, bricks_away, mount, start_volume
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
@@ -26,7 +26,6 @@ PARENTS = "p0 p1 p2 p3 p4"
 FOLDERS = " ".join(f"p{number % 5}/d{number}" for number in range(60))
 """A folder's layout across the sets is random, and the bug hit one folder in four."""
 OWNED = ["750 1000:1000"] * 60
-MOUNT = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
 
 
 @pytest.fixture(scope="module")
@@ -35,21 +34,8 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     with bare(tmp_path_factory.mktemp("folders"), *NODES, CLIENT) as pool:
         become_peers(pool, *NODES)
         start_volume(pool, *NODES, folders="ab")
-        pool.shell(CLIENT, MOUNT)
-        await_bricks(pool, CLIENT, 4)
+        mount(pool, CLIENT, bricks=4)
         yield pool
-
-
-@contextmanager
-def set_away(pool: Pool) -> Iterator[None]:
-    for node in NODES:
-        pool.shell(node, "kill -9 $(pgrep -f '^[^ ]*glusterfsd .*--brick-name /data/b ')")
-    await_bricks(pool, CLIENT, 2)
-    try:
-        yield
-    finally:
-        pool.gluster(1, "volume", "start", "data", "force")
-        await_bricks(pool, CLIENT, 4)
 
 
 def owned(pool: Pool, place: str) -> list[str]:
@@ -73,7 +59,7 @@ def test_a_folder_that_could_not_be_removed_keeps_its_mode_and_owner(pool: Pool)
 def test_folders_keep_their_mode_and_owner_while_a_set_is_away(pool: Pool) -> None:
     made = f"mkdir {PARENTS} && mkdir -m 750 {FOLDERS} && chown 1000:1000 {FOLDERS}"
     pool.shell(CLIENT, f"mkdir /m/away && cd /m/away && {made}")
-    with set_away(pool):
+    with bricks_away(pool, CLIENT, NODES, "b"):
         assert owned(pool, "away") == OWNED
     assert owned(pool, "away") == OWNED
 
@@ -81,7 +67,7 @@ def test_folders_keep_their_mode_and_owner_while_a_set_is_away(pool: Pool) -> No
 def test_the_fsync_of_a_folder_needs_every_set(pool: Pool) -> None:
     """Fails without dht-synced-folders.patch. The folder is opened while a set is away, and stays open."""
     with ExitStack() as later:
-        with set_away(pool):
+        with bricks_away(pool, CLIENT, NODES, "b"):
             folder = os.open(pool.files(CLIENT) / "m", os.O_RDONLY)
             later.callback(os.close, folder)
             with pytest.raises(OSError, match="not connected"):

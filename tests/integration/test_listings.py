@@ -1,0 +1,121 @@
+"""A listing has every name or fails. Nobody may take a file that is out of reach for a deleted one.
+
+`make chaos` found that with seed 46. The last test fails without sidecar/patches/posix-failed-listings.patch,
+the first four without dht-missing-sets.patch.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.profiles import COMMON
+
+from tests.integration.bare import bare, become_peers, bricks_away, mount, start_volume
+from tests.integration.pool import Pool
+
+pytestmark = [pytest.mark.lab]
+
+NODES = (1, 2)
+CLIENT = 3
+NAMES = [f"{number:0200}" for number in range(300)]
+"""More than one request returns, so a listing can be interrupted."""
+
+
+@contextmanager
+def volume(folder: Path, sets: Sequence[str]) -> Iterator[Pool]:
+    """Yields a pool whose volume has `NAMES` in /m/many."""
+    with bare(folder, *NODES, CLIENT, file_system="xfs") as pool:
+        become_peers(pool, *NODES)
+        # A brick would exit on a failed disk, and its clients would not see the disk's own error.
+        start_volume(pool, *NODES, folders=sets, options={**COMMON, "storage.health-check-interval": "0"})
+        mount(pool, CLIENT, bricks=len(NODES) * len(sets))
+        many(pool).mkdir()
+        for name in NAMES:
+            (many(pool) / name).touch()
+        yield pool
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
+    """Two sets of two copies on two nodes."""
+    with volume(tmp_path_factory.mktemp("listings"), "ab") as pool:
+        yield pool
+
+
+def many(pool: Pool) -> Path:
+    return pool.files(CLIENT) / "m/many"
+
+
+def on_set(pool: Pool, folder: str) -> set[str]:
+    """Returns the names that the bricks in that folder hold."""
+    return set(pool.shell(1, f"ls /data/{folder}/many").split())
+
+
+@pytest.mark.parametrize("away", "ab")
+def test_a_listing_fails_while_a_set_is_away(pool: Pool, away: str) -> None:
+    with bricks_away(pool, CLIENT, NODES, away), pytest.raises(OSError, match="not connected"):
+        os.listdir(many(pool))
+    assert sorted(os.listdir(many(pool))) == NAMES
+
+
+def test_a_listing_fails_if_it_was_opened_while_a_set_was_away(pool: Pool) -> None:
+    with ExitStack() as later:
+        with bricks_away(pool, CLIENT, NODES, "b"):
+            entries = later.enter_context(os.scandir(many(pool)))
+        with pytest.raises(OSError, match="not connected"):
+            list(entries)
+
+
+def test_a_listing_fails_if_its_copy_goes_away(pool: Pool) -> None:
+    """A position in a folder means nothing to another copy, so the listing cannot continue there."""
+    with ExitStack() as later:
+        with bricks_away(pool, CLIENT, [2], "a"):
+            entries = later.enter_context(os.scandir(many(pool)))
+            next(entries)
+        with bricks_away(pool, CLIENT, [1], "a"):
+            with pytest.raises(OSError, match="not connected"):
+                list(entries)
+            assert sorted(os.listdir(many(pool))) == NAMES
+
+
+@pytest.mark.parametrize("away", "ab")
+def test_a_file_on_a_set_that_is_away_is_not_reported_as_missing(pool: Pool, away: str) -> None:
+    out_of_reach = on_set(pool, away)
+    assert 0 < len(out_of_reach) < len(NAMES)
+    errors = {}
+    with bricks_away(pool, CLIENT, NODES, away):
+        for name in NAMES:
+            try:
+                os.truncate(many(pool) / name, 0)  # unlike `stat`, no cache answers it
+            except OSError as error:
+                errors[name] = error.errno
+    assert set(errors.values()) == {errno.ENOTCONN}
+    assert set(errors) == out_of_reach
+
+
+def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -> None:
+    """A new set lacks every folder until a lookup or the rebalance creates it."""
+    with volume(tmp_path, "ab") as pool, ExitStack() as later:
+        for name in on_set(pool, "b"):
+            (many(pool) / name).unlink()
+        folder = os.open(many(pool), os.O_PATH)  # opening it again needs no lookup
+        later.callback(os.close, folder)
+        for node in NODES:
+            pool.shell(node, "rmdir /data/b/many")
+        assert set(os.listdir(f"/proc/self/fd/{folder}")) == on_set(pool, "a")
+        assert pool.shell(1, "ls /data/b") == "", "the listing met a set without the folder"
+
+
+def test_a_listing_fails_if_the_disk_fails(tmp_path: Path) -> None:
+    with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
+        next(entries)
+        for node in NODES:
+            pool.stop_syncs(node)  # or the daemon would end the brick
+            pool.shut_disk_down(node)
+        with pytest.raises(OSError, match="Input/output error"):
+            list(entries)
