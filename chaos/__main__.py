@@ -39,6 +39,8 @@ def main() -> int:
         return 130
     arguments.folder.mkdir(parents=True, exist_ok=True)
     texts = {".html": page(report), ".json": as_json(report), "-names.html": report.shared.page}
+    if not report.well:  # the next run deletes the logs from the machines
+        texts |= {f"-{name}.log": log for name, log in report.logs.items()}
     for ending, text in texts.items():
         if not text:
             continue

@@ -24,18 +24,11 @@ class Checked:
     """Each finding with the time at which it was observed."""
 
 
-def check(
-    events: Iterable[Event],
-    risks: Sequence[Risk],
-    found: Tree | None,
-    at: float,
-    partial: Sequence[tuple[float, float]] = (),
-) -> Checked:
+def check(events: Iterable[Event], risks: Sequence[Risk], found: Tree | None, at: float) -> Checked:
     """Replays a writer's events and compares each scan with the expected state.
 
     `found`: the folder's final contents at time `at`, with no operation in flight. None if the writer hangs,
-    because a reader may hang too. `partial`: periods in which a whole replica set was down. A scan then omits
-    that set's files (docs/clients.md), so it cannot show what is missing.
+    because a reader may hang too.
     """
     result, expected = Checked(), Expected()
     left = sorted(risks, key=lambda risk: risk.until)
@@ -44,10 +37,8 @@ def check(
             expected.risk(left.pop(0))
         if isinstance(event, Looked):
             # An unreadable entry may become readable later, so only the final scan counts.
-            a_part = any(since <= event.at <= until for since, until in partial)
-            seen = _compare(expected, event.found, partial=a_part)
-            kinds = {Kind.UNREADABLE, *(Kind if a_part else ())}
-            result.findings += [(event.at, one) for one in seen if one.kind not in kinds]
+            seen = _compare(expected, event.found)
+            result.findings += [(event.at, one) for one in seen if one.kind is not Kind.UNREADABLE]
         elif event.error:
             result.failed[event.error] += 1
             expected.failed(event.operation)
@@ -59,13 +50,13 @@ def check(
     if found is None:
         result.findings.append((at, Finding(Kind.HUNG, "/", "an operation has no answer")))
     else:
-        result.findings += [(at, one) for one in _compare(expected, found, partial=False)]
+        result.findings += [(at, one) for one in _compare(expected, found)]
     return result
 
 
-def _compare(expected: Expected, found: Tree, *, partial: bool) -> list[Finding]:
+def _compare(expected: Expected, found: Tree) -> list[Finding]:
     comparison = Comparison(expected, found)
     findings = comparison.run()
-    comparison.adopt(partial=partial)
-    expected.scanned(partial=partial)
+    comparison.adopt()
+    expected.scanned(partial=any(one.kind is Kind.UNREADABLE for one in findings))
     return findings

@@ -92,16 +92,11 @@ class Comparison:
             ):
                 yield Finding(Kind.LOST, path, "the file has neither its old nor its new name")
 
-    def adopt(self, *, partial: bool) -> None:
-        """Continues from the observed state, as the writer does, so that no finding is reported twice.
-        `partial`: entries that were not found may still exist."""
-        somewhere = set(self.files.values())
+    def adopt(self) -> None:
+        """Continues from the observed state, as the writer does, so that no finding is reported twice."""
         for folder, name in sorted(self.expected.keys()):
-            places, options = self.folders.get(folder, []), self.expected.options((folder, name))
-            # A file that may have lost this name, and was found under another one, is taken to be there.
-            is_elsewhere = None in options and options[0] in somewhere
-            is_absent = places and not any(place + name in self.found for place in places)
-            if is_absent and (is_elsewhere or not partial):
+            places = self.folders.get(folder, [])
+            if places and not any(place + name in self.found for place in places):
                 self.expected.is_there((folder, name), None)
         for path, entry in self.found.items():
             if entry.error:

@@ -183,7 +183,7 @@ class Expected:
                 self.writes.setdefault(number, set()).update(change.writes)
 
     def scanned(self, *, partial: bool) -> None:
-        """Records a scan. A `partial` one does not show whether a failed operation has removed a name."""
+        """Records a scan. A `partial` one has unreadable entries, which may hide a failed operation."""
         self.doubts = [replace(doubt, hidden=partial) for doubt in self.doubts]
 
     def stranger(self, file: File) -> int:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field
 from xml.etree.ElementTree import Element
 
 from gluster_sidecar.page.markup import Child, html, tag
@@ -68,6 +68,8 @@ class Report:
     """The steps that `pulumi preview` plans after the run."""
     states: tuple[State, ...] = ()
     """The leader and the copies in sync, as the sidecars reported them."""
+    logs: Mapping[str, str] = field(default_factory=dict)
+    """The log of each client, by its name."""
 
     @property
     def unfinished(self) -> tuple[str, ...]:
@@ -99,9 +101,9 @@ class Report:
 
 
 def as_json(report: Report) -> str:
-    """Returns the report as JSON, without the HTML page about the shared names."""
+    """Returns the report as JSON, without the logs and the HTML page about the shared names."""
     said = {"well": report.well, "summary": report.summary(), **asdict(report)}
-    del said["shared"]["page"]
+    del said["logs"], said["shared"]["page"]
     return json.dumps(said, indent=2) + "\n"
 
 

@@ -105,7 +105,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
             differences = storage.differences()
             for line in differences:
                 say(line)
-    took, partial = tuple(ends(happened)), tuple(without_a_set(happened))
+    took = tuple(ends(happened))
     at_risk = [(risk.names_since, risk.until) for risk in risks(durability, took, "")]
     shared = found.pop()
     return Report(
@@ -119,15 +119,16 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
             WriterReport.of(
                 writer.name,
                 events,
-                check(events, tuple(risks(durability, took, writer.name)), tree, until, partial),
+                check(events, tuple(risks(durability, took, writer.name)), tree, until),
                 began,
             )
             for writer, tree in zip(clients.writers, found, strict=True)
             for events in [journal.read(writer.log())]
         ],
-        shared=judged(clients, shared, (*at_risk, *partial), say),
+        shared=judged(clients, shared, (*at_risk, *without_a_set(happened)), say),
         differences=differences,
         states=states(samples, until),
+        logs={client.name: client.log() for client in (*clients.all, clients.sweeper)},
     )
 
 

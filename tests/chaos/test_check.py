@@ -6,12 +6,13 @@ import os
 import shutil
 from collections.abc import Callable
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 
 from chaos.check import check
 from chaos.files import FOLDER_MODE, Files, Operation
-from chaos.findings import Kind
+from chaos.findings import Finding, Kind
 from chaos.journal import Looked, Tried
 from chaos.promise import Durability, End, Ended, risks
 from chaos.scan import Entry
@@ -150,23 +151,23 @@ def test_each_fault_of_a_volume_is_found(
     assert kinds(done) == told
 
 
-def test_a_partial_scan_shows_the_outcome_of_a_failed_operation() -> None:
-    """The writer continues from what it observed, and so must the check."""
+def test_a_name_that_one_listing_lacks_is_lost_although_it_returns() -> None:
+    """A listing must fail instead, even while a whole set has no power."""
     folder = Entry(FOLDER_MODE)
-    events = (
-        Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
-        Tried(2.1, Operation(2, "mkdir", "not-shown"), 2.0),
-        Tried(3.1, Operation(3, "rename", "old", "new"), 3.0, "EIO"),
-        Looked(4.0, {"new": folder}),
-        Tried(5.1, Operation(5, "mkdir", "new/inside"), 5.0),
-    )
-    all_of_it = {"new": folder, "new/inside": folder, "not-shown": folder}
-    assert not check(events, (), all_of_it, END, [(3.5, 4.5)]).findings
-    del all_of_it["not-shown"]
-    assert [one.kind for _, one in check(events, (), all_of_it, END, [(3.5, 4.5)]).findings] == [Kind.LOST]
+    events = (Tried(1.1, Operation(1, "mkdir", "a"), 1.0), Looked(24.0, {}))
+    cut = tuple(risks(Durability.SYNCED, [Ended(21, 22, End.SET)], ""))
+    assert check(events, cut, {"a": folder}, END).findings[0] == (24.0, Finding(Kind.LOST, "a", ANY))
 
 
-def test_a_deletion_does_not_undo_a_rename_that_a_partial_scan_has_shown() -> None:
+def test_an_unreadable_folder_hides_only_its_own_names() -> None:
+    folder = Entry(FOLDER_MODE)
+    made = [Tried(n + 0.1, Operation(n, "mkdir", path), n) for n, path in enumerate(("a", "a/b", "c"), 1)]
+    all_of_it, unreadable = {"a": folder, "a/b": folder, "c": folder}, {"a": Entry(error="ENOTCONN")}
+    assert not check((*made, Looked(4.0, {**unreadable, "c": folder})), (), all_of_it, END).findings
+    assert check((*made, Looked(4.0, unreadable)), (), all_of_it, END).findings[0][1].path == "c"
+
+
+def test_a_deletion_does_not_undo_a_rename_that_a_scan_has_shown() -> None:
     """Found by seed 21: the old name was reported as lost."""
     events = (
         Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
@@ -174,7 +175,7 @@ def test_a_deletion_does_not_undo_a_rename_that_a_partial_scan_has_shown() -> No
         Looked(4.0, {"new": Entry(FOLDER_MODE)}),
         Tried(5.1, Operation(5, "rmdir", "new"), 5.0),
     )
-    assert not check(events, (), {}, END, [(3.5, 4.5)]).findings
+    assert not check(events, (), {}, END).findings
 
 
 def test_an_fsync_does_not_tell_the_outcome_that_a_partial_scan_could_not_show() -> None:
@@ -184,14 +185,14 @@ def test_an_fsync_does_not_tell_the_outcome_that_a_partial_scan_could_not_show()
         Tried(1.1, Operation(1, "mkdir", "a"), 1.0),
         Tried(2.1, Operation(2, "mkdir", "a/b"), 2.0),
         Tried(3.1, Operation(3, "rmdir", "a/b"), 3.0, "ECONNABORTED"),
-        Looked(4.0, {"a": folder}),
-        Tried(5.1, Operation(5, "fsync", "a"), 5.0),
     )
-    assert not check(events, (), {"a": folder}, END, [(3.5, 4.5)]).findings
-    assert check(events, (), {"a": folder, "a/b": folder}, END).findings, "a complete scan did show it"
+    fsync = Tried(5.1, Operation(5, "fsync", "a"), 5.0)
+    partial, complete = Looked(4.0, {"a": Entry(error="ENOTCONN")}), Looked(4.0, {"a": folder})
+    assert not check((*events, partial, fsync), (), {"a": folder}, END).findings
+    assert check((*events, complete, fsync), (), {"a": folder, "a/b": folder}, END).findings
 
 
-def test_a_partial_scan_shows_that_a_power_cut_has_undone_a_rename() -> None:
+def test_a_scan_shows_that_a_power_cut_has_undone_a_rename() -> None:
     """Found by seed 41: the writer deleted the file by its old name, and it was reported as lost."""
     events = (
         Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
@@ -199,7 +200,7 @@ def test_a_partial_scan_shows_that_a_power_cut_has_undone_a_rename() -> None:
         Looked(24.0, {"old": Entry(FOLDER_MODE)}),
         Tried(25.1, Operation(5, "rmdir", "old"), 25.0),
     )
-    cut, away = tuple(risks(Durability.SYNCED, [Ended(21, 22, End.SET)], "")), [(21, 30)]
-    assert not check(events, cut, {}, END, away).findings
-    assert check(events[:-1], cut, {}, END, away).findings, "nobody deleted it"
-    assert check(events, (), {}, END, away).findings, "no power cut allows that"
+    cut = tuple(risks(Durability.SYNCED, [Ended(21, 22, End.SET)], ""))
+    assert not check(events, cut, {}, END).findings
+    assert check(events[:-1], cut, {}, END).findings, "nobody deleted it"
+    assert check(events, (), {}, END).findings, "no power cut allows that"

@@ -165,11 +165,3 @@ def test_a_temporarily_unreadable_file_is_not_lost() -> None:
     away = {"a": Entry(error="ENOTCONN")}
     assert told((*story(ONE), Looked(2, away)), tree(a="1x4")) == ""
     assert told(story(ONE), away) == "unreadable a"
-
-
-def test_files_missing_while_a_whole_set_is_down_are_not_lost() -> None:
-    events = (*story(ONE, "create b 2"), Looked(3, tree(a="1x4")))
-    there = tree(a="1x4", b="2x2")
-    assert check(events, (), there, 9).findings
-    assert not check(events, (), there, 9, [(2.5, 4)]).findings
-    assert check(events, (), tree(a="1x4"), 9, [(2.5, 4)]).findings, "the end tells"

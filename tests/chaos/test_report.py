@@ -60,6 +60,7 @@ def test_page_and_json_report_faults_pauses_and_violations() -> None:
     assert 'title="6.0 s"' in shown, "the pause"
     read = json.loads(as_json(broken))
     assert read["well"] is False
+    assert "logs" not in read, "they have files of their own"
     assert read["faults"][0]["kind"] == "power of a copy"
     assert read["writers"][0]["findings"] == [[19, "lost: <a>: gone"]]
 
