@@ -1,7 +1,7 @@
 """A listing has every name or fails. Nobody may take a file that is out of reach for a deleted one.
 
-`make chaos` found that with seed 46. The last test fails without sidecar/patches/posix-failed-listings.patch,
-the first four without dht-missing-sets.patch.
+`make chaos` found that with seed 46. The tests fail without sidecar/patches/dht-missing-sets.patch, unless
+they name another patch.
 """
 
 from __future__ import annotations
@@ -15,8 +15,17 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import bare, become_peers, bricks_away, mount, start_volume
+from tests.integration.bare import (
+    await_bricks,
+    await_peers,
+    bare,
+    become_peers,
+    bricks_away,
+    mount,
+    start_volume,
+)
 from tests.integration.pool import Pool
+from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
@@ -111,7 +120,35 @@ def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -
         assert pool.shell(1, "ls /data/b") == "", "the listing met a set without the folder"
 
 
+def test_a_stale_copy_that_lacks_the_folder_does_not_shorten_its_listing(tmp_path: Path) -> None:
+    """One good copy of three is no quorum, so the stale copy's "No such file" becomes the set's answer."""
+    with bare(tmp_path, 1, 2, 3) as pool, ExitStack() as later:
+        become_peers(pool, 1, 2)
+        become_peers(pool, 1, 3)
+        await_peers(pool, 2, 3)
+        start_volume(pool, 1, 2, 3, folders="ab", options={**COMMON, "cluster.self-heal-daemon": "off"})
+        mount(pool, 1, bricks=6)
+        with bricks_away(pool, 1, [3], "a"):
+            pool.shell(1, "mkdir /m/new && cd /m/new && touch $(seq 20)")
+            folder = os.open(pool.files(1) / "m/new", os.O_PATH)  # a lookup would heal it
+            later.callback(os.close, folder)
+        with bricks_away(pool, 1, [2], "a"), pytest.raises(OSError, match="not connected"):
+            os.listdir(f"/proc/self/fd/{folder}")
+
+
+def test_a_listing_fails_if_the_volume_grows_meanwhile(tmp_path: Path) -> None:
+    """Fails without fuse-lost-positions.patch. A position names a brick by a number that growth changes."""
+    with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
+        next(entries)
+        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(node)}:/data/b" for node in NODES), "force")
+        await_bricks(pool, CLIENT, 4)
+        with pytest.raises(OSError, match="Stale file handle"):
+            list(entries)
+        assert sorted(os.listdir(many(pool))) == NAMES
+
+
 def test_a_listing_fails_if_the_disk_fails(tmp_path: Path) -> None:
+    """Fails without posix-failed-listings.patch."""
     with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
         next(entries)
         for node in NODES:
