@@ -107,6 +107,21 @@ def test_a_file_on_a_set_that_is_away_is_not_reported_as_missing(pool: Pool, awa
     assert set(errors) == out_of_reach
 
 
+def test_a_file_that_has_yet_to_move_is_not_created_again_while_its_set_is_away(tmp_path: Path) -> None:
+    """Fails without dht-unsearched-sets.patch. Between a new layout and the rebalance, the set to which a
+    name belongs knows nothing of its file."""
+    with volume(tmp_path, "ab") as pool:
+        name = min(on_set(pool, "b"))
+        (many(pool) / name).unlink()
+        (many(pool) / min(on_set(pool, "a"))).rename(many(pool) / name)
+        for node in NODES:
+            pool.shell(node, f"rm /data/b/many/{name}")  # the link file that the rename has left
+        mount(pool, 1, bricks=4)  # a client that does not know where the file is
+        with bricks_away(pool, 1, NODES, "a"), pytest.raises(OSError, match="not connected"):
+            (pool.files(1) / "m/many" / name).write_text("new")
+        assert name not in on_set(pool, "b")
+
+
 def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -> None:
     """A new set lacks every folder until a lookup or the rebalance creates it."""
     with volume(tmp_path, "ab") as pool, ExitStack() as later:
