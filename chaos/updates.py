@@ -17,7 +17,7 @@ from gluster_sidecar.contract import PLAN_NAME
 
 from lab import stack
 from lab.cluster import Lab
-from lab.errors import LabError
+from lab.errors import LabError, TimedOut
 from lab.run import run
 from lab.waiting import wait_for
 
@@ -80,6 +80,8 @@ class Updates:
         run(["pulumi", "--cwd", str(self.project), "cancel", "--yes", stack.STACK], env=env)
         try:
             self._pulumi(*UP)
+        except TimedOut:
+            raise  # another try would only report the lock that this one left
         except LabError:
             run(self._command(*UP), env=env | ADOPT, timeout=UP_SECONDS)
             self._pulumi(*UP)  # the variable became an input of the provider

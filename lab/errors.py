@@ -1,7 +1,8 @@
 """The lab's exceptions. Each carries a one-line message for the user.
 
 LabError
-└── Busy      another command is working on the same lab
+├── Busy      another command is working on the same lab
+└── TimedOut  a program was killed because it took too long
 """
 
 from __future__ import annotations
@@ -13,3 +14,7 @@ class LabError(Exception):
 
 class Busy(LabError):
     """Another command works on this lab."""
+
+
+class TimedOut(LabError):
+    """A program was killed because it took too long."""

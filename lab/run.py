@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Mapping, Sequence
 
-from lab.errors import LabError
+from lab.errors import LabError, TimedOut
 
 
 def run(
@@ -15,7 +15,10 @@ def run(
     env: Mapping[str, str] | None = None,
     timeout: float = 120,
 ) -> str:
-    """Returns the program's output. Raises LabError with its last line if it fails, or after `timeout` s."""
+    """Returns the program's output. Raises LabError with its last line if it fails.
+
+    Kills it after `timeout` seconds, and raises TimedOut.
+    """
     try:
         done = subprocess.run(
             argv,
@@ -29,7 +32,7 @@ def run(
     except FileNotFoundError as error:
         raise LabError(f"{argv[0]} is not installed; `make up` installs it") from error
     except subprocess.TimeoutExpired as error:
-        raise LabError(f"{' '.join(argv)}: not done after {timeout:.0f} s") from error
+        raise TimedOut(f"{' '.join(argv)}: not done after {timeout:.0f} s") from error
     if done.returncode != 0:
         said = (done.stderr.strip() or done.stdout.strip()).splitlines()
         raise LabError(f"{' '.join(argv)}: {said[-1] if said else f'exit status {done.returncode}'}")
