@@ -16,11 +16,10 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, power_on, slow_disk, start_volume
+from tests.integration.bare import bare, become_peers, mount, power_on, slow_disk, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.moves import AS_USER, LINK_FILE, MIGRATE, Folder, is_link_file, stopped_move
 from tests.integration.pool import Pool
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
@@ -45,13 +44,13 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
             become_peers(pool, 1, node)
         start_volume(pool, *NODES, options={**COMMON, **DELAY}, copies=2)
         for node in (MOVER, CLIENT):
-            mount(pool, node)
+            mount(pool, node, bricks=len(NODES))
         yield pool
 
 
-def mount(pool: Pool, node: int) -> None:
-    pool.shell(node, f"umount -l /m; mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
-    await_bricks(pool, node, len(NODES))
+def remount(pool: Pool, node: int) -> None:
+    pool.shell(node, "umount -l /m || true")
+    mount(pool, node, bricks=len(NODES))
 
 
 def data_files(folder: Folder) -> list[Path]:
@@ -93,7 +92,7 @@ def mover_dies(folder: Folder, reached: Callable[[], bool]) -> Iterator[None]:
         with stopped_move(folder, MOVER, reached, then=signal.SIGKILL):
             yield
     finally:
-        mount(folder.pool, MOVER)
+        remount(folder.pool, MOVER)
 
 
 def after(folder: Folder, step: str) -> Callable[[], bool]:
@@ -152,7 +151,7 @@ def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[
     pool.cut_power(*cut)
     power_on(pool, *cut)
     for node in (MOVER, CLIENT):
-        mount(pool, node)
+        remount(pool, node)
     assert file.run(CLIENT, "ls && cat $F") == f"{file.file}\ndata\n"
     assert link.run(CLIENT, "ls && readlink $F") == f"{link.file}\ntarget\n"
     assert_one_plain_file(file, "data\n")

@@ -1,7 +1,7 @@
 """A listing has every name or fails. Nobody may take a file that is out of reach for a deleted one.
 
 `make chaos` found that with seed 46. The tests fail without sidecar/patches/dht-missing-sets.patch, unless
-they name another patch.
+they name another patch or guard against a false error.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def test_a_file_that_has_yet_to_move_is_not_created_again_while_its_set_is_away(
 
 
 def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -> None:
-    """A new set lacks every folder until a lookup or the rebalance creates it."""
+    """Guards against a false error: a new set lacks every folder until a lookup or a rebalance."""
     with volume(tmp_path, "ab") as pool, ExitStack() as later:
         for name in on_set(pool, "b"):
             (many(pool) / name).unlink()
