@@ -54,7 +54,7 @@ thorough: venv
 MINUTES ?= 10
 SEED ?=
 chaos: up
-	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' $(if $(UPDATES),--updates)
+	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates)
 
 # The page of `kubectl gluster page` in Debian's package chromium, or in what CHROMIUM names.
 browser: venv

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from chaos.report import as_json, page
 from chaos.run import run
+from chaos.schedule import selected
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.paths import CHECKOUT
@@ -25,12 +26,20 @@ def main() -> int:
     parser.add_argument("--seed", default="", help="chooses the faults; by default another each time")
     parser.add_argument("--folder", type=Path, default=Path("build/chaos"), help="for the report")
     parser.add_argument("--updates", action="store_true", help="also interrupt shrinks, growths and rolls")
+    parser.add_argument("--faults", default="", help="only the random faults that begin with these words")
     arguments = parser.parse_args()
+    try:
+        only = selected(arguments.faults)
+    except ValueError as error:
+        say(f"chaos: FAULTS={arguments.faults}: {error}")
+        return 2
     seed = arguments.seed or str(random.randrange(10**6))
     try:
         lab = Lab.from_environment()
         say(f"seed {seed}, on the lab in {lab.record and lab.paths.state}")
-        report = run(lab, CHECKOUT, 60 * arguments.minutes, seed, say, with_updates=arguments.updates)
+        report = run(
+            lab, CHECKOUT, 60 * arguments.minutes, seed, say, with_updates=arguments.updates, only=only
+        )
     except LabError as error:
         say(f"chaos: {error}")
         return 2
@@ -47,12 +56,7 @@ def main() -> int:
         file = arguments.folder / f"{seed}{ending}"
         file.write_text(text)
         say(f"written: {file}")
-    for writer in report.writers:
-        for _, said in writer.findings:
-            say(f"{writer.name}: {said}")
-    for line in report.shared.broken:
-        say(f"not linearizable: {line}")
-    for line in (*report.pending, *report.unfinished):
+    for line in (*report.broken, *report.pending, *report.unfinished):
         say(line)
     print(report.summary())
     return 0 if report.well else 1

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import shutil
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -108,6 +109,17 @@ def _apply(lab: Lab, name: str, machine: int, command: Sequence[str]) -> None:
 
 
 @dataclass(frozen=True)
+class Found:
+    """The volume after a run. A tree is None if nothing was read."""
+
+    writers: Sequence[Tree | None]
+    shared: Tree | None = None
+    doubled: tuple[str, ...] = ()
+    """The names that the top folder lists twice. The sample app opens its file there with O_CREAT, which no
+    writer does with a file that exists."""
+
+
+@dataclass(frozen=True)
 class Crew:
     lab: Lab
     writers: tuple[Client, ...]
@@ -134,15 +146,17 @@ class Crew:
         names = [client.name for client in (*self.all, self.sweeper)]
         self.lab.kubectl("delete", "pod", *names, "--ignore-not-found", "--timeout=120s")
 
-    def found(self) -> list[Tree]:
-        """Scans each writer's folder and then the rivals' folder, from a new pod that wrote nothing."""
+    def found(self) -> Found:
+        """Reads the volume from a new pod that wrote nothing."""
         name = "chaos-reader"
         _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"])
         try:
             self.lab.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=120s")
             scan = ("exec", name, "--", "python3", "-B", "-m", "chaos.scan")
             folders = [client.folder for client in (*self.writers, self.rivals[0])]
-            return [parse(json.loads(self.lab.kubectl(*scan, folder))) for folder in folders]
+            *writers, shared = (parse(json.loads(self.lab.kubectl(*scan, folder))) for folder in folders)
+            top = Counter(self.lab.kubectl("exec", name, "--", "ls", "-A", VOLUME).splitlines())
+            return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1))
         finally:
             self.lab.kubectl("delete", "pod", name, "--grace-period=1", "--timeout=120s")
 

@@ -14,6 +14,7 @@ from chaos.journal import Event, pauses
 from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
+from chaos.scan import TWICE
 from chaos.states import State
 
 STYLE = """
@@ -68,6 +69,8 @@ class Report:
     """The steps that `pulumi preview` plans after the run."""
     states: tuple[State, ...] = ()
     """The leader and the copies in sync, as the sidecars reported them."""
+    doubled: tuple[str, ...] = ()
+    """The names that the volume's top folder lists twice."""
     logs: Mapping[str, str] = field(default_factory=dict)
     """The log of each client, by its name."""
 
@@ -78,15 +81,27 @@ class Report:
         return tuple(str(fault) for fault in self.faults if fault.lane == CLUSTER and fault.error)
 
     @property
+    def broken(self) -> tuple[str, ...]:
+        """One line for each promise to a client that was not kept."""
+        return (
+            *(
+                f"{at - self.began:.0f} s, {one.name}: {said}"
+                for one in self.writers
+                for at, said in one.findings
+            ),
+            *(f"not linearizable: {line}" for line in self.shared.broken),
+            *(f"/{name} is {TWICE}" for name in self.doubled),
+        )
+
+    @property
     def well(self) -> bool:
         """Whether all promises were kept."""
-        broken = any(writer.findings for writer in self.writers) or self.differences or self.shared.broken
-        return self.healthy_after is not None and not (broken or self.pending or self.unfinished)
+        wrong = self.broken or self.differences or self.pending or self.unfinished
+        return self.healthy_after is not None and not wrong
 
     def summary(self) -> str:
         injected = sum(not fault.error for fault in self.faults)
         count = sum(sum(writer.acknowledged.values()) for writer in self.writers)
-        broken = sum(len(writer.findings) for writer in self.writers) + len(self.shared.broken)
         healed = (
             f"healthy {self.healthy_after:.0f} s after"
             if self.healthy_after is not None
@@ -95,8 +110,8 @@ class Report:
         copies = "copies differ" if self.differences else "no copies were seen to differ"
         return (
             f"{injected} faults, {count} acknowledged operations, {self.shared.rounds} rounds of"
-            f" rivals, {broken} broken promises; {copies}; {healed} the last fault; seed {self.seed},"
-            f" durability {self.durability}; {len(self.pending)} steps in the preview"
+            f" rivals, {len(self.broken)} broken promises; {copies}; {healed} the last fault;"
+            f" seed {self.seed}, durability {self.durability}; {len(self.pending)} steps in the preview"
         )
 
 
@@ -131,22 +146,18 @@ def page(report: Report) -> str:
 
 
 def _findings(report: Report) -> list[Element]:
-    rows = [
-        tag("li", f"{at - report.began:.0f} s, {writer.name}: {said}")
-        for writer in report.writers
-        for at, said in writer.findings
+    sections = {
+        "Broken promises": report.broken,
+        "Copies differ": report.differences,
+        "The run is incomplete": report.unfinished,
+        "The preview is not empty": report.pending,
+    }
+    return [
+        part
+        for title, lines in sections.items()
+        if lines
+        for part in (tag("h2", title), tag("ul", *(tag("li", line) for line in lines)))
     ]
-    found = [tag("h2", "Broken promises"), tag("ul", *rows)] if rows else []
-    if report.shared.broken:
-        rounds = (tag("li", line) for line in report.shared.broken)
-        found += [tag("h2", "Rounds that are not linearizable"), tag("ul", *rounds)]
-    if report.differences:
-        found += [tag("h2", "Copies differ"), tag("ul", *(tag("li", line) for line in report.differences))]
-    if report.unfinished:
-        found += [tag("h2", "The run is incomplete"), tag("ul", *(tag("li", s) for s in report.unfinished))]
-    if report.pending:
-        found += [tag("h2", "The preview is not empty"), tag("ul", *(tag("li", s) for s in report.pending))]
-    return found
 
 
 def _lanes(report: Report) -> list[Element]:

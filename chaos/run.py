@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import partial
@@ -19,7 +19,7 @@ from chaos.lanes import Happened, Runner
 from chaos.promise import End, Ended, risks
 from chaos.report import Report, WriterReport
 from chaos.scan import Tree
-from chaos.schedule import Lane, Planned
+from chaos.schedule import ALL, Lane, Planned
 from chaos.states import Sample, states
 from chaos.storage import Storage, WatchedSet, free_machines
 from chaos.updates import updating
@@ -41,17 +41,26 @@ class Scene(NamedTuple):
 
 
 def run(
-    lab: Lab, project: Path, seconds: float, seed: str, say: Say, *, with_updates: bool = False
+    lab: Lab,
+    project: Path,
+    seconds: float,
+    seed: str,
+    say: Say,
+    *,
+    with_updates: bool = False,
+    only: Collection[str] = ALL,
 ) -> Report:
     """Runs random faults for `seconds`, and then cuts all power. `project` is the stack's folder.
 
+    `only` has the kinds of the random faults.
     Raises LabError unless the cluster is healthy and some machine has no brick.
     """
 
     def faults(scene: Scene) -> Sequence[Happened]:
         storage = scene.storage
         killed = whole_cluster.killed_updates(storage, updates) if with_updates else ()
-        happened = [*whole_cluster.run(storage, killed, (), say), *random_faults(scene, seconds, seed, say)]
+        happened = [*whole_cluster.run(storage, killed, (), say)]
+        happened += random_faults(scene, seconds, seed, say, only=only)
         return [*happened, *whole_cluster.run(storage, whole_cluster.blackout(storage), happened, say)]
 
     with updating(lab, project) as updates:
@@ -59,11 +68,16 @@ def run(
 
 
 def random_faults(
-    scene: Scene, seconds: float, seed: str, say: Say, most: Mapping[Lane, int] | None = None
+    scene: Scene,
+    seconds: float,
+    seed: str,
+    say: Say,
+    most: Mapping[Lane, int] | None = None,
+    only: Collection[str] = ALL,
 ) -> Sequence[Happened]:
     """Injects faults in all lanes for `seconds`, or until each lane has had its number in `most`."""
     try:
-        return lanes.run(list(_runners(scene, seed, most or {})), seconds, say)
+        return lanes.run(list(_runners(scene, seed, most or {}, only)), seconds, say)
     finally:
         deeds.end_all(scene.storage.lab)
 
@@ -91,7 +105,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
         except LabError as error:
             say(str(error))
             healthy = None
-        found: list[Tree | None] = [None for _ in (*clients.writers, "shared")]
+        found = crew.Found([None for _ in clients.writers])
         differences: tuple[str, ...] = ()
         hung = clients.hung(ended)
         sampling.close()
@@ -100,14 +114,14 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
             say(f"{' and '.join(hung)} had no answer since the last fault, so nothing is read")
         else:
             clients.stop()
-            found = [*clients.found()]
+            found = clients.found()
             say("comparing all copies")
             differences = storage.differences()
             for line in differences:
                 say(line)
     took = tuple(ends(happened))
     at_risk = [(risk.names_since, risk.until) for risk in risks(durability, took, "")]
-    shared = found.pop()
+    logs = {client.name: client.log() for client in (*clients.all, clients.sweeper)}
     return Report(
         seed=seed,
         durability=durability,
@@ -122,13 +136,14 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
                 check(events, tuple(risks(durability, took, writer.name)), tree, until),
                 began,
             )
-            for writer, tree in zip(clients.writers, found, strict=True)
-            for events in [journal.read(writer.log())]
+            for writer, tree in zip(clients.writers, found.writers, strict=True)
+            for events in [journal.read(logs[writer.name])]
         ],
-        shared=judged(clients, shared, (*at_risk, *without_a_set(happened)), say),
+        shared=judged(clients, found.shared, (*at_risk, *without_a_set(happened)), say),
         differences=differences,
         states=states(samples, until),
-        logs={client.name: client.log() for client in (*clients.all, clients.sweeper)},
+        doubled=found.doubled,
+        logs=logs,
     )
 
 
@@ -154,7 +169,7 @@ def without_a_set(happened: Sequence[Happened]) -> Iterator[tuple[float, float]]
             yield one.since, math.inf if one.well is None else one.well
 
 
-def _runners(scene: Scene, seed: str, most: Mapping[Lane, int]) -> Iterator[Runner]:
+def _runners(scene: Scene, seed: str, most: Mapping[Lane, int], only: Collection[str]) -> Iterator[Runner]:
     storage, clients, samples = scene
     sets = [WatchedSet(storage, samples, index, copies) for index, copies in enumerate(storage.sets())]
 
@@ -164,7 +179,9 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int]) -> Iterator[Runn
         deed: Callable[[Planned], AbstractContextManager[None]],
         well: Callable[[float], bool],
     ) -> Runner:
-        return Runner(name, islice(schedule.planned(lane, f"{seed} {name}"), most.get(lane)), deed, well)
+        return Runner(
+            name, islice(schedule.planned(lane, f"{seed} {name}", only), most.get(lane)), deed, well
+        )
 
     def of_set(watched: WatchedSet) -> Runner:
         def deed(plan: Planned) -> AbstractContextManager[None]:

@@ -6,7 +6,7 @@ Faults of different lanes overlap, those of one lane do not.
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -53,6 +53,7 @@ KINDS = {
         "containerd stopped",
     ),
 }
+ALL = frozenset(kind for kinds in KINDS.values() for kind in kinds)
 HOLD = (3.0, 20.0)
 """Seconds that a fault lasts. After 50 s without its machine a pod would move to another."""
 REST = {Lane.SET: (1.0, 10.0), Lane.CLIENT: (5.0, 45.0), Lane.CONTROL: (1.0, 10.0)}
@@ -69,9 +70,30 @@ class Planned:
     hold: float
 
 
-def planned(lane: Lane, seed: str) -> Iterator[Planned]:
-    """Yields faults forever. Each kind occurs once before any is repeated."""
+def selected(prefixes: str) -> frozenset[str]:
+    """Returns the kinds that begin with one of these prefixes, separated by commas; all if there is none.
+
+    Raises ValueError if a prefix selects nothing.
+
+    >>> sorted(selected("brick, disk lost"))
+    ['brick killed', 'brick stopped', 'disk lost']
+    """
+    kinds = set[str]()
+    for prefix in [part.strip() for part in prefixes.split(",") if part.strip()] or [""]:
+        if not (found := {kind for kind in ALL if kind.startswith(prefix)}):
+            words = ", ".join(sorted({kind.split()[0] for kind in ALL}, key=str.lower))
+            raise ValueError(
+                f"no fault begins with {prefix!r}; the faults of docs/chaos.md begin with {words}"
+            )
+        kinds |= found
+    return frozenset(kinds)
+
+
+def planned(lane: Lane, seed: str, only: Collection[str] = ALL) -> Iterator[Planned]:
+    """Yields faults forever, or none if the lane has no kind in `only`. Each kind occurs once before any is
+    repeated."""
     chance = random.Random(seed)
-    while True:
-        for kind in chance.sample(KINDS[lane], len(KINDS[lane])):
+    kinds = [kind for kind in KINDS[lane] if kind in only]
+    while kinds:
+        for kind in chance.sample(kinds, len(kinds)):
             yield Planned(kind, chance.randrange(720), chance.uniform(*REST[lane]), chance.uniform(*HOLD))

@@ -13,7 +13,7 @@ from chaos import deeds, lanes
 from chaos.lanes import Happened, Runner
 from chaos.promise import End, Ended
 from chaos.run import ends
-from chaos.schedule import KINDS, Lane, Planned, planned
+from chaos.schedule import KINDS, Lane, Planned, planned, selected
 from lab.errors import LabError
 
 
@@ -24,6 +24,16 @@ def test_a_seed_determines_the_faults_and_every_kind_occurs(lane: Lane) -> None:
     assert first == list(itertools.islice(planned(lane, "7"), 2 * count))
     assert first != list(itertools.islice(planned(lane, "8"), 2 * count))
     assert {plan.kind for plan in first[:count]} == {plan.kind for plan in first[count:]} == set(KINDS[lane])
+
+
+def test_a_selection_leaves_out_all_other_faults() -> None:
+    only = selected("power of a copy,")
+    kinds = {plan.kind for plan in itertools.islice(planned(Lane.SET, "7", only), 20)}
+    assert kinds == {"power of a copy", "power of a copy, soft"}
+    assert next(planned(Lane.CONTROL, "7", only), None) is None
+    assert len(selected("")) == sum(map(len, KINDS.values()))
+    with pytest.raises(ValueError, match=r"no fault begins with 'pover'.* power,"):
+        selected("disk, pover")
 
 
 def test_every_kind_of_fault_can_be_injected() -> None:

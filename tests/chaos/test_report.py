@@ -42,6 +42,13 @@ def test_a_run_passes_if_no_data_is_lost_and_the_cluster_is_healthy() -> None:
     assert "svg" not in as_json(unordered), "it has a file of its own"
 
 
+def test_a_run_fails_if_the_top_folder_lists_a_name_twice() -> None:
+    doubled = replace(REPORT, doubled=("app.log",))
+    assert not doubled.well
+    assert "1 broken promises" in doubled.summary()
+    assert "<li>/app.log is listed more than once</li>" in page(doubled)
+
+
 def test_a_run_fails_if_a_fault_of_the_whole_cluster_was_not_carried_out() -> None:
     failed = replace(FAULT, error="pulumi up: exit 255")
     assert replace(REPORT, faults=[failed]).well
