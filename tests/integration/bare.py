@@ -107,6 +107,12 @@ def mount(pool: Pool, client: int, *, bricks: int) -> None:
     await_bricks(pool, client, bricks)
 
 
+def remount(pool: Pool, client: int, *, bricks: int) -> None:
+    """Replaces the mount `/m` of that machine, whose client may be dead. The new one has nothing cached."""
+    pool.shell(client, "umount -l /m || true")
+    mount(pool, client, bricks=bricks)
+
+
 @contextmanager
 def bricks_away(pool: Pool, client: int, nodes: Sequence[int], folder: str) -> Iterator[None]:
     """Kills the brick in that folder on each node, and starts it again afterwards. Both times it waits until
@@ -122,10 +128,10 @@ def bricks_away(pool: Pool, client: int, nodes: Sequence[int], folder: str) -> I
         await_bricks(pool, client, before)
 
 
-def workers(pool: Pool, file: str) -> list[str]:
-    """Returns that file of /proc for each worker thread of the first brick."""
+def workers(pool: Pool, file: str, node: int = 1) -> list[str]:
+    """Returns that file of /proc for each worker thread of the node's brick."""
     threads = "$(dirname $(grep -l iotwr /proc/$(pgrep -x glusterfsd)/task/*/comm))"
-    return pool.shell(1, f"for thread in {threads}; do echo $(cat $thread/{file}); done").splitlines()
+    return pool.shell(node, f"for thread in {threads}; do echo $(cat $thread/{file}); done").splitlines()
 
 
 def heal(pool: Pool, *nodes: int) -> None:

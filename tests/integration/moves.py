@@ -47,13 +47,13 @@ def is_link_file(file: Path) -> bool:
 
 @contextmanager
 def stopped_move(
-    folder: Folder, node: int, reached: Callable[[], bool], then: signal.Signals
+    folder: Folder, node: int, reached: Callable[[], bool], then: signal.Signals, script: str = MIGRATE
 ) -> Iterator[None]:
-    """Moves the file with the client of `node`, and stops that client as soon as it has `reached` a step.
-    After the `with` block, sends it the signal `then`, and waits for the end of the move."""
+    """Runs `script`, which moves the file, with the client of `node`. Stops that client as soon as it has
+    `reached` a step. After the `with` block, sends it the signal `then`, and waits for the script's end."""
     # Found beforehand: on a busy machine, the client would pass its step while `pkill` starts.
     client = folder.pool.host_pid(node, "glusterfs")
-    with folder.start(node, MIGRATE) as mover:
+    with folder.start(node, script) as mover:
         while mover.poll() is None and not reached():
             with suppress(subprocess.TimeoutExpired):
                 mover.wait(0.001)

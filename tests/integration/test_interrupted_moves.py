@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import bare, become_peers, mount, power_on, slow_disk, start_volume
+from tests.integration.bare import bare, become_peers, mount, power_on, remount, slow_disk, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.moves import AS_USER, LINK_FILE, MIGRATE, Folder, is_link_file, stopped_move
 from tests.integration.pool import Pool
@@ -46,11 +46,6 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
         for node in (MOVER, CLIENT):
             mount(pool, node, bricks=len(NODES))
         yield pool
-
-
-def remount(pool: Pool, node: int) -> None:
-    pool.shell(node, "umount -l /m || true")
-    mount(pool, node, bricks=len(NODES))
 
 
 def data_files(folder: Folder) -> list[Path]:
@@ -92,7 +87,7 @@ def mover_dies(folder: Folder, reached: Callable[[], bool]) -> Iterator[None]:
         with stopped_move(folder, MOVER, reached, then=signal.SIGKILL):
             yield
     finally:
-        remount(folder.pool, MOVER)
+        remount(folder.pool, MOVER, bricks=len(NODES))
 
 
 def after(folder: Folder, step: str) -> Callable[[], bool]:
@@ -151,7 +146,7 @@ def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[
     pool.cut_power(*cut)
     power_on(pool, *cut)
     for node in (MOVER, CLIENT):
-        remount(pool, node)
+        remount(pool, node, bricks=len(NODES))
     assert file.run(CLIENT, "ls && cat $F") == f"{file.file}\ndata\n"
     assert link.run(CLIENT, "ls && readlink $F") == f"{link.file}\ntarget\n"
     assert_one_plain_file(file, "data\n")

@@ -1,0 +1,153 @@
+"""A rename across replica sets takes effect completely or not at all, wherever it is interrupted.
+
+The tests fail without sidecar/patches/rename-across-sets.patch. `make chaos` found a doubled name with
+seed 46.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from itertools import count
+
+import pytest
+from gluster_sidecar.profiles import COMMON
+
+from tests.integration.bare import bare, become_peers, mount, power_on, remount, slow_disk, start_volume
+from tests.integration.moves import AS_USER, Folder, is_link_file, stopped_move
+from tests.integration.pool import Pool
+
+pytestmark = [pytest.mark.lab]
+
+HERE, THERE, RENAMER, CLIENT = (1, 2), (3, 4), 5, 6
+NODES = (*HERE, *THERE)
+DELAY = slow_disk("entrylk", 0.2)
+"""Each step of a rename begins with a lock, so a test can stop the client between two steps."""
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
+    with bare(tmp_path_factory.mktemp("renames"), *NODES, RENAMER, CLIENT) as pool:
+        for node in NODES[1:]:
+            become_peers(pool, 1, node)
+        start_volume(pool, *NODES, options={**COMMON, **DELAY}, copies=2)
+        for node in (RENAMER, CLIENT):
+            mount(pool, node, bricks=len(NODES))
+        yield pool
+
+
+@dataclass(frozen=True)
+class Rename:
+    """Renames `folder.file`, which contains "new" and is on `HERE`, to `to`."""
+
+    folder: Folder
+    to: str
+
+    @property
+    def script(self) -> str:
+        return f"{AS_USER} mv -f $F {self.to}"
+
+    def is_linked(self) -> bool:
+        """Whether the data has the new name."""
+        files = [self.folder.on(node) / self.to for node in HERE]
+        return all(file.exists() and not is_link_file(file) for file in files)
+
+    def is_decided(self) -> bool:
+        """Whether a link file on `THERE` leads the new name to the data."""
+        files = [self.folder.on(node) / self.to for node in THERE]
+        return all(file.exists() and is_link_file(file) for file in files)
+
+    def is_unfinished(self) -> bool:
+        """Whether the old name or the replaced file still has data."""
+        files = [self.folder.on(HERE[0]) / self.folder.file, self.folder.on(THERE[0]) / self.to]
+        return any(file.exists() and not is_link_file(file) for file in files)
+
+    def interrupt(self, reached: Callable[[], bool]) -> None:
+        """Kills the renaming client as soon as it has `reached` a step."""
+        try:
+            with stopped_move(self.folder, RENAMER, reached, then=signal.SIGKILL, script=self.script):
+                assert self.is_unfinished()
+        finally:
+            remount(self.folder.pool, RENAMER, bricks=len(NODES))
+
+    def assert_files(self, expected: dict[str, str]) -> None:
+        """Checks what a client lists and reads, and that the bricks have no other data and no marks."""
+        self.folder.run(CLIENT, f"{AS_USER} ls")  # may still list a file that it has passed before the mark
+        assert self.folder.run(CLIENT, "ls").split() == sorted(expected)
+        assert {name: self.folder.run(CLIENT, f"cat {name}").strip() for name in expected} == expected
+        files = [file for node in NODES for file in self.folder.on(node).iterdir() if not is_link_file(file)]
+        assert sorted(file.name for file in files) == sorted(2 * list(expected))
+        assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
+
+
+def prepared(pool: Pool, name: str, target: str) -> Rename:
+    """Prepares a rename in a new folder. The new name is "free", or a file with the contents "old" has it.
+    That file is on `THERE`. Its name belongs there too, unless it is "misplaced"."""
+    pool.shell(RENAMER, f"mkdir -m 777 /m/{name}")
+    for number in count():
+        pool.shell(RENAMER, f"touch /m/{name}/{number}")
+        here, there = (os.listdir(pool.files(one[0]) / "data/brick" / name) for one in (HERE, THERE))
+        if len(here) > 1 and there:
+            break
+    rename = Rename(Folder(pool, name, here[0]), here[1] if target == "misplaced" else there[0])
+    rename.folder.run(RENAMER, f'rm * && {AS_USER} sh -c "echo new > $F"')
+    if target != "free":
+        rename.folder.run(RENAMER, f"echo old > {there[0]}")
+    if target == "misplaced":
+        rename.folder.run(RENAMER, f"mv {there[0]} {rename.to}")
+    rename.folder.run(RENAMER, "sync * .")
+    return rename
+
+
+@pytest.fixture
+def name(request: pytest.FixtureRequest) -> str:
+    return "".join(filter(str.isalnum, request.node.name))
+
+
+@pytest.mark.parametrize(
+    ("target", "step"),
+    [("free", Rename.is_linked), ("taken", Rename.is_decided), ("misplaced", Rename.is_linked)],
+)
+def test_the_next_listing_finishes_the_rename(
+    pool: Pool, name: str, target: str, step: Callable[[Rename], bool]
+) -> None:
+    rename = prepared(pool, name, target)
+    rename.interrupt(lambda: step(rename))
+    rename.assert_files({rename.to: "new"})
+
+
+def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: Pool, name: str) -> None:
+    rename = prepared(pool, name, "taken")
+    rename.interrupt(rename.is_linked)
+    rename.folder.run(CLIENT, f"echo later > {rename.to}")
+    rename.assert_files({rename.folder.file: "new", rename.to: "later"})
+
+
+def test_writing_the_old_name_again_leaves_the_renamed_file_alone(pool: Pool, name: str) -> None:
+    """An application does this when it restarts, if it saves a file by renaming a temporary one."""
+    rename = prepared(pool, name, "taken")
+    rename.interrupt(rename.is_decided)
+    rename.folder.run(CLIENT, "echo next > $F")
+    rename.assert_files({rename.folder.file: "next", rename.to: "new"})
+
+
+@pytest.mark.parametrize(
+    ("target", "cut"), [("taken", HERE), ("taken", THERE), ("misplaced", THERE)], ids=str
+)
+def test_a_replaced_name_survives_a_power_cut_once(
+    pool: Pool, name: str, target: str, cut: tuple[int, ...]
+) -> None:
+    """The other set has synced everything. Without the patch, the name was lost or doubled."""
+    rename = prepared(pool, name, target)
+    for node in cut:
+        pool.stop_syncs(node)
+    rename.folder.run(RENAMER, rename.script)
+    for node in set(NODES) - set(cut):
+        pool.shell(node, "sync -f /data")
+    pool.cut_power(*cut)
+    power_on(pool, *cut)
+    for node in (RENAMER, CLIENT):
+        remount(pool, node, bricks=len(NODES))
+    rename.assert_files({rename.to: "new"})
