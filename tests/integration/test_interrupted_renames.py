@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import signal
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count
 
 import pytest
@@ -44,6 +44,8 @@ class Rename:
 
     folder: Folder
     to: str
+    spare: str
+    """Another name that belongs on `HERE`."""
 
     @property
     def script(self) -> str:
@@ -91,7 +93,7 @@ def prepared(pool: Pool, name: str, target: str) -> Rename:
         here, there = (os.listdir(pool.files(one[0]) / "data/brick" / name) for one in (HERE, THERE))
         if len(here) > 1 and there:
             break
-    rename = Rename(Folder(pool, name, here[0]), here[1] if target == "misplaced" else there[0])
+    rename = Rename(Folder(pool, name, here[0]), here[1] if target == "misplaced" else there[0], here[1])
     rename.folder.run(RENAMER, f'rm * && {AS_USER} sh -c "echo new > $F"')
     if target != "free":
         rename.folder.run(RENAMER, f"echo old > {there[0]}")
@@ -123,6 +125,16 @@ def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: 
     rename.interrupt(rename.is_linked)
     rename.folder.run(CLIENT, f"echo later > {rename.to}")
     rename.assert_files({rename.folder.file: "new", rename.to: "later"})
+
+
+def test_another_file_can_replace_it_before_anybody_lists_the_folder(pool: Pool, name: str) -> None:
+    """The link of the first rename is in the way on `HERE`, and no lookup of the new name finds it."""
+    rename = prepared(pool, name, "taken")
+    second = replace(rename, folder=replace(rename.folder, file=rename.spare))
+    second.folder.run(CLIENT, "echo second > $F")
+    rename.interrupt(rename.is_linked)
+    second.folder.run(CLIENT, second.script)
+    rename.assert_files({rename.folder.file: "new", rename.to: "second"})
 
 
 def test_writing_the_old_name_again_leaves_the_renamed_file_alone(pool: Pool, name: str) -> None:

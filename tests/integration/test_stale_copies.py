@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.daemon.blame import COUNTERS
 from gluster_sidecar.profiles import COMMON, DURABILITY
 
 from tests.integration.bare import (
@@ -78,6 +79,19 @@ def test_a_copy_that_was_away_does_not_undo_the_deletion_of_a_dead_client(
         wait_for("the copies agree", lambda: is_healed(pool, files))
         heal(pool, *copies)
         assert not any(file.exists() for file in files.values())
+
+
+def test_a_refused_change_blames_nobody(tmp_path: Path) -> None:
+    """The copy that is away may be the newer one, and a mark against it would cause a split-brain."""
+    with volume(tmp_path, (1, 2), {}) as pool, bricks_away(pool, 1, [2], "brick"):
+        pool.shell(1, "! rmdir /m/folder && ! setfattr -x user.none /m/folder/new")
+        brick = pool.files(1) / "data/brick"
+        paths = (brick, brick / "folder/new")
+
+        def marks() -> set[bytes]:
+            return {os.getxattr(path, key) for path in paths for key in os.listxattr(path) if ".afr." in key}
+
+        wait_for("the marks are taken back", lambda: marks() == {COUNTERS.pack(0, 0, 0)})
 
 
 def is_delaying(pool: Pool, node: int) -> bool:
