@@ -68,9 +68,9 @@ mutants: venv
 bench: venv
 	@PYTHONPATH=sidecar $(PYTHON) -m bench
 
-# What volumes keep of POSIX, by pjdfstest and fsx; needs cargo.
+# pjdfstest and fsx in a pod, for each profile, on a lab of its own: docs/clients.md.
 posix: venv
-	@PYTHONPATH=sidecar $(PYTHON) -m bench.posix
+	$(PYTHON) -m pytest -s tests/e2e/test_posix.py
 
 # Pages of docs/reference and the alert rules, from the code; a test compares them.
 reference: venv

@@ -48,11 +48,11 @@ def missing(packages: Mapping[str, tuple[str, ...]] = PACKAGES) -> list[str]:
     return [name for name, programs in packages.items() if not all(shutil.which(p) for p in programs)]
 
 
-def ensure(say: Say) -> None:
+def ensure(say: Say, packages: Mapping[str, tuple[str, ...]] = PACKAGES) -> None:
     """Raises LabError if something is missing and cannot be installed."""
     # A root shell made by `su` may lack /usr/sbin.
     os.environ["PATH"] = ":".join(_unique([*os.environ.get("PATH", "").split(":"), *SYSTEM_PATH.split(":")]))
-    wanted = missing()
+    wanted = missing(packages)
     if not wanted:
         return
     names = " ".join(wanted)
@@ -73,7 +73,7 @@ def ensure(say: Say) -> None:
             env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"},
         )
     progress.done(f"Debian packages: installed in {progress.elapsed:.0f} s")
-    if still := missing():
+    if still := missing(packages):
         raise LabError(f"installed, but without the programs that the lab needs: {' '.join(still)}")
 
 

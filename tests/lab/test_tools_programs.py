@@ -48,13 +48,13 @@ def test_a_package_of_plugins_is_known_by_their_paths(tmp_path: Path) -> None:
 
 
 def test_apt_is_not_called_where_nothing_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(apt, "missing", list)
+    monkeypatch.setattr(apt, "missing", lambda packages: [])
     monkeypatch.setattr(apt, "watch", None)
     apt.ensure(pytest.fail)
 
 
 def test_missing_packages_are_listed_if_apt_cannot_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(apt, "missing", lambda: ["runc", "kmod"])
+    monkeypatch.setattr(apt, "missing", lambda packages: ["runc", "kmod"])
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     with pytest.raises(LabError, match="runc kmod"):
         apt.ensure(print)

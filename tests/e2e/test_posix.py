@@ -1,0 +1,90 @@
+"""POSIX through the claim, for each profile. The known failures are the table in docs/clients.md.
+
+pjdfstest calls each system call in many ways, most of them invalid. fsx writes, truncates, maps and reads one
+file at random.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+import pytest
+from gluster_sidecar.profiles import PROFILES
+
+from lab.tools import crates
+from tests.e2e.bench import Stack, wait_for
+from tests.e2e.clients import PLACE, App
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+IN_VOLFILE = {"small-files": "performance/nl-cache", "large-files": "data-self-heal-algorithm full"}
+"""A text that only the clients of this profile have in their volume file."""
+SETTINGS = """
+[features]
+posix_fallocate = {}
+rename_ctime = {}
+utime_now = {}
+utimensat = {}
+
+[settings]
+naptime = 0.01
+allow_remount = false
+expected_failures = []
+
+[dummy_auth]
+entries = [["nobody", "nogroup"], ["tests", "tests"]]
+"""
+KNOWN_FAILURES = {
+    "enametoolong_path": 14,
+    "rename::to_multiply_linked": 5,
+    "posix_fallocate::update_ctime": 1,
+}
+"""A part of the names of failing checks, and their number."""
+SEEDS = (1, 2)
+OPERATIONS = 2_500
+
+
+@pytest.fixture(scope="module")
+def app(cluster: Stack, machine: int) -> Iterator[App]:
+    """A pod that has both programs, and the second user that pjdfstest needs."""
+    programs = [crates.program(name, print) for name in crates.VERSIONS]
+    app = App(cluster, "posix").sleep(machine=machine).ready()
+    for file in programs:
+        app.kubectl("cp", str(file), f"{app.name}:/usr/bin/{file.name}")
+    app.shell(f"useradd --no-create-home tests && cat > /etc/pjdfstest.toml <<'END'{SETTINGS}END")
+    yield app
+    app.delete()
+    cluster.pulumi("config", "rm", "profile")
+    cluster.up()
+
+
+@pytest.fixture(scope="module", params=PROFILES)
+def folder(cluster: Stack, app: App, request: pytest.FixtureRequest) -> Iterator[str]:
+    """An empty folder in the claim, once the pod's client uses the profile."""
+    profile = request.param
+    cluster.set(profile=profile)
+    cluster.up()
+
+    def in_use() -> bool:
+        volfile = app.shell(f"cat {PLACE}/.meta/graphs/active/volfile")
+        return all((text in volfile) == (name == profile) for name, text in IN_VOLFILE.items())
+
+    wait_for(f"the client uses the profile {profile}", in_use)
+    path = f"{PLACE}/posix-{profile}"
+    app.shell(f"mkdir {path}")
+    yield path
+    app.shell(f"rm -r {path}")
+
+
+def test_pjdfstest_has_only_the_known_failures(app: App, folder: str) -> None:
+    output = app.shell(f"cd {folder} && pjdfstest -c /etc/pjdfstest.toml -p {folder} 2>&1 || true")
+    failed = re.findall(r"^(\S+) +FAILED$", output, re.MULTILINE)
+    print(*failed, *re.findall(r"^Summary: .*$", output, re.MULTILINE), sep="\n")
+    assert [name for name in failed if not any(part in name for part in KNOWN_FAILURES)] == [], output
+    assert {part: sum(part in name for name in failed) for part in KNOWN_FAILURES} == KNOWN_FAILURES, output
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_fsx_reads_what_it_wrote(app: App, folder: str, seed: int) -> None:
+    assert "A-OK" in app.shell(f"cd /tmp && fsx -N {OPERATIONS} -S {seed} {folder}/fsx 2>&1")
