@@ -128,7 +128,8 @@ def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: 
 
 
 def test_another_file_can_replace_it_before_anybody_lists_the_folder(pool: Pool, name: str) -> None:
-    """The link of the first rename is in the way on `HERE`, and no lookup of the new name finds it."""
+    """The first rename leaves a link and a mark on `HERE`, and no lookup of the new name finds them. This
+    test passes without the patch too. It checks that the mark does not bring the first rename back."""
     rename = prepared(pool, name, "taken")
     second = replace(rename, folder=replace(rename.folder, file=rename.spare))
     second.folder.run(CLIENT, "echo second > $F")
