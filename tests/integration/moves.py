@@ -6,17 +6,23 @@ import os
 import signal
 import stat
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from gluster_sidecar.profiles import COMMON
+
+from tests.integration.bare import bare, become_peers, mount, power_on, remount, start_volume
 from tests.integration.pool import Pool
 
 MIGRATE = "setfattr -n trusted.distribute.migrate-data -v force -h $F"
 LINK_FILE = 0o1000
 """The mode of a DHT link file."""
 AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups"
+SETS, CLIENTS = ((1, 2), (3, 4)), (5, 6)
+"""The machines of `two_sets`."""
+NODES = (*SETS[0], *SETS[1])
 
 
 @dataclass(frozen=True)
@@ -63,3 +69,30 @@ def stopped_move(
             yield
         finally:
             os.kill(client, then)
+
+
+@contextmanager
+def two_sets(folder: Path, options: Mapping[str, str]) -> Iterator[Pool]:
+    """Yields a pool in which each of the `SETS` has machines of its own, and the `CLIENTS` have mounted."""
+    with bare(folder, *NODES, *CLIENTS) as pool:
+        for node in NODES[1:]:
+            become_peers(pool, 1, node)
+        start_volume(pool, *NODES, options={**COMMON, **options}, copies=2)
+        for node in CLIENTS:
+            mount(pool, node, bricks=len(NODES))
+        yield pool
+
+
+def cut_one_set(pool: Pool, cut: tuple[int, ...]) -> None:
+    """Syncs the other set of `two_sets`, cuts the power of this one, starts it, and mounts again."""
+    for node in set(NODES) - set(cut):
+        pool.shell(node, "sync -f /data")
+    pool.cut_power(*cut)
+    power_on(pool, *cut)
+    for node in CLIENTS:
+        remount(pool, node, bricks=len(NODES))
+
+
+def data_files(folder: Folder) -> list[Path]:
+    """Returns the files on all bricks of `two_sets`, without DHT's link files."""
+    return [file for node in NODES for file in folder.on(node).iterdir() if not is_link_file(file)]

@@ -11,20 +11,30 @@ import signal
 import stat
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
-from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import bare, become_peers, mount, power_on, remount, slow_disk, start_volume
+from tests.integration.bare import remount, slow_disk
 from tests.integration.commands import wait_for
-from tests.integration.moves import AS_USER, LINK_FILE, MIGRATE, Folder, is_link_file, stopped_move
+from tests.integration.moves import (
+    AS_USER,
+    CLIENTS,
+    LINK_FILE,
+    MIGRATE,
+    NODES,
+    SETS,
+    Folder,
+    cut_one_set,
+    data_files,
+    stopped_move,
+    two_sets,
+)
 from tests.integration.pool import Pool
 
 pytestmark = [pytest.mark.lab]
 
-SOURCE, COPY, MOVER, CLIENT = (1, 2), (3, 4), 5, 6
-NODES = (*SOURCE, *COPY)
+SOURCE, COPY = SETS
+MOVER, CLIENT = CLIENTS
 MODE, MOVING = 0o2666, 0o3666
 """The mode of the file, and of its source during the move."""
 STEPS = {
@@ -39,18 +49,8 @@ DELAY = slow_disk("fxattrop,setattr", 0.2)
 
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    with bare(tmp_path_factory.mktemp("moves"), *NODES, MOVER, CLIENT) as pool:
-        for node in NODES[1:]:
-            become_peers(pool, 1, node)
-        start_volume(pool, *NODES, options={**COMMON, **DELAY}, copies=2)
-        for node in (MOVER, CLIENT):
-            mount(pool, node, bricks=len(NODES))
+    with two_sets(tmp_path_factory.mktemp("moves"), DELAY) as pool:
         yield pool
-
-
-def data_files(folder: Folder) -> list[Path]:
-    """Returns the files on all bricks, without DHT's link files."""
-    return [file for node in NODES for file in folder.on(node).iterdir() if not is_link_file(file)]
 
 
 def assert_one_plain_file(folder: Folder, contents: str) -> None:
@@ -141,12 +141,7 @@ def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[
     link = misplaced(pool, f"{name}link", "ln -s target $F")
     for folder in (file, link) if cut == COPY else (link, file):
         folder.run(MOVER, MIGRATE)
-    for node in set(NODES) - set(cut):
-        pool.shell(node, "sync -f /data")
-    pool.cut_power(*cut)
-    power_on(pool, *cut)
-    for node in (MOVER, CLIENT):
-        remount(pool, node, bricks=len(NODES))
+    cut_one_set(pool, cut)
     assert file.run(CLIENT, "ls && cat $F") == f"{file.file}\ndata\n"
     assert link.run(CLIENT, "ls && readlink $F") == f"{link.file}\ntarget\n"
     assert_one_plain_file(file, "data\n")

@@ -13,28 +13,33 @@ from dataclasses import dataclass, replace
 from itertools import count
 
 import pytest
-from gluster_sidecar.profiles import COMMON
 
-from tests.integration.bare import bare, become_peers, mount, power_on, remount, slow_disk, start_volume
-from tests.integration.moves import AS_USER, Folder, is_link_file, stopped_move
+from tests.integration.bare import remount, slow_disk
+from tests.integration.moves import (
+    AS_USER,
+    CLIENTS,
+    NODES,
+    SETS,
+    Folder,
+    cut_one_set,
+    data_files,
+    is_link_file,
+    stopped_move,
+    two_sets,
+)
 from tests.integration.pool import Pool
 
 pytestmark = [pytest.mark.lab]
 
-HERE, THERE, RENAMER, CLIENT = (1, 2), (3, 4), 5, 6
-NODES = (*HERE, *THERE)
+HERE, THERE = SETS
+RENAMER, CLIENT = CLIENTS
 DELAY = slow_disk("entrylk", 0.2)
 """Each step of a rename begins with a lock, so a test can stop the client between two steps."""
 
 
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    with bare(tmp_path_factory.mktemp("renames"), *NODES, RENAMER, CLIENT) as pool:
-        for node in NODES[1:]:
-            become_peers(pool, 1, node)
-        start_volume(pool, *NODES, options={**COMMON, **DELAY}, copies=2)
-        for node in (RENAMER, CLIENT):
-            mount(pool, node, bricks=len(NODES))
+    with two_sets(tmp_path_factory.mktemp("renames"), DELAY) as pool:
         yield pool
 
 
@@ -79,7 +84,7 @@ class Rename:
         self.folder.run(CLIENT, f"{AS_USER} ls")  # may still list a file that it has passed before the mark
         assert self.folder.run(CLIENT, "ls").split() == sorted(expected)
         assert {name: self.folder.run(CLIENT, f"cat {name}").strip() for name in expected} == expected
-        files = [file for node in NODES for file in self.folder.on(node).iterdir() if not is_link_file(file)]
+        files = data_files(self.folder)
         assert sorted(file.name for file in files) == sorted(2 * list(expected))
         assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
 
@@ -157,10 +162,5 @@ def test_a_replaced_name_survives_a_power_cut_once(
     for node in cut:
         pool.stop_syncs(node)
     rename.folder.run(RENAMER, rename.script)
-    for node in set(NODES) - set(cut):
-        pool.shell(node, "sync -f /data")
-    pool.cut_power(*cut)
-    power_on(pool, *cut)
-    for node in (RENAMER, CLIENT):
-        remount(pool, node, bricks=len(NODES))
+    cut_one_set(pool, cut)
     rename.assert_files({rename.to: "new"})
