@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element
 from gluster_sidecar.page.markup import Child, html, tag
 
 from chaos.check import Checked
-from chaos.journal import Event, pauses
+from chaos.journal import Event, pauses, succeeded
 from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
 from chaos.promise import Durability
@@ -32,6 +32,8 @@ table { border-collapse: collapse } td, th { text-align: left; padding: .2em .8e
 class WriterReport:
     name: str
     acknowledged: dict[str, int]
+    acknowledged_at: tuple[float, ...]
+    """The time of each acknowledged operation, in order."""
     failed: dict[str, int]
     pauses: tuple[tuple[float, float], ...]
     """The start and end of each period without an acknowledged operation."""
@@ -43,6 +45,7 @@ class WriterReport:
         return WriterReport(
             name,
             dict(checked.acknowledged),
+            tuple(event.at for event in events if succeeded(event)),
             dict(checked.failed),
             pauses(events, began, events[-1].at) if events else (),
             [(at, f"{one.kind}: {one.path}: {one.said}") for at, one in checked.findings],

@@ -4,30 +4,47 @@ from __future__ import annotations
 
 import argparse
 import json
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-HEADER = ("fault", "count", "longest pause of a writer (s): median, worst", "recovery (s): median, worst")
+HEADER = (
+    "fault",
+    "count",
+    "pause (s): median, worst",
+    "recovery (s): median, worst",
+    "acknowledged meanwhile",
+)
 
 
 def table(runs: Sequence[Mapping[str, Any]]) -> str:
-    """Takes the JSON of `report.as_json`. A pause counts for each fault during which it began, or during
-    whose recovery. Faults that could not be injected do not count."""
+    """Takes the JSON of `report.as_json`. The start of a pause and an acknowledged operation count for each
+    fault that lasted or was recovering at that time. Faults that could not be injected do not count."""
     pauses, recoveries = defaultdict[str, list[float]](list), defaultdict[str, list[float]](list)
+    acknowledged = Counter[str]()
     for run in runs:
         paused = [pause for writer in run["writers"] for pause in writer["pauses"]]
+        answers = [at for writer in run["writers"] for at in writer["acknowledged_at"]]
         for fault in run["faults"]:
             if fault["error"]:
                 continue
-            end = fault["well"] or run["until"]
-            during = (until - since for since, until in paused if fault["since"] <= since <= end)
-            pauses[fault["kind"]].append(max(during, default=0))
-            recoveries[fault["kind"]].append(end - fault["until"])
+            kind, start, end = fault["kind"], fault["since"], fault["well"] or run["until"]
+            pauses[kind].append(
+                max((until - since for since, until in paused if start <= since <= end), default=0)
+            )
+            recoveries[kind].append(end - fault["until"])
+            acknowledged[kind] += sum(start <= at <= end for at in answers)
     rows = [
-        (kind, str(len(of)), _spread(of), _spread(recoveries[kind])) for kind, of in sorted(pauses.items())
+        (
+            kind,
+            str(len(pauses[kind])),
+            _spread(pauses[kind]),
+            _spread(recoveries[kind]),
+            f"{acknowledged[kind]:,}",
+        )
+        for kind in sorted(pauses, key=str.lower)
     ]
     lines = [f"| {' | '.join(row)} |" for row in (HEADER, ["---"] * len(HEADER), *rows)]
     return "\n".join([*lines, "", *(f"- {run['summary']}" for run in runs)])
