@@ -35,7 +35,7 @@ from bench import (
     sidecars,
 )
 from bench.preview import compare
-from lab import rootfs
+from lab import rootfs, stock
 from lab.errors import LabError
 
 NODES: Final = 1000
@@ -74,9 +74,10 @@ def preview() -> None:
 
 
 @contextmanager
-def a_pool() -> Iterator[pool.Pool]:
+def a_pool(image: Path | None = None) -> Iterator[pool.Pool]:
+    """Yields a running pool of that image, by default the product's."""
     folder = Path(tempfile.mkdtemp(prefix="gluster-bench-"))
-    made = pool.Pool(folder, rootfs.image())
+    made = pool.Pool(folder, image or rootfs.image())
     try:
         made.start()
         yield made
@@ -100,8 +101,8 @@ def encrypted() -> None:
 
 
 def durable() -> None:
-    with a_pool() as made:
-        durability.compare(made, VOLUME_ROUNDS, say)
+    with a_pool() as ours, a_pool(stock.rootfs()) as unpatched:
+        durability.compare(unpatched, ours, VOLUME_ROUNDS, say)
 
 
 def latency() -> None:

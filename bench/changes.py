@@ -29,9 +29,16 @@ def synced_append(name: str) -> None:
         os.fsync(file.fileno())
 
 
+def save(name: str) -> None:
+    """Replaces a file as editors and databases do. In half of the cases, the rename crosses replica sets."""
+    synced_append(f"{name}.draft")
+    os.rename(f"{name}.draft", name)
+
+
 OPERATIONS: dict[str, Callable[[str], None]] = {
     "create": create,
     "append and `fsync`": synced_append,
+    "write, `fsync`, rename over a file": save,
     "chmod": lambda name: os.chmod(name, 0o600),
     "rename": lambda name: os.rename(name, f"{name}.new"),
     "delete": lambda name: os.unlink(f"{name}.new"),

@@ -1,4 +1,4 @@
-"""Compares both settings of `durability` with the stock options, for one writer and for sixteen."""
+"""Compares both settings of `durability` with unpatched GlusterFS, for one writer and for sixteen."""
 
 from __future__ import annotations
 
@@ -24,12 +24,15 @@ def rates(pool: Pool, volume: str, writers: int) -> dict[str, float]:
         return pool.files(SCRIPT, f"{here}/{uuid4()}", str(writers), str(FILES))
 
 
-def compare(pool: Pool, rounds: int, say: Callable[[str], None]) -> None:
-    volumes: dict[str, dict[str, str]] = {STOCK: {}}
-    volumes |= {name: {**COMMON, **DURABILITY[name]} for name in ("synced", "acknowledged")}
-    for name, options in volumes.items():
-        pool.create(name, options)
+def compare(unpatched: Pool, ours: Pool, rounds: int, say: Callable[[str], None]) -> None:
+    """Prints the rates of `ours` relative to `unpatched`, which gets GlusterFS's default options."""
+    unpatched.create(STOCK, {})
+    pools = {STOCK: unpatched}
+    for name in ("synced", "acknowledged"):
+        ours.create(name, {**COMMON, **DURABILITY[name]})
+        pools[name] = ours
     for writers in WRITERS:
-        found = table.in_turn(rounds, {v: functools.partial(rates, pool, v, writers) for v in volumes})
+        variants = {name: functools.partial(rates, pool, name, writers) for name, pool in pools.items()}
+        found = table.in_turn(rounds, variants)
         title = f"Writers: {writers}, median of {rounds} rounds:"
         say("\n".join([title, *table.lines("operations a second", 1.0, found), ""]))

@@ -70,7 +70,7 @@ def wait_for(what: str, condition: Callable[[], bool], seconds: float = 90) -> N
 class Pool:
     folder: Path
     image: Path
-    """The product's image as a folder."""
+    """The image as a folder."""
     name: str = field(default_factory=lambda: f"gb{secrets.token_hex(2)}")
     processes: dict[int, subprocess.Popen[bytes]] = field(default_factory=dict)
 

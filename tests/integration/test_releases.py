@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract import MemberKey, member_name
 
-from tests.integration import older
+from lab import stock
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool, parts, unstarted
 from tests.integration.seen import MOUNT, all_well, await_copies, await_no_marks, starts
@@ -56,7 +56,7 @@ def reported(pool: Pool, key: MemberKey) -> set[str]:
 
 
 def test_a_pool_is_rolled_to_the_next_release_and_back(tmp_path: Path) -> None:
-    old, new = older.rootfs(), parts().rootfs
+    old, new = stock.rootfs(stock.OLDER), parts().rootfs
     with unstarted(tmp_path, environment="GLUSTER_SIDECAR_REPLICATION=3", rootfs=old) as pool:
         pool.start()
         for node in (*NODES, CLIENT):

@@ -1,0 +1,47 @@
+"""Images with GlusterFS as Debian ships it, without this project's patches."""
+
+from __future__ import annotations
+
+import shutil
+import tempfile
+from importlib.metadata import version
+from pathlib import Path
+from typing import Final
+
+import urllib3
+
+from lab.run import run
+from lab.tools import cache, debian
+
+OLDER: Final = "bookworm"
+"""Debian 12, which has the previous major release of GlusterFS: 10.3."""
+PACKAGES: Final = (
+    "attr,fuse3,glusterfs-client,glusterfs-server,nftables,openssl,procps,tini,"
+    "python3,python3-prometheus-client"
+)
+AS_IN_THE_DOCKERFILE: Final = """set -e
+cd "$1"
+rm -f usr/lib/*/glusterfs/gsyncd var/lib/glusterd/glusterd.info
+mkdir -p usr/share/gluster-stack usr/lib/python3/dist-packages/gluster_sidecar
+cp -a var/lib/glusterd usr/share/gluster-stack/glusterd.d
+touch etc/hosts
+"""
+
+
+def rootfs(suite: str = debian.SUITE) -> Path:
+    """Returns the image of that Debian release as a folder; builds it once. Raises LabError."""
+    pins = (suite, PACKAGES, AS_IN_THE_DOCKERFILE, version("urllib3"))
+    return cache.obtain(cache.folder("stock", *pins), lambda draft: _make(draft, suite))
+
+
+def _make(draft: Path, suite: str) -> None:
+    sources = [line.replace(f" {debian.SUITE}", f" {suite}") for line in debian.sources()]
+    with tempfile.NamedTemporaryFile("w") as settings:
+        settings.write(debian.settings())
+        settings.flush()
+        options = (f"--aptopt={settings.name}", f"--include={PACKAGES}", *debian.OPTIONS)
+        hook = f"--customize-hook={AS_IN_THE_DOCKERFILE}"
+        run(["mmdebstrap", *options, hook, suite, str(draft), *sources], timeout=1800)
+    if suite == OLDER:  # the sidecar needs urllib3 2, which that Debian lacks; it is plain Python
+        packages = draft / "usr/local/lib/python3.11/dist-packages"
+        shutil.copytree(Path(urllib3.__file__).parent, packages / "urllib3")
