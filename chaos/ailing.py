@@ -1,4 +1,7 @@
-"""Faults that degrade a part: a hung or full disk, a lossy or one-way network. `deeds` has the outages."""
+"""Faults that degrade a part: a hung or full disk, a slow, lossy or one-way network.
+
+`deeds` has the outages.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +22,8 @@ FILL: Final = "chaos-fill"
 """The file that fills a disk. It is in the disk's root, next to the bricks."""
 TABLE: Final = ("iptables", "-w", "-t", "raw")
 ONE_IN_TEN: Final = ("-m", "statistic", "--mode", "random", "--probability", "0.1")
+SLOW_LINK: Final = ("tbf", "rate", "256kbit", "burst", "2kb", "latency", "1s")
+"""A queue that holds packets for up to a second. netem would delay them evenly, but some kernels lack it."""
 
 
 @contextmanager
@@ -82,6 +87,21 @@ def dropping(lab: Lab, machine: int, *which: str) -> Iterator[None]:
             lab.node_exec(machine, [*TABLE, "-D", *rule])
 
 
+@contextmanager
+def delaying(lab: Lab, machine: int) -> Iterator[None]:
+    """Delays the machine's outgoing packets: the more it sends, the longer each waits."""
+    lab.node_exec(machine, ["tc", "qdisc", "replace", "dev", "eth0", "root", *SLOW_LINK])
+    try:
+        yield
+    finally:
+        _end_delay(lab, machine)
+
+
+def _end_delay(lab: Lab, machine: int) -> None:
+    with suppress(LabError):  # it has no such queue
+        lab.node_exec(machine, ["tc", "qdisc", "del", "dev", "eth0", "root"])
+
+
 def end_all(lab: Lab) -> None:
     """Ends the faults whose cleanup failed."""
     for node in lab.nodes():
@@ -91,3 +111,4 @@ def end_all(lab: Lab) -> None:
             (Path(root) / FILL).unlink(missing_ok=True)
         with suppress(LabError):
             lab.node_exec(node.number, [*TABLE, "-F", "PREROUTING"])
+        _end_delay(lab, node.number)

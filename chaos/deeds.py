@@ -166,6 +166,7 @@ OF_SET: dict[str, Deed] = {
         storage.lab, _without_client(storage, copies, hit)
     ),
     "packets lost": _on_machine(lambda lab, machine: ailing.dropping(lab, machine, *ailing.ONE_IN_TEN)),
+    "packets delayed": _on_machine(ailing.delaying),
     "disk lost": without_disk,
     "disk hangs": ailing.hung_disk,
     "disk full": ailing.full_disk,

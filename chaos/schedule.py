@@ -36,6 +36,7 @@ KINDS = {
         "brick stopped",
         "pod deleted",
         "machine drained",
+        "packets delayed",
     ),
     Lane.CLIENT: ("client killed", "client stopped", "plugin killed", "plugin stopped", "power of a client"),
     Lane.CONTROL: (
