@@ -1,7 +1,7 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [preview] [profiles] [encryption]
-                    [durability] [latency] [pauses] [driver] [claim]
+                    [durability] [search] [latency] [pauses] [driver] [claim]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` measures in the lab that `make up` started.
@@ -32,6 +32,7 @@ from bench import (
     pool,
     profiles,
     repairs,
+    search,
     sidecars,
 )
 from bench.preview import compare
@@ -127,6 +128,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "profiles": against_stock,
     "encryption": encrypted,
     "durability": durable,
+    "search": lambda: search.report(say),
     "latency": latency,
     "pauses": waits,
     "driver": lambda: driver.report(DRIVER_ROUNDS, say),

@@ -52,6 +52,8 @@ def test_nothing_that_was_acknowledged_is_lost_and_nothing_deleted_comes_back(po
             writes.end()
         assert writes.asked == ()
         assert "(names: survivor" in pool.shell(sum(COPIES) - lost, "cat /var/log/daemon.log")
+        for node in COPIES:  # a daemon names the record only if it is incomplete
+            assert "record of changes" not in pool.shell(node, "cat /var/log/daemon.log")
         all_well(pool)
         written[number] = writes.there
         for node in COPIES:

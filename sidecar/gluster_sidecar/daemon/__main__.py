@@ -40,7 +40,7 @@ from gluster_sidecar.world.run_files import (
 )
 from gluster_sidecar.world.threads import keep_on
 
-from . import evidence, healers, service
+from . import evidence, healers, record, service
 from .closed import Closed
 from .disk_probe import DiskProbe
 from .durable import Durable, life
@@ -74,6 +74,8 @@ def main() -> int:
         state = place_state(disk)
         renew_volume_files(state)
         durable, own_host = Durable(disk, life()), settings.host(identity.node)
+        if not durable.kept_a_record():  # after a rollback, the record has a gap that it does not show
+            record.distrust(disk)
         if unclean := durable.unclean():
             latest = durable.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
@@ -139,6 +141,7 @@ def main() -> int:
     left = Unmoved(log_of(settings.volume_name))
     keep_on("what did not move", left.run, stop, lambda: None)
     keep_on("what a power cut cannot undo", durable.run, stop, lambda: None)
+    keep_on("the record of changes", partial(record.keep_trimmed, disk), stop, lambda: None)
     keep_on("the brick's profile", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
     logs.keep_bounded(stop)
     supervise(

@@ -62,6 +62,15 @@ class Durable:
             log.warning("%s cannot be read, so all of the disk may lack changes: %s", NOTE, error)
             return Unclean(self.life, 0)
 
+    def kept_a_record(self) -> bool:
+        """Whether the last release that ran on this disk had bricks that keep a `record` of changes."""
+        try:
+            said = json.loads((self.disk / NOTE).read_text())
+            # With `latest`, some release has started since it was written (`latest_before_cut`).
+            return said["changes_recorded"] is True and "latest" not in said
+        except (OSError, ValueError, KeyError, TypeError):
+            return False
+
     def latest_before_cut(self, found: int) -> int:
         """Returns `Unclean.latest` as the first start after the cut has `found` it.
 
@@ -99,7 +108,7 @@ class Durable:
         sync(self.disk)
         if self._is_unranked():
             return
-        self._write({"life": self.life, "until": until, "clean": clean})
+        self._write({"life": self.life, "until": until, "clean": clean, "changes_recorded": True})
         if clean:
             sync(self.disk)
 

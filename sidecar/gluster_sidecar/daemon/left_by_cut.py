@@ -28,7 +28,7 @@ def remove_half_made(disk: Path, since: float) -> int:
     (seconds since the epoch). Returns the time of the latest change, in milliseconds since the epoch."""
     latest = 0.0
     with _as_far_as_it_goes(disk):
-        for brick in bricks_at(str(disk)):
+        for brick in bricks_at(os.path.realpath(disk)):
             for path, _ in list(changed_since(brick, since)):
                 place = brick + path
                 with contextlib.suppress(FileNotFoundError):

@@ -12,7 +12,8 @@ import logging
 import os
 import stat
 import threading
-from collections.abc import Iterator
+import time
+from collections.abc import Iterable, Iterator, Set
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from itertools import chain
@@ -23,12 +24,13 @@ from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import Marked, format_marked, parse_marked
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.model import Marking, Standing
-from gluster_sidecar.world.entries import gfid_at, is_internal, leads_to_a_directory
+from gluster_sidecar.world.entries import gfid_at, handle_of, is_internal, leads_to_a_directory
 from gluster_sidecar.world.run_files import MARK_FILE, MARKED_FILE, put
 
 from .blame import LACKS, Counters, as_doubt, blame, names_of
 from .glusterd_files import clients, is_arbiter
 from .own_disk import STATE, sync
+from .record import IncompleteError, gfids_since
 
 log = logging.getLogger(__name__)
 
@@ -37,10 +39,14 @@ MARGIN_SECONDS: Final = 60
 LOOK_SECONDS: Final = 0.5
 AGAIN_SECONDS: Final = 5.0
 """The pause after a failed attempt."""
+RENAME_SECONDS: Final = 0.1
+"""The time for a running brick to finish the rename of a folder, which replaces its handle."""
 FOLDER: Final = (1, 1, 1)
 FILE: Final = LACKS["contents"]
 ATTRIBUTES: Final = LACKS["attributes"]
 """The operations that a copy may lack, as `blame.COUNTERS`."""
+
+Entry = tuple[str, os.stat_result]
 
 
 @dataclass(slots=True)
@@ -109,36 +115,87 @@ class Marker:
 
 
 def changed_since(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
-    """Yields the volume path of each entry that changed, or gained or lost a name, after `since` (seconds
-    since the epoch), with the kinds of operations that another copy may lack. Raises OSError."""
+    """Yields each entry that changed, or gained or lost a name, after `since` (seconds since the epoch), with
+    the kinds of operations that another copy may lack. Raises OSError.
+
+    An entry is a path below the brick: its name or its handle, and possibly both. The search reads only what
+    the brick's `record` names, or the whole brick if that is incomplete.
+    """
     if changed_at(os.stat(brick)) >= since:
         yield "", FOLDER
-    folders = [""]
-    while folders:
-        folder = folders.pop()
-        for name, seen in _entries(brick + folder):
-            if not is_internal(path := f"{folder}/{name}"):
-                if stat.S_ISDIR(seen.st_mode):
-                    folders.append(path)
-                if changed_at(seen) >= since:
-                    yield path, _operations(seen.st_mode)
+    folders = set[str]()
+    try:
+        for path, seen in _recorded(brick, since):
+            if stat.S_ISDIR(seen.st_mode):
+                folders.add(path)
+            yield from _changed([(path, seen)], since)
+    except IncompleteError as error:
+        log.warning("all of %s is searched for recent changes: %s", brick, error)
+        yield from _changed_in(brick, {""}, since, everywhere=True)
+    else:
+        # A power cut can leave a name without a GFID or a handle. Only its folder leads to it.
+        yield from _changed_in(brick, folders, since, everywhere=False)
 
 
 def changed_by_handle(brick: str, since: float) -> Iterator[tuple[str, Counters]]:
-    """Like `changed_since`, but finds the entries by their GFID handles. A walk by name misses what clients
+    """Like `changed_since`, but finds all entries by their GFID handles. A search by name misses what clients
     rename meanwhile, and a handle stays in its place."""
-    for handle in glob.iglob(f"{glob.escape(brick)}/.glusterfs/??/??/*"):
-        with _unless_unreachable(handle):
-            place = os.path.realpath(handle) if leads_to_a_directory(handle) else handle
+    try:
+        yield from _changed(_recorded(brick, since), since)
+    except IncompleteError:
+        for handle in glob.iglob(f"{glob.escape(brick)}/.glusterfs/??/??/*"):
+            with suppress(IncompleteError):
+                yield from _changed(_behind(brick, handle), since)
+
+
+def _changed(entries: Iterable[Entry], since: float) -> Iterator[tuple[str, Counters]]:
+    return ((path, _operations(seen.st_mode)) for path, seen in entries if changed_at(seen) >= since)
+
+
+def _changed_in(
+    brick: str, folders: Set[str], since: float, *, everywhere: bool
+) -> Iterator[tuple[str, Counters]]:
+    """Lists these folders, and those of their subfolders that changed; with `everywhere`, all of them."""
+    left = list(folders)
+    while left:
+        folder = left.pop()
+        for name, seen in _entries(brick + folder):
+            if not is_internal(path := f"{folder}/{name}") and path not in folders:
+                is_recent = changed_at(seen) >= since
+                if stat.S_ISDIR(seen.st_mode) and (everywhere or is_recent):
+                    left.append(path)
+                if is_recent:
+                    yield path, _operations(seen.st_mode)
+
+
+def _recorded(brick: str, since: float) -> Iterator[Entry]:
+    for gfid in gfids_since(brick, since):
+        try:
+            yield from _behind(brick, handle_of(brick, gfid))
+        except IncompleteError:
+            time.sleep(RENAME_SECONDS)
+            yield from _behind(brick, handle_of(brick, gfid))
+
+
+def _behind(brick: str, handle: str) -> Iterator[Entry]:
+    """Yields the entry behind a handle, unless it has no name in the volume.
+
+    Raises IncompleteError if a folder's handle does not lead to it, as after an interrupted rename.
+    """
+    with _unless_unreachable(handle):
+        # A user's symlink can look like a folder's handle, but has a GFID of its own.
+        place = os.path.realpath(handle) if leads_to_a_directory(handle) and not gfid_at(handle) else handle
+        path = place.removeprefix(brick)
+        if gfid_at(place) != os.path.basename(handle):
+            if place != handle:
+                raise IncompleteError(f"the handle {handle} does not lead to its folder")
+        elif f"{place}/".startswith(f"{brick}/"):
             seen = os.lstat(place)
-            path = place.removeprefix(brick)
-            has_name = seen.st_nlink > 1 if place == handle else not is_internal(path)
-            is_ours = has_name and place.startswith(f"{brick}/")
-            if is_ours and changed_at(seen) >= since and gfid_at(place) == os.path.basename(handle):
-                yield path, _operations(seen.st_mode)
+            if seen.st_nlink > 1 if place == handle else not is_internal(path):
+                yield path, seen
 
 
-def _entries(folder: str) -> Iterator[tuple[str, os.stat_result]]:
+def _entries(folder: str) -> Iterator[Entry]:
     with _unless_unreachable(folder), os.scandir(folder) as entries:
         for entry in entries:
             with _unless_unreachable(entry.path):
