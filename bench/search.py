@@ -6,6 +6,7 @@ cold disk, the search of the whole brick takes longer still.
 
 from __future__ import annotations
 
+import logging
 import os
 import tempfile
 import time
@@ -24,6 +25,7 @@ ROOT: Final = str(uuid.UUID(int=1))
 
 
 def report(say: Callable[[str], None]) -> None:
+    marking.log.setLevel(logging.ERROR)  # it warns of each search without the record
     with tempfile.TemporaryDirectory(prefix="gluster-bench-") as brick:
         _handle(brick, Path(brick), uuid.UUID(ROOT)).symlink_to("../../..")
         files = list[Path]()
