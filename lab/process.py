@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Final
 
 from lab.errors import LabError
+from lab.waiting import looks
 
 _ENTER: Final = """
 ulimit -n "$1"; left=$2; shift 2
@@ -33,6 +34,8 @@ It never forks, because a child would survive if the script were killed during s
 MARK: Final = "GLUSTER_LAB_PROCESS"
 """The environment variable that marks every background process of a lab. Its value is the lab's id."""
 
+EXEC_SECONDS: Final = 5
+"""How long a search waits for a process that is in the middle of an exec."""
 
 CLEAN: Final = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
 """The base environment of background processes. The caller's proxy settings would misroute their requests."""
@@ -227,10 +230,27 @@ def of_lab(lab_id: str, namespaces: frozenset[int]) -> list[Process]:
 def _belongs(pid: int, mark: bytes, cgroup: str, namespaces: frozenset[int]) -> bool:
     root = Path(f"/proc/{pid}")
     try:
-        if mark in (root / "environ").read_bytes() + b"\0":
+        if mark in _environment(pid) + b"\0":
             return True
         if any(cgroup in line + "/" for line in (root / "cgroup").read_text().splitlines()):
             return True
         return (root / "ns/net").stat().st_ino in namespaces
     except OSError:
         return False
+
+
+def _environment(pid: int) -> bytes:
+    """The variables seem empty during an exec, even after `Popen` has returned. Raises OSError."""
+    file = Path(f"/proc/{pid}/environ")
+    if found := file.read_bytes():
+        return found
+    for waited in looks():
+        if not _is_in_exec(pid) or waited > EXEC_SECONDS:
+            break
+    return file.read_bytes()
+
+
+def _is_in_exec(pid: int) -> bool:
+    """Whether the process has memory but no code yet. The kernel enters the code after the variables."""
+    fields = _stat(pid)
+    return bool(fields) and fields[20] != "0" and fields[23] == "0"

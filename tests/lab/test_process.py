@@ -5,6 +5,8 @@ from __future__ import annotations
 import errno
 import os
 import signal
+import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -22,7 +24,7 @@ def registry(tmp_path: Path) -> Registry:
 def test_a_process_is_started_found_and_ended(registry: Registry) -> None:
     started = registry.start("sleeper", ["sleep", "60"])
     assert registry.get("sleeper") == started
-    wait_for("the mark is seen", lambda: started in process.of_lab(registry.lab_id, frozenset()), 60)
+    assert started in process.of_lab(registry.lab_id, frozenset())
     assert process.of_lab("gl000000", frozenset()) == []
     process.kill(started)
     assert registry.get("sleeper") is None
@@ -81,3 +83,14 @@ def test_the_last_log_line_comes_with_the_log_path(registry: Registry) -> None:
 def test_a_broken_record_is_no_process(registry: Registry) -> None:
     (registry.folder / "odd.json").write_text("{")
     assert registry.get("odd") is None
+
+
+def test_a_process_is_found_in_the_middle_of_its_exec(monkeypatch: pytest.MonkeyPatch) -> None:
+    """`Popen` returns before the kernel has laid out the variables. Many of them make that take longer."""
+    variables = {process.MARK: "gl-exec", **{f"V{number}": "" for number in range(5000)}}
+    for _ in range(20):
+        with subprocess.Popen(["/bin/sleep", "60"], env=variables) as child:
+            monkeypatch.setattr(process, "processes", partial(list, [child.pid]))
+            found = process.of_lab("gl-exec", frozenset())
+            child.kill()
+        assert [one.pid for one in found] == [child.pid]
