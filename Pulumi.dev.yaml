@@ -1,4 +1,4 @@
-# The stack "dev": small, for the lab (`make up`), and nearly ready for Google Cloud.
+# The stack "dev": small, and nearly ready for Google Cloud. `make up` runs a copy of it on the lab.
 config:
   gluster-stack:namespace: gluster
   gluster-stack:createNamespace: "true"

@@ -23,7 +23,7 @@ def say(line: str) -> None:
 def up(lab: Lab, arguments: argparse.Namespace) -> None:
     parts = lab.up(say)
     if not arguments.cluster_only:
-        stack.up(lab, arguments.project)
+        stack.up(lab, arguments.project, say)
         stack.report(lab, parts, say)
 
 

@@ -63,7 +63,7 @@ def exports(paths: Paths) -> str:
 
 def install_commands(paths: Paths, supply: Supply) -> None:
     """Puts kubectl, pulumi, gluster, `kubectl gluster` and `lab` into the lab's bin folder."""
-    for name, target in (("kubectl", supply.kube), ("pulumi", supply.pulumi)):
+    for name, target in (("kubectl", supply.kube.with_name("kubectl")), ("pulumi", supply.pulumi)):
         link = paths.bin / name
         if not (link.is_symlink() and link.readlink() == target):
             link.unlink(missing_ok=True)

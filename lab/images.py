@@ -10,7 +10,6 @@ import os
 import shutil
 import signal
 import subprocess
-import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -22,6 +21,7 @@ from lab.paths import CHECKOUT
 from lab.run import ok, run
 from lab.tools import Tools, buildah, cache, debian
 from lab.tools.progress import DIES_WITH_US, Progress, Say
+from lab.trees import OWN_MOUNTS, remove_tree, work_folder
 from lab.waiting import wait_for
 
 SIDECAR: Final = CHECKOUT / "sidecar"
@@ -49,6 +49,11 @@ class Images:
 
 def ensure(tools: Tools, say: Say) -> Images:
     """Builds the images if their sources changed; takes seconds if only the code did. Raises LabError."""
+    return obtain(tools.pause, say)
+
+
+def obtain(pause: Path, say: Say) -> Images:
+    """Like `ensure`, for a caller that has only the sandbox's program yet."""
     sources: tuple[cache.Pin, ...] = (
         SIDECAR / "Dockerfile",
         SIDECAR / ".dockerignore",
@@ -57,9 +62,24 @@ def ensure(tools: Tools, say: Say) -> Images:
         SIDECAR / "gluster_sidecar",
     )
     version = run(["containerd", "--version"])  # an older version may not read a newer one's data
-    target = cache.folder("images", FORMAT, *sources, tools.pause.parent.name, *debian.OPTIONS, version)
-    folder = cache.obtain(target, lambda draft: _make(draft, tools, say), keep_seconds=600)
+    target = cache.folder("images", FORMAT, *sources, pause.parent.name, *debian.OPTIONS, version)
+    folder = cache.obtain(target, lambda draft: _make(draft, pause, say), keep_seconds=600)
     return Images(folder / "template", folder / "gluster-stack.tar", folder / "pause.tar")
+
+
+def build(context: Path, name: str, archive: Path, say: Say) -> None:
+    """Builds the Dockerfile in `context` as the image `name`, into a docker archive. Raises LabError.
+
+    It shares the layer cache with the product's image, and prunes nothing.
+    """
+    buildah.check_base(context / "Dockerfile")
+    store = buildah.store(say)
+    progress = Progress(f"image {name.rpartition('/')[2]}", say)
+    with cache.locked(store.folder), work_folder() as work:
+        store.build(name, context, progress, debian.configuration(work))
+        store.export(name, archive)
+        store.close()
+    progress.done(f"{progress.title}: built in {progress.elapsed:.0f} s")
 
 
 def clone(template: Path, target: Path) -> None:
@@ -69,7 +89,7 @@ def clone(template: Path, target: Path) -> None:
     file system. containerd's databases are copied.
     """
     draft = target.with_name(target.name + ".new")
-    shutil.rmtree(draft, ignore_errors=True)
+    remove_tree(draft)
     draft.parent.mkdir(parents=True, exist_ok=True)
     shared = template.stat().st_dev == draft.parent.stat().st_dev
     run(["cp", "-a", "--link" if shared else "--reflink=auto", str(template), str(draft)], timeout=600)
@@ -80,18 +100,18 @@ def clone(template: Path, target: Path) -> None:
     draft.rename(target)
 
 
-def _make(draft: Path, tools: Tools, say: Say) -> None:
+def _make(draft: Path, pause: Path, say: Say) -> None:
     buildah.check_base(SIDECAR / "Dockerfile")
     store = buildah.store(say)
     progress = Progress("image gluster-stack:dev", say)
     images = {PRODUCT: draft / "gluster-stack.tar", PAUSE: draft / "pause.tar"}
-    with cache.locked(store.folder), tempfile.TemporaryDirectory() as work:
-        configuration = debian.configuration(Path(work))
+    with cache.locked(store.folder), work_folder() as work:
+        configuration = debian.configuration(work)
         for stage in buildah.stages(SIDECAR / "Dockerfile"):
             # A tagged stage survives pruning, so it is not rebuilt when only the code changes.
             store.build(f"{PRODUCT}-{stage}", SIDECAR, progress, configuration, stage)
         store.build(PRODUCT, SIDECAR, progress, configuration)
-        store.build(PAUSE, _pause_context(Path(work) / "pause", tools.pause), progress)
+        store.build(PAUSE, _pause_context(work / "pause", pause), progress)
         for name, archive in images.items():
             progress.show("exporting")
             store.export(name, archive)
@@ -126,14 +146,12 @@ def containerd(root: Path) -> Iterator[list[str]]:
 
     It has its own mounts, state and socket, so it does not disturb any other containerd on the host.
     """
-    own_mounts = ("unshare", "--mount", "--propagation", "private")
-    with tempfile.TemporaryDirectory(dir="/run", prefix="gluster-lab-images-") as work:
-        state = Path(work)
+    with work_folder(Path("/run")) as state:
         config, socket, log = state / "config.toml", state / "sock", state / "log"
         config.write_text(_config(root, state))
         with log.open("wb") as output:
             process = subprocess.Popen(
-                [*DIES_WITH_US, *own_mounts, "containerd", "--config", str(config)],
+                [*DIES_WITH_US, *OWN_MOUNTS, "containerd", "--config", str(config)],
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

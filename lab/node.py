@@ -154,7 +154,7 @@ class Node:
             "containerd.toml": node_config.containerd(supply.pause_image, str(registries.parent)),
             "podnet.conflist": node_config.pod_network(self.number),
             "kubelet.json": json.dumps(config, indent=2),
-            "kube-proxy.json": json.dumps(node_config.kube_proxy(pki), indent=2),
+            "kube-proxy.json": json.dumps(node_config.kube_proxy(pki, self.settings.proxy_mode), indent=2),
             "init.json": json.dumps(self._machine(etc, supply), indent=2),
         }.items():
             (etc / name).write_text(text)

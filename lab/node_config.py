@@ -113,11 +113,11 @@ def kubelet(node: int, pki: str, grace: int) -> Json:
     }
 
 
-def kube_proxy(pki: str) -> Json:
+def kube_proxy(pki: str, mode: str) -> Json:
     return {
         "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
         "kind": "KubeProxyConfiguration",
-        "mode": "iptables",
+        "mode": mode,
         "clientConnection": {"kubeconfig": f"{pki}/proxy.kubeconfig"},
         "clusterCIDR": POD_NETWORK,
         # These are settings of the host's kernel, which the lab must not change.
@@ -127,7 +127,7 @@ def kube_proxy(pki: str) -> Json:
             "tcpEstablishedTimeout": "0s",
             "tcpCloseWaitTimeout": "0s",
         },
-        "iptables": {"minSyncPeriod": "200ms"},
+        mode: {"minSyncPeriod": "200ms"},
         "healthzBindAddress": "127.0.0.1:10256",
         "metricsBindAddress": "127.0.0.1:10249",
     }

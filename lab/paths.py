@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
-import shutil
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
 from lab.addresses import lab_id, node_name
+from lab.trees import remove_tree
 
 CHECKOUT: Final = Path(__file__).resolve().parents[1]
 RUN_ROOT: Final = Path("/run/gluster-lab")
@@ -129,7 +129,7 @@ class Paths:
                 self.pki.with_suffix(".new"),
             ),
         ):
-            shutil.rmtree(path, ignore_errors=True)
+            remove_tree(path)
         for file in (self.kubeconfig, self.record, self.record.with_suffix(".new")):
             file.unlink(missing_ok=True)
         for folder in (self.state, RUN_ROOT):

@@ -6,7 +6,6 @@ import base64
 import datetime
 import ipaddress
 import json
-import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
@@ -18,6 +17,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 from lab.addresses import API_PORT, API_SERVICE, DOMAIN, HUB, Link, node_address, node_name
 from lab.paths import Paths
 from lab.settings import NAMESPACE
+from lab.trees import remove_tree
 
 Key = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey
 
@@ -33,7 +33,7 @@ def ensure(paths: Paths, link: Link, nodes: int) -> bool:
     if paths.pki.is_dir():
         return False
     new = paths.pki.with_suffix(".new")
-    shutil.rmtree(new, ignore_errors=True)
+    remove_tree(new)
     new.mkdir(mode=0o700, parents=True)
     authority = Authority(new)
     authority.serving("apiserver", "kube-apiserver", _api_names(link))

@@ -5,25 +5,54 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
+from lab import images
+from lab.cluster import Lab
 from lab.errors import LabError
 from lab.paths import CHECKOUT
 from lab.run import ok, run
-from lab.tools import cache
+from lab.tools import cache, debian
+from lab.tools.progress import Say
 
 RELEASES: Final = ("860b32d", "c58f555")
 """The commits that were released, the oldest first."""
+
+
+class NotInHistory(LabError):
+    """The checkout does not have the release's commit."""
 
 
 def source(release: str) -> Path:
     """Returns a cached folder with the release's files. Callers must not change it. Raises LabError."""
 
     def export(draft: Path) -> None:
-        git = ("git", "-C", str(CHECKOUT))
+        # With the modes of a checkout, the image's build shares its cached layers with today's.
+        git = ("git", "-C", str(CHECKOUT), "-c", "tar.umask=022")
         if not ok([*git, "cat-file", "-e", f"{release}^{{commit}}"]):
-            raise LabError(f"{CHECKOUT} lacks the release {release}: `git fetch --unshallow` brings it")
+            raise NotInHistory(f"{CHECKOUT} lacks the release {release}: `git fetch --unshallow` brings it")
         archive = draft / "release.tar"
         run([*git, "archive", f"--output={archive}", release])
         run(["tar", "--extract", f"--file={archive}", f"--directory={draft}"])
         archive.unlink()
 
     return cache.obtain(cache.folder(f"release-{release}", release), export)
+
+
+def image_name(release: str) -> str:
+    return f"{images.PRODUCT.rpartition(':')[0]}:{release}"
+
+
+def load_image(lab: Lab, release: str, say: Say) -> str:
+    """Builds the release's image from its own Dockerfile, gives it to all machines, and returns its name.
+    Raises LabError."""
+    name = image_name(release)
+
+    def build(draft: Path) -> None:
+        images.build(source(release) / "sidecar", name, draft / "image.tar", say)
+
+    archive = cache.obtain(cache.folder(f"image-{release}", release, *debian.OPTIONS), build) / "image.tar"
+    for node in lab.nodes():
+        run(
+            [*node.entry(), "ctr", "--namespace", images.NAMESPACE, "images", "import", str(archive)],
+            timeout=300,
+        )
+    return name

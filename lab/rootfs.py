@@ -7,7 +7,6 @@ version, and nothing needs to be installed.
 from __future__ import annotations
 
 import json
-import shutil
 import sys
 import tarfile
 from pathlib import Path
@@ -17,6 +16,7 @@ from lab import images
 from lab import tools as lab_tools
 from lab.tools import Tools, cache
 from lab.tools.progress import Say
+from lab.trees import remove_tree
 
 _WHITEOUT: Final = ".wh."
 """The prefix of a layer entry that deletes a path of an earlier layer (OCI image layer specification)."""
@@ -71,6 +71,6 @@ def _apply(layer: tarfile.TarFile, target: Path) -> None:
 
 def _remove(place: Path) -> None:
     if place.is_dir() and not place.is_symlink():
-        shutil.rmtree(place)
+        remove_tree(place)
     else:
         place.unlink(missing_ok=True)

@@ -14,6 +14,7 @@ from lab.errors import LabError
 
 NAMESPACE: Final = "gluster"
 """The namespace that the `dev` stack creates. It is also the default for `kubectl`."""
+PROXY_MODES: Final = ("iptables", "nftables")
 
 
 @dataclass(frozen=True)
@@ -27,6 +28,8 @@ class Settings:
     """Seconds that a pod stays bound to a machine that is NotReady (Kubernetes: 300)."""
     zones: tuple[str, ...] = ("us-central1-b",)
     """The zones, assigned to the machines round-robin."""
+    proxy_mode: str = PROXY_MODES[0]
+    """kube-proxy's mode. With `nftables` it runs the machine's own nft."""
 
     @staticmethod
     def from_environment(environment: Mapping[str, str] | None = None) -> Settings:
@@ -42,11 +45,15 @@ class Settings:
             return int(value)
 
         zones = tuple(z.strip() for z in env.get("LAB_ZONES", "").split(",") if z.strip())
+        mode = env.get("LAB_PROXY_MODE", "").lower() or default.proxy_mode
+        if mode not in PROXY_MODES:
+            wrong.append(f"LAB_PROXY_MODE={mode} is not {' or '.join(PROXY_MODES)}")
         found = Settings(
             nodes=number("nodes", 1, MAX_NODES),
             node_grace=number("node_grace", 8, 3600),
             toleration=number("toleration", 1, 3600),
             zones=zones or default.zones,
+            proxy_mode=mode,
         )
         if wrong:
             raise LabError("; ".join(wrong))

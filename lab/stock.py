@@ -12,6 +12,7 @@ import urllib3
 
 from lab.run import run
 from lab.tools import cache, debian
+from lab.trees import OWN_MOUNTS
 
 OLDER: Final = "bookworm"
 """Debian 12, which has the previous major release of GlusterFS: 10.3."""
@@ -41,7 +42,7 @@ def _make(draft: Path, suite: str) -> None:
         settings.flush()
         options = (f"--aptopt={settings.name}", f"--include={PACKAGES}", *debian.OPTIONS)
         hook = f"--customize-hook={AS_IN_THE_DOCKERFILE}"
-        run(["mmdebstrap", *options, hook, suite, str(draft), *sources], timeout=1800)
+        run([*OWN_MOUNTS, "mmdebstrap", *options, hook, suite, str(draft), *sources], timeout=1800)
     if suite == OLDER:  # the sidecar needs urllib3 2, which that Debian lacks; it is plain Python
         packages = draft / "usr/local/lib/python3.11/dist-packages"
         shutil.copytree(Path(urllib3.__file__).parent, packages / "urllib3")

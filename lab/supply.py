@@ -12,6 +12,8 @@ from typing import Final
 
 from lab.errors import LabError
 from lab.paths import Paths
+from lab.tools import apt, programs
+from lab.tools.together import begin
 
 Say = Callable[[str], None]
 
@@ -22,7 +24,7 @@ OTHER_RELEASE: Final = "LAB_KUBERNETES"
 @dataclass(frozen=True)
 class Supply:
     kube: Path
-    """Every Kubernetes program and CoreDNS in one file, chosen by the first argument or its own name."""
+    """See `Tools.kube`."""
     etcd: Path
     pulumi: Path
     template: Path
@@ -60,8 +62,9 @@ def other_release(environment: Mapping[str, str]) -> Path | None:
 def ensure(say: Say) -> Supply:
     """Gets and builds what is missing. Raises LabError."""
     release = other_release(os.environ)
-    tools = import_module("lab.tools").ensure(say)
-    images = import_module("lab.images").ensure(tools, say)
+    apt.ensure(say)
+    building = begin(lambda: import_module("lab.images").obtain(programs.pause(say), say))
+    tools, images = import_module("lab.tools").ensure(say), building.result()
     return Supply(
         kube=tools.kube,
         etcd=tools.etcd,

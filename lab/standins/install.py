@@ -19,6 +19,7 @@ from lab.errors import LabError
 from lab.standins.language_python.environment import Environment
 from lab.standins.language_python.host import VERSION as HOST_VERSION
 from lab.standins.pulumi_plugin.errors import ProviderError
+from lab.trees import remove_tree
 
 CHECKOUT: Final = Path(__file__).resolve().parents[2]
 STAND_IN: Final = "STAND-IN"
@@ -197,7 +198,7 @@ def _download(plugin: _Plugin, target: Path, bin_directory: Path) -> bool:
 def _remove(folder: Path) -> None:
     if folder.is_symlink():
         folder.unlink()
-    shutil.rmtree(folder, ignore_errors=True)
+    remove_tree(folder)
 
 
 def _stand_in(plugin: _Plugin, target: Path, python: Path, arguments: str = "") -> None:

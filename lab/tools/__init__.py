@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from lab.errors import LabError
-from lab.tools import apt, cache, engine, programs, stubs
+from lab.tools import apt, cache, engine, kubernetes, programs, stubs
 from lab.tools.progress import Say
+from lab.tools.together import begin
 
 
 @dataclass(frozen=True)
@@ -19,7 +20,7 @@ class Tools:
     """The folder that all but Debian's programs are in."""
     etcd: Path
     kube: Path
-    """Every Kubernetes program and CoreDNS in one file; symlinks with their names are beside it."""
+    """Runs the Kubernetes program, or CoreDNS, that its first argument names. Each is also beside it."""
     pause: Path
     """The statically linked program that runs in a pod's sandbox."""
     attacher: Path
@@ -40,12 +41,13 @@ def ensure(say: Say) -> Tools:
     etcd = shutil.which("etcd")
     if etcd is None:
         raise LabError("etcd is not on the PATH: `apt-get install etcd-server`")
-    kube, csi, pulumi = programs.kube(say), programs.csi(say), engine.ensure(say)
+    building, fetching = begin(lambda: programs.csi(say)), begin(lambda: kubernetes.ensure(say))
+    pulumi, kube, csi = engine.ensure(say), fetching.result(), building.result()
     return Tools(
         cache=cache.root(),
         etcd=Path(etcd),
         kube=kube / "kube",
-        pause=kube / "pause",
+        pause=programs.pause(say),
         attacher=csi / "csi-attacher",
         resizer=csi / "csi-resizer",
         csi_stubs=stubs.ensure(say),

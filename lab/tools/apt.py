@@ -24,6 +24,7 @@ PACKAGES: Final[Mapping[str, tuple[str, ...]]] = {
     "runc": ("runc",),
     "containernetworking-plugins": ("/usr/lib/cni/bridge", "/usr/lib/cni/host-local", "/usr/lib/cni/portmap"),
     "iptables": ("iptables",),
+    "nftables": ("nft",),
     # machines as namespaces
     "iproute2": ("ip",),
     "util-linux": ("nsenter", "unshare", "setpriv", "losetup", "blkid"),

@@ -7,8 +7,6 @@ image. No registry is ever contacted.
 from __future__ import annotations
 
 import os
-import shutil
-import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +16,7 @@ from lab.errors import LabError
 from lab.run import run
 from lab.tools import cache, debian
 from lab.tools.progress import Progress, Say, watch
+from lab.trees import OWN_MOUNTS, remove_tree, work_folder
 
 NO_REGISTRY: Final = """unqualified-search-registries = ["docker.io"]
 [[registry]]
@@ -36,6 +35,7 @@ class Store:
     def buildah(self, command: str, *words: str) -> list[str]:
         """Returns a buildah command line for this store. It needs no daemon."""
         return [
+            *OWN_MOUNTS,
             *("buildah", "--root", str(self.folder / "root"), "--runroot", str(self._run)),
             *("--storage-driver", "overlay", "--registries-conf", str(self.folder / "registries.conf")),
             *(command, *words),
@@ -96,7 +96,7 @@ class Store:
 
     def close(self) -> None:
         """Removes the store's files outside the cache."""
-        shutil.rmtree(self._run, ignore_errors=True)
+        remove_tree(self._run)
 
 
 def environment() -> dict[str, str]:
@@ -114,8 +114,7 @@ def store(say: Say) -> Store:
 def _make(draft: Path, say: Say) -> None:
     new = Store(draft)
     new.prepare()
-    with tempfile.TemporaryDirectory(dir=cache.root(), prefix="work-") as work:
-        context = Path(work)
+    with work_folder(cache.root()) as context:
         debian.bootstrap(context / "base.tar", context, say)
         (context / "Dockerfile").write_text('FROM scratch\nADD base.tar /\nCMD ["bash"]\n')
         new.build(debian.IMAGE, context, Progress("base image", say))

@@ -11,12 +11,14 @@ import fcntl
 import hashlib
 import math
 import os
-import shutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import cache
 from pathlib import Path
 from typing import Final
+
+from lab.errors import LabError
+from lab.trees import remove_tree
 
 KEEP: Final = 2
 """The number of generations per kind that are kept regardless of age, because two checkouts may alternate."""
@@ -75,7 +77,7 @@ def obtain(target: Path, make: Callable[[Path], None], keep_seconds: float = KEE
         with locked(target):
             if not target.is_dir():
                 draft = target.with_name(target.name + ".new")
-                shutil.rmtree(draft, ignore_errors=True)
+                remove_tree(draft)
                 draft.mkdir(parents=True)
                 make(draft)
                 draft.rename(target)
@@ -116,11 +118,11 @@ def prune(newest: Path, keep_seconds: float) -> None:
 
 
 def _remove_unless_held(old: Path) -> None:
-    with suppress(FileNotFoundError, BlockingIOError):
+    with suppress(FileNotFoundError, BlockingIOError, LabError):
         handle = os.open(old, os.O_RDONLY)
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            shutil.rmtree(old, ignore_errors=True)
+            remove_tree(old)
         finally:
             os.close(handle)
 

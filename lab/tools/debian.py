@@ -9,6 +9,7 @@ from typing import Final
 from lab.errors import LabError
 from lab.run import ok, run
 from lab.tools.progress import Progress, Say, watch
+from lab.trees import OWN_MOUNTS
 
 SUITE: Final = "trixie"
 IMAGE: Final = "docker.io/library/debian:13-slim"
@@ -94,7 +95,7 @@ def bootstrap(archive: Path, work: Path, say: Say) -> None:
     conf.write_text(settings())
     progress = Progress(f"base image ({SUITE})", say)
     watch(
-        ["mmdebstrap", *OPTIONS, f"--aptopt={conf}", SUITE, str(archive), str(list_file)],
+        [*OWN_MOUNTS, "mmdebstrap", *OPTIONS, f"--aptopt={conf}", SUITE, str(archive), str(list_file)],
         progress,
         log="base-image",
         detail=lambda lines: next((line[3:] for line in reversed(lines) if line.startswith("I: ")), ""),

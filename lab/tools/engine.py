@@ -19,6 +19,7 @@ from lab.run import run
 from lab.tools import cache, go
 from lab.tools.go import Program
 from lab.tools.progress import Progress, Say
+from lab.trees import remove_tree
 
 VERSION: Final = "3.259.0"
 OLDEST: Final = (3, 208)
@@ -96,7 +97,7 @@ def _make(draft: Path, say: Say) -> None:
     except (OSError, HTTPException, tarfile.TarError, EOFError) as error:
         reason = error.reason if isinstance(error, urllib.error.URLError) else error
         say(f"Pulumi v{VERSION} cannot be downloaded ({reason}): it is built")
-        shutil.rmtree(draft)
+        remove_tree(draft)
         draft.mkdir()
         go.build(PROGRAM, draft, say)
         sdk = go.module(PROGRAM.source, "github.com/pulumi/pulumi/sdk/v3", say)

@@ -32,11 +32,13 @@ class Program:
     version: str
     packages: tuple[str, ...]
     flags: tuple[str, ...]
+    module: str = ""
+    """The folder of its go.mod beside this file, if that is not `name`."""
 
     @property
     def source(self) -> Path:
         """The folder of its go.mod."""
-        return SOURCES / self.name
+        return SOURCES / (self.module or self.name)
 
     def pins(self) -> list[cache.Pin]:
         return [self.source, *self.packages, *self.flags]

@@ -10,13 +10,15 @@ from lab.tools.go import Program
 from lab.tools.progress import Say
 
 NO_DEBUG: Final = "-ldflags=-s -w"
+QUICK: Final = ("-gcflags=all=-N -l -dwarf=false", NO_DEBUG)
+"""Flags for a program that is mostly idle. Without optimisation it compiles in two thirds of the time."""
 
 KUBERNETES: Final = "v1.34.4"
 _VERSION: Final = "k8s.io/component-base/version"
 KUBE: Final = Program(
     "kube",
     KUBERNETES,
-    (".", "./pause"),
+    (".",),
     (
         # A third less to compile and to link.
         "-gcflags=all=-dwarf=false",
@@ -25,6 +27,8 @@ KUBE: Final = Program(
         f"-X k8s.io/client-go/pkg/version.gitVersion={KUBERNETES}",
     ),
 )
+PAUSE: Final = Program("pause", "(a pod's sandbox)", ("./pause",), (NO_DEBUG,), module="kube")
+DNS: Final = Program("coredns", "v1.12.4", ("./coredns",), QUICK, module="kube")
 KUBE_NAMES: Final = (
     *("coredns", "kube-apiserver", "kube-controller-manager", "kube-proxy"),
     *("kube-scheduler", "kubectl", "kubelet"),
@@ -37,12 +41,12 @@ CSI: Final = Program(
         "github.com/kubernetes-csi/external-attacher/v4/cmd/csi-attacher",
         "github.com/kubernetes-csi/external-resizer/v2/cmd/csi-resizer",
     ),
-    ("-gcflags=all=-dwarf=false", NO_DEBUG),
+    QUICK,
 )
 
 SANITY: Final = Program(
     "sanity",
-    "(csi-sanity v5.3.1)",
+    "(csi-sanity v5.6.0)",
     ("github.com/kubernetes-csi/csi-test/v5/cmd/csi-sanity",),
     ("-gcflags=all=-dwarf=false", NO_DEBUG),
 )
@@ -67,15 +71,9 @@ YAML_HOST: Final = Program(
 LINEARIZABLE: Final = Program("linearizable", "(porcupine v1.3.1)", (".",), (NO_DEBUG,))
 
 
-def kube(say: Say) -> Path:
-    """A folder with `kube`, a symlink to it for each of its programs, and `pause`."""
-
-    def make(draft: Path) -> None:
-        go.build(KUBE, draft, say)
-        for name in KUBE_NAMES:
-            (draft / name).symlink_to("kube")
-
-    return cache.obtain(KUBE.folder, make)
+def pause(say: Say) -> Path:
+    """Returns the statically linked program that runs in a pod's sandbox."""
+    return cache.obtain(PAUSE.folder, lambda draft: go.build(PAUSE, draft, say)) / "pause"
 
 
 def csi(say: Say) -> Path:

@@ -22,6 +22,7 @@ ON_THE_LAB = {
     # The lab has its own state, Python packages and image.
     "pulumi login --local": "",
     "pulumi install": "",
+    ".venv/bin/pip install -e .": "",
     "image: nginx": f"image: {PRODUCT}\n          args: [sleep, infinity]",
     # The reader waits.
     "kubectl gluster status\n": f"{HEALTHY}\n",

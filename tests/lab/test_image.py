@@ -5,13 +5,13 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-import tomllib
 from collections.abc import Iterator
 from contextlib import closing
 from email.parser import Parser
 from pathlib import Path
 
 import pytest
+from gluster_sidecar import __version__
 
 from lab import images, tools
 from tests.lab.image_files import Image
@@ -50,8 +50,7 @@ def test_the_tested_packages_are_those_that_the_dockerfile_names() -> None:
 
 
 def test_the_dockerfile_has_the_version_of_the_package() -> None:
-    version = tomllib.loads((SIDECAR / "pyproject.toml").read_text())["project"]["version"]
-    assert f"\nARG VERSION={version}\n" in DOCKERFILE
+    assert f"\nARG VERSION={__version__}\n" in DOCKERFILE
 
 
 @pytest.mark.lab

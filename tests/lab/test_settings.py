@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
+from lab import node_config
 from lab.addresses import Link
 from lab.errors import LabError
 from lab.settings import Record, Settings
@@ -45,3 +47,21 @@ def test_a_corrupt_record_suggests_make_down(tmp_path: Path) -> None:
     (tmp_path / "lab.json").write_text("{}")
     with pytest.raises(LabError, match="make down"):
         Record.read(tmp_path / "lab.json")
+
+
+def test_the_proxy_mode_reaches_kube_proxy_and_an_unknown_one_is_refused() -> None:
+    mode = Settings.from_environment({"LAB_PROXY_MODE": "NFTables"}).proxy_mode
+    assert node_config.kube_proxy("pki", mode)["mode"] == "nftables"
+    with pytest.raises(LabError, match="LAB_PROXY_MODE=ipvs is not iptables or nftables"):
+        Settings.from_environment({"LAB_PROXY_MODE": "ipvs"})
+
+
+def test_a_record_without_a_proxy_mode_means_iptables(tmp_path: Path) -> None:
+    file = tmp_path / "lab.json"
+    Record(Settings(), Link("169.254.1.1", "169.254.1.2"), "boot").write(file)
+    data = json.loads(file.read_text())
+    del data["settings"]["proxy_mode"]
+    file.write_text(json.dumps(data))
+    record = Record.read(file)
+    assert record is not None
+    assert record.settings.proxy_mode == "iptables"

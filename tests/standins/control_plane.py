@@ -46,6 +46,8 @@ class ControlPlane:
     etcd: Path
     folder: Path
     namespace: str
+    services: str = "10.96.0.0/16"
+    """The addresses of Services. Two ranges, separated by a comma, make a dual stack."""
     _running: list[subprocess.Popen[bytes]] = field(default_factory=list)
     _api: subprocess.Popen[bytes] | None = None
 
@@ -88,7 +90,7 @@ class ControlPlane:
         self._api = self._run(
             *(str(self.kube), "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379"),
             *(f"--bind-address={HOST}", f"--secure-port={API_PORT}", f"--advertise-address={HOST}"),
-            *(f"--tls-cert-file={self.folder}/apiserver.crt", "--service-cluster-ip-range=10.96.0.0/16"),
+            *(f"--tls-cert-file={self.folder}/apiserver.crt", f"--service-cluster-ip-range={self.services}"),
             *(f"--tls-private-key-file={self.folder}/apiserver.key", "--authorization-mode=Node,RBAC"),
             *(f"--client-ca-file={self.folder}/ca.crt", "--service-account-issuer=https://lab.invalid"),
             f"--service-account-key-file={self.folder}/accounts.key",

@@ -72,17 +72,19 @@ def server_of(choice: Choice, environment: Mapping[str, str]) -> str:
 
 
 def _load(given: str, environment: Mapping[str, str]) -> tuple[dict[str, Any], Path]:
-    if given and ("\n" in given or given.lstrip().startswith(("{", "apiVersion"))):
-        return _parse(given, "the kubeconfig"), Path.cwd()
-    named = given or environment.get("KUBECONFIG", "")
+    if given:
+        # As the real provider does: one file if it exists, otherwise the content of one. Never a list.
+        path = os.path.expanduser(given)
+        if os.path.exists(path):
+            return _parse(Path(path).read_text(), path), Path(path).parent
+        return _parse(given, "the kubeconfig is no file, and"), Path.cwd()
     home = Path(environment.get("HOME", "/root"))
-    files = [Path(name).expanduser() for name in named.split(":") if name] or [home / ".kube" / "config"]
+    files = [Path(name) for name in environment.get("KUBECONFIG", "").split(":") if name]
+    files = files or [home / ".kube" / "config"]
     merged: dict[str, Any] = {}
     for file in files:
-        if file.exists():
-            merged = _merge(merged, _parse(file.read_text(), str(file)))
-        elif given:
-            raise ConfigError(f"{file}: no such file")
+        if file.exists() and (text := file.read_text()).strip():
+            merged = _merge(merged, _parse(text, str(file)))
     return merged, files[0].parent
 
 
