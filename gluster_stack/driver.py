@@ -2,7 +2,7 @@
 
 There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts and rolls
 automatically. The holder of the FUSE processes is replaced on a machine only when its pod is deleted.
-The holder also filters the traffic of pods. A third DaemonSet does that on machines without a holder.
+A third DaemonSet filters the traffic of pods. It rolls automatically too, so that no old rules stay in force.
 """
 
 from __future__ import annotations
@@ -22,12 +22,20 @@ from pulumi_kubernetes.storage import v1 as storage
 from gluster_stack import encryption, layout
 from gluster_stack.access import grant
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.pod import WRITTEN, empty_mounts, empty_volumes, environment, from_field, pull_secrets
-from gluster_stack.scheduling import STAYS_TO_THE_END, mounting, priority_class, without_clients
+from gluster_stack.pod import (
+    WRITTEN,
+    empty_mounts,
+    empty_volumes,
+    environment,
+    from_field,
+    pull_secrets,
+    unconfined,
+)
+from gluster_stack.scheduling import STAYS_TO_THE_END, mounting, priority_class
 
 PLUGIN: Final = "gluster-csi"
 HOLDER: Final = contract.CLIENT
-FILTER: Final = "gluster-filter"
+FILTER: Final = contract.FILTER
 PLUGIN_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.plugin")
 HOLDER_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.hold")
 _PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder")
@@ -36,6 +44,10 @@ _HOLDER_READS: Final = (
     *("access", "client_networks"),
 )
 """The settings that each DaemonSet needs. Any other would cause needless rollouts."""
+_FILTER_RULES: Final = (
+    ("", "events", ("create",)),
+    ("apps", "daemonsets", ("get",)),  # whether its pod ends for good
+)
 _HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
 
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
@@ -68,7 +80,7 @@ def declare_driver(
     needs = [driver, *after, *grant(f"{name}-client", HOLDER, RULES, args, opts)]
     pods = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
     declared = (driver, _declare_holder(name, args, pods), _declare_plugin(name, args, pods))
-    if args.client_node_selector and args.access == MACHINES:
+    if args.access == MACHINES:
         return (*declared, _declare_filter(name, args, pods))
     return declared
 
@@ -78,7 +90,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         name=contract.CLIENT_CONTAINER,
         image=args.image,
         image_pull_policy=args.image_pull_policy,
-        args=list(HOLDER_COMMAND),
+        args=[*HOLDER_COMMAND, contract.NO_FILTER],
         # In the host's PID namespace tini is not PID 1, so it reaps only as a subreaper.
         env=[
             *environment(args.settings(), _HOLDER_READS),
@@ -125,14 +137,16 @@ def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
     folder = contract.driver_folder(args.namespace, args.kubelet_folder)
     registry = str(PurePosixPath(contract.registration_socket(args.namespace, args.kubelet_folder)).parent)
     machine = from_field(contract.MACHINE_VARIABLE, "spec.nodeName")
+    # With encryption, a pod that reaches the ports is refused there.
+    knocks = args.access == MACHINES and not encryption.is_wanted(args)
     container = core.ContainerArgs(
         name="plugin",
         image=args.image,
         image_pull_policy=args.image_pull_policy,
-        args=list(PLUGIN_COMMAND),
+        args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if knocks else [])],
         env=[*environment(args.settings(), _PLUGIN_READS), machine],
         # Runs as root, because root owns the socket folders. It mounts nothing.
-        security_context=_confined(),
+        security_context=_confined(se_linux=unconfined()),
         volume_mounts=[
             core.VolumeMountArgs(name="driver", mount_path=folder),
             core.VolumeMountArgs(name="registry", mount_path=registry),
@@ -176,22 +190,25 @@ def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         priority_class_name=priority_class(args),
         enable_service_links=False,
         tolerations=[core.TolerationArgs(operator="Exists")],
-        affinity=core.AffinityArgs(node_affinity=without_clients(args)),
+        affinity=core.AffinityArgs(node_affinity=mounting(args)),
         image_pull_secrets=pull_secrets(args),
         containers=[container],
         volumes=empty_volumes([contract.RUN_DIRECTORY]),
     )
     # The holder's account would let these machines read the clients' key.
-    rights = grant(f"{name}-filter", FILTER, (*RULES, ("", "events", ("create",))), args, opts)
+    rights = grant(f"{name}-filter", FILTER, (*RULES, *_FILTER_RULES), args, opts, {"daemonsets": FILTER})
     after = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*rights]))
     return _daemon_set(f"{name}-filter", FILTER, args, spec, _rolling(), after)
 
 
-def _confined(*capabilities: str) -> core.SecurityContextArgs:
+def _confined(
+    *capabilities: str, se_linux: core.SELinuxOptionsArgs | None = None
+) -> core.SecurityContextArgs:
     return core.SecurityContextArgs(
         allow_privilege_escalation=False,
         read_only_root_filesystem=True,
         capabilities=core.CapabilitiesArgs(drop=["ALL"], add=[*capabilities] or None),
+        se_linux_options=se_linux,
         seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
     )
 

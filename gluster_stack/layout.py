@@ -26,6 +26,12 @@ class Node:
     zone: str = ""
     spare: bool = False
     disk_prefix: str = DISK_PREFIX
+    domain: str = contract.CLUSTER_DOMAIN
+
+    @property
+    def host(self) -> str:
+        """Its name in the pool and in every brick."""
+        return contract.host_name(self.number, self.namespace, self.domain)
 
     @property
     def controller(self) -> str:
@@ -52,6 +58,7 @@ def nodes(
     spares: int = 0,
     zones: Sequence[str] = ("",),
     disk_prefix: str = DISK_PREFIX,
+    domain: str = contract.CLUSTER_DOMAIN,
 ) -> tuple[Node, ...]:
     """Returns nodes 1 to `count`, followed by the spares. A node is never renumbered.
 
@@ -59,7 +66,7 @@ def nodes(
     are in different zones, and a replica set consists of consecutive nodes.
     """
     return tuple(
-        Node(number, namespace, zones[(number - 1) % len(zones)], number > count, disk_prefix)
+        Node(number, namespace, zones[(number - 1) % len(zones)], number > count, disk_prefix, domain)
         for number in range(1, count + spares + 1)
     )
 
@@ -110,6 +117,10 @@ def reach_policy(namespace: str) -> str:
 
 def pods_policy(namespace: str) -> str:
     return f"{namespace}-gluster-pods"
+
+
+def preemption_policy(namespace: str) -> str:
+    return f"{namespace}-gluster-preemption"
 
 
 def scrub_policy(namespace: str) -> str:

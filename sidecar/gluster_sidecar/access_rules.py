@@ -3,6 +3,9 @@
 GlusterFS has no authentication: any client that reaches these ports can read and change all files. The rules
 filter only new connections. So a wrong list never breaks running I/O, and the machine's outgoing connections
 keep working even if their source port is in the brick range.
+
+Sets are declared with `typeof`. For `type`, nft 1.1.3 stores a description of the key that crashes each nft
+before 1.1.1 on the machine, kube-proxy's among them.
 """
 
 from __future__ import annotations
@@ -36,7 +39,17 @@ def table_name(namespace: str) -> str:
 
 def pods_table_name(namespace: str) -> str:
     """Names the table that filters traffic from pods on every machine."""
+    return f"gluster-{namespace}.forward"
+
+
+def retired_table_name(namespace: str) -> str:
+    """Names the table for pods that a holder of 0.1.0 writes, with sets that crash older nft programs."""
     return f"gluster-{namespace}.pods"
+
+
+def is_kept_out(message: str) -> bool:
+    """Whether an `UNFILTERED` Event only says that a holder of 0.1.0 has lost its table's name."""
+    return "does not keep its pods off" in message and "Operation not permitted" in message
 
 
 def removal(table: str) -> str:
@@ -78,13 +91,13 @@ def _table(name: str, hook: str, sets: dict[str, Iterable[Network]], *verdicts: 
     """Returns commands that replace the table. nft applies them atomically."""
     ports = (str(GLUSTERD_PORT), f"{BRICK_PORT_FIRST}-{BRICK_PORT_LAST}")
     lines = [
-        _set("ports", "inet_service", "interval, timeout", (f"{p} timeout {LEASE_SECONDS}s" for p in ports))
+        _set("ports", "tcp dport", "interval, timeout", (f"{p} timeout {LEASE_SECONDS}s" for p in ports))
     ]
     for key, networks in sets.items():
         known = list(networks)
         four = collapse_addresses(network for network in known if isinstance(network, IPv4Network))
         six = collapse_addresses(network for network in known if isinstance(network, IPv6Network))
-        lines += [_set(key, "ipv4_addr", "interval", four), _set(f"{key}6", "ipv6_addr", "interval", six)]
+        lines += [_set(key, "ip saddr", "interval", four), _set(f"{key}6", "ip6 saddr", "interval", six)]
     lines += [f"chain {hook} {{", f"type filter hook {hook} priority -5; policy accept;"]
     # The port rule matches only TCP. Accept other protocols, or DNS replies from outside would be dropped.
     lines += ["meta l4proto != tcp accept", "tcp dport != @ports accept"]
@@ -92,7 +105,7 @@ def _table(name: str, hook: str, sets: dict[str, Iterable[Network]], *verdicts: 
     return "\n".join([f"{removal(name)}table inet {name} {{", *lines, "}"]) + "\n"
 
 
-def _set(name: str, kind: str, flags: str, items: Iterable[object]) -> str:
+def _set(name: str, key: str, flags: str, items: Iterable[object]) -> str:
     listed = ", ".join(map(str, items))
     elements = f"; elements = {{ {listed} }}" if listed else ""  # an empty list is an error
-    return f"set {name} {{ type {kind}; flags {flags}{elements}; }}"
+    return f"set {name} {{ typeof {key}; flags {flags}{elements}; }}"

@@ -6,15 +6,18 @@ import json
 import re
 import shutil
 import signal
+from functools import partial
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.access_rules import pods_table_name
 
 from lab import classes
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.settings import NAMESPACE
 from tests.e2e.bench import STORAGE_CLASS, Stack, new_stack, wait_for
+from tests.e2e.machines import await_clean, has_table, is_readable, traces
 
 pytestmark = pytest.mark.lab
 
@@ -267,7 +270,14 @@ def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> N
     wait_for("only two disks are left", lambda: len(stack.disks()) == 2)
 
 
+def test_the_machines_own_nft_reads_our_tables(stack: Stack) -> None:
+    for machine in stack.lab.ready():
+        wait_for("the filter has its table", partial(has_table, stack, machine, pods_table_name(NAMESPACE)))
+        assert is_readable(stack, machine)
+
+
 def test_destroy_leaves_nothing(stack: Stack, empty_objects: str) -> None:
+    assert all(traces(stack).values())
     stack.destroy()
 
     def left() -> set[str]:
@@ -279,3 +289,4 @@ def test_destroy_leaves_nothing(stack: Stack, empty_objects: str) -> None:
     assert not [name for name in left() if not name.startswith(later)]
     wait_for("Kubernetes has deleted the rest", lambda: not left())
     assert not stack.disks()
+    await_clean(stack)

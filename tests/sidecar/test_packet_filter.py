@@ -68,7 +68,7 @@ def test_a_table_names_ports_and_who_may_connect() -> None:
     assert "elements = { 10.0.0.2/31, 10.1.0.0/16 }" in text
     assert "elements = { fd00::2/128 }" in text
     assert for_machines("t", []).count("elements") == 1, "an empty set has no elements"
-    assert "set storage { type ipv4_addr; flags interval; elements = { 10.0.0.2/32 }; }" in for_pods(
+    assert "set storage { typeof ip saddr; flags interval; elements = { 10.0.0.2/32 }; }" in for_pods(
         "t", parse(["10.0.0.2"]), []
     )
 

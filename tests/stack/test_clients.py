@@ -17,7 +17,7 @@ from gluster_stack import (
 )
 from gluster_stack.checks import default
 from gluster_stack.driver import FILTER, HOLDER, PLUGIN, RULES
-from tests.stack.examples import ODD
+from tests.stack.examples import ODD, template
 from tests.stack.recording import (
     BINDING,
     CLAIM,
@@ -76,6 +76,7 @@ def test_the_plugin_rolls_and_can_mount_nothing(odd: Recording) -> None:
         "allowPrivilegeEscalation": False,
         "capabilities": {"drop": ["ALL"]},
         "readOnlyRootFilesystem": True,
+        "seLinuxOptions": {"type": "spc_t"},
         "seccompProfile": {"type": "RuntimeDefault"},
     }
     assert pod_of(plugin)["automountServiceAccountToken"] is False
@@ -94,13 +95,27 @@ def test_holder_and_plugin_tolerate_all_taints(odd: Recording) -> None:
         assert unwanted == {"type": ["virtual-kubelet"], "eks.amazonaws.com/compute-type": ["fargate"]}
 
 
-def test_machines_that_lack_any_label_of_the_clients_get_a_filter() -> None:
+def test_what_connects_to_a_privileged_socket_has_the_selinux_type_for_it(odd: Recording) -> None:
+    (plugin,) = pod_of(odd.one(DAEMON_SET, PLUGIN))["containers"]
+    _, sidecar = template(odd, 1)["spec"]["containers"]
+    for container in (plugin, sidecar):
+        assert container["securityContext"]["seLinuxOptions"] == {"type": "spc_t"}
+
+
+@pytest.mark.parametrize("values", [{}, {"access": "open"}, {"encryption": "tls"}])
+def test_the_plugin_knocks_where_only_the_firewall_keeps_pods_out(values: dict[str, str]) -> None:
+    (plugin,) = pod_of(record(**values).one(DAEMON_SET, PLUGIN))["containers"]
+    assert plugin["args"][3:] == (
+        [] if values else ["--knock-at=glusterfs-cluster.default.svc.cluster.local."]
+    )
+
+
+def test_machines_without_a_client_get_a_filter_too() -> None:
     labels = {"a": "1", "b": "2"}
-    pod = pod_of(record(client_node_selector=labels).one(DAEMON_SET, FILTER))
-    required = pod["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
-    assert [term["matchExpressions"][-1] for term in required["nodeSelectorTerms"]] == [
-        {"key": key, "operator": "NotIn", "values": [value]} for key, value in labels.items()
-    ]
+    found = record(client_node_selector=labels)
+    pod = pod_of(found.one(DAEMON_SET, FILTER))
+    assert "nodeSelector" not in pod
+    assert pod["affinity"] == pod_of(found.one(DAEMON_SET, HOLDER))["affinity"]
     assert pod["serviceAccountName"] != HOLDER, "that account may read the clients' key"
     assert len(record(client_node_selector=labels, access="open").of(DAEMON_SET)) == 2
 

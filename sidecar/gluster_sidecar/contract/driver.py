@@ -27,6 +27,13 @@ CLIENT_FOLDER: Final = "/run/gluster-clients"
 take before inspecting that mount."""
 FILTER_ONLY: Final = "--filter-only"
 """With this argument, the holder's program filters the traffic of pods and mounts nothing."""
+NO_FILTER: Final = "--no-filter"
+"""With this argument, it leaves the filter to `FILTER`. A stack of 0.1.0 has that on some machines only."""
+FILTER: Final = "gluster-filter"
+"""Name of the DaemonSet whose pods filter the traffic of their machines' pods, and their label `name`."""
+KNOCK_AT: Final = "--knock-at="
+"""With this argument and the name of the clients' Service, the plugin tries to reach `KNOCK_PORT` there.
+These are arguments, because older images ignore those, and refuse variables that they do not know."""
 
 MACHINE_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
 """Environment of the CSI plugin: the name of the Kubernetes node that it runs on."""

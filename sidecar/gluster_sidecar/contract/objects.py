@@ -68,6 +68,8 @@ GLUSTERD_PORT: Final = 24007
 BRICK_PORT_FIRST: Final = 49152
 BRICK_PORT_LAST: Final = 49215
 """Bricks, and nothing else of ours, listen in this range on the machine's network."""
+KNOCK_PORT: Final = BRICK_PORT_LAST
+"""No brick uses the last port of the range. A pod that reaches it has passed the tables."""
 HEALTH_PORT: Final = 24098
 """The sidecar's /healthz, /readyz and /metrics, on the machine's network."""
 

@@ -15,7 +15,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.contract import CLIENT_CERTIFICATE, CLIENT_FOLDER, FILTER_ONLY, NODE_LABEL, driver_folder
+from gluster_sidecar.contract import (
+    CLIENT_CERTIFICATE,
+    CLIENT_FOLDER,
+    FILTER_ONLY,
+    NO_FILTER,
+    NODE_LABEL,
+    driver_folder,
+)
 from gluster_sidecar.encryption import Encryption
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.keys import ClientKeys
@@ -25,7 +32,7 @@ from gluster_sidecar.world.mirror import Mirror
 from gluster_sidecar.world.outbox import USERS_SECONDS, Outbox
 from gluster_sidecar.world.threads import keep_on
 
-from . import link, mounts, pod_filter
+from . import leftovers, link, mounts, pod_filter
 from .errors import Code, Refusal
 from .holder import Holder
 from .names import Names
@@ -81,7 +88,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
     folder = Path(driver_folder(settings.namespace, settings.kubelet_folder))
     folder.mkdir(parents=True, exist_ok=True)
-    record, outbox = Record(folder / "published.json"), Outbox(api, os.uname().nodename, USERS_SECONDS)
+    record, outbox = Record(folder / leftovers.RECORD), Outbox(api, os.uname().nodename, USERS_SECONDS)
     told = Told(record, outbox, slices.objects)
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
@@ -93,9 +100,11 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     told.refresh()
     encryption.follow(names.stage)
     keep_on("names", lambda _: _follow(names, told, encryption, changed), stop, changed.set)
-    pod_filter.start(settings, api, names.members, stop)
+    if NO_FILTER not in sys.argv:
+        pod_filter.start(settings, api, names.members, stop)
     log.info("holds the mounts of %s", settings)
     hold(holder, folder, stop)
+    leftovers.after_holder(folder)
 
 
 def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
@@ -107,19 +116,22 @@ def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
         holder.tend()
     holder.await_unpublished(LEAVE_SECONDS)
     server.shutdown()
+    server.server_close()
     holder.stop()
 
 
 def filter_only(settings: Settings, api: Api, stop: threading.Event) -> None:
-    """Filters the pods of a machine that does not mount the volume, until `stop` is set."""
+    """Filters the pods of this machine, until `stop` is set."""
     names, _ = _names(settings, api, threading.Event())
 
     def members() -> list[str]:
         names.refresh()
         return names.members()
 
-    pod_filter.start(settings, api, members, stop)
+    remove = pod_filter.start(settings, api, members, stop)
     stop.wait()
+    if pod_filter.is_dismissed(settings, api):
+        remove()
 
 
 def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Mirror]:

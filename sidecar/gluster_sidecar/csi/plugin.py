@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar.contract import (
+    KNOCK_AT,
     MACHINE_VARIABLE,
     PLUGIN_HEALTH_PORT,
     driver_folder,
@@ -22,16 +23,18 @@ from gluster_sidecar.contract import (
     registration_socket,
 )
 from gluster_sidecar.errors import SettingsError
+from gluster_sidecar.knocks import keep_knocking
 from gluster_sidecar.settings import Settings
 from gluster_sidecar.world.bounded_server import serve_text
+from gluster_sidecar.world.threads import keep_on
 
-from . import link, serve
+from . import leftovers, link, serve
 from .errors import Refusal
+from .leftovers import CSI_SOCKET
 from .node import Identity, Node
 
 log = logging.getLogger("gluster_sidecar.csi.plugin")
 
-CSI_SOCKET: Final = "csi.sock"
 STOP_SECONDS: Final = 5
 
 
@@ -51,6 +54,8 @@ def main() -> int:
         for problem in error.problems:
             print(f"csi plugin: {problem}", file=sys.stderr)
         return 2
+    for service in (word.removeprefix(KNOCK_AT) for word in sys.argv if word.startswith(KNOCK_AT)):
+        keep_on("knocks", partial(keep_knocking, service, machine), stop, lambda: None)
     return run(settings, machine, stop)
 
 
@@ -75,12 +80,14 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     servers = [serve.server(socket, serve.csi_services(identity, node))]
     health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
     registration = serve.registration_services(name, str(socket), heard)
-    servers.append(serve.server(Path(registration_socket(settings.namespace, kubelet)), registration))
+    announced = Path(registration_socket(settings.namespace, kubelet))
+    servers.append(serve.server(announced, registration))
     log.info("driver %s on %s", name, machine)
     stop.wait()
     for server in servers:
         server.stop(STOP_SECONDS).wait()
     health.shutdown()
+    leftovers.after_plugin(folder, announced)
     if refused:
         print(f"csi plugin: the kubelet refuses {name}: {refused[0]}", file=sys.stderr)
     return 1 if refused else 0

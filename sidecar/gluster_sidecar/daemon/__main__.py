@@ -24,6 +24,7 @@ from typing import Final
 from gluster_sidecar import access_rules
 from gluster_sidecar.codec import encode
 from gluster_sidecar.errors import SettingsError, SidecarError
+from gluster_sidecar.knocks import Door
 from gluster_sidecar.settings import MACHINES, Identity, Settings
 from gluster_sidecar.world import latency, logs
 from gluster_sidecar.world.packet_filter import PacketFilter, machines_rules
@@ -105,9 +106,11 @@ def main() -> int:
     table = access_rules.table_name(settings.namespace)
     networks = access_rules.parse(settings.client_networks)
     gate = PacketFilter(table, partial(machines_rules, table, networks))
+    door = Door(networks)
     if settings.access == MACHINES:
         gate.close(stop)
         keep_on("who may connect", gate.run, stop, gate.distrust)
+        keep_on("whether pods get through", door.run, stop, lambda: None)
     else:
         gate.open()
     closed = Closed(disk)
@@ -126,7 +129,7 @@ def main() -> int:
     watcher = service.Watcher(
         running.parts,
         probe,
-        exposed=lambda: gate.wrong,
+        exposed=lambda: gate.wrong or door.wrong(),
         stuck_healers=progress.see,
         brick_took=partial(latency.record, Path(BRICK_LATENCY_FILE)),
     )
@@ -154,6 +157,7 @@ def main() -> int:
         lambda: progress.stuck,
     )
     if end_bricks(service.parts()):
+        gate.open()  # nothing listens any more, and the pod may never return to this machine
         durable.end()
     return 0
 

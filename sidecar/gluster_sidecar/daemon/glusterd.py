@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, DATA_CONTAINER
+from gluster_sidecar.contract import BRICK_PORT_FIRST, DATA_CONTAINER, KNOCK_PORT
 
 from . import healers, service
 from .own_disk import STATE
@@ -50,7 +50,7 @@ def configuration() -> str:
         "    option ping-timeout 0\n"
         "    option event-threads 1\n"
         f"    option base-port {BRICK_PORT_FIRST}\n"
-        f"    option max-port {BRICK_PORT_LAST}\n"
+        f"    option max-port {KNOCK_PORT - 1}\n"
         "end-volume\n"
     )
 

@@ -11,10 +11,10 @@ from ipaddress import IPv6Address, ip_address
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT
+from gluster_sidecar.contract import BRICK_PORT_FIRST, GLUSTERD_PORT, KNOCK_PORT
 
 TABLES: Final = (Path("/proc/net/tcp"), Path("/proc/net/tcp6"))
-_BRICK_PORTS: Final = range(BRICK_PORT_FIRST, BRICK_PORT_LAST + 1)
+_BRICK_PORTS: Final = range(BRICK_PORT_FIRST, KNOCK_PORT)
 _ESTABLISHED: Final = "01"
 _LISTENING: Final = "0A"
 
@@ -48,6 +48,11 @@ def brick_clients() -> int | None:
     """Counts the connections to this node's brick; None if no brick listens."""
     found = _accepted(_BRICK_PORTS)
     return None if found is None else len(found)
+
+
+def is_serving() -> bool:
+    """Whether a glusterd or a brick listens on this machine."""
+    return _accepted({GLUSTERD_PORT, *_BRICK_PORTS}) is not None
 
 
 def _established() -> list[str]:

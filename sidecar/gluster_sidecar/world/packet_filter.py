@@ -6,7 +6,7 @@ import logging
 import threading
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
@@ -73,11 +73,13 @@ class PacketFilter:
     _listed: str = ""
     """The table as nft shows it, right after it was made."""
     _made_at: float = float("-inf")
+    _busy: threading.Lock = field(default_factory=threading.Lock)
 
     def open(self) -> None:
-        """Removes the table that an earlier start may have left."""
+        """Removes the table, after a turn that is under way. An earlier start may have left it."""
         try:
-            self._load(removal(self.table))
+            with self._busy:
+                self._load(removal(self.table))
         except (FilterError, OSError) as error:
             log.info("no table of ours is taken away: %s", error)
 
@@ -96,7 +98,8 @@ class PacketFilter:
         """Loads the table if it is missing, changed or due for renewal."""
         before = self.wrong
         try:
-            self._keep(self.wanted() or self._rules)
+            with self._busy:
+                self._keep(self.wanted() or self._rules)
             self.wrong = "" if self._rules else NO_MACHINES
         except (FilterError, OSError) as error:
             if self.clock() - self._made_at >= LEASE_SECONDS:

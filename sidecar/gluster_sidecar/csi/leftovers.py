@@ -1,0 +1,71 @@
+"""Removes the driver's files from the machine, when its last pod there ends with nothing mounted.
+
+A restart loses nothing by that: both pods create their sockets when they start, and a missing record is an
+empty one. So neither has to tell a restart from a destroy.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+import time
+from pathlib import Path
+from typing import Final
+
+from . import link
+from .record import Record
+
+RECORD: Final = "published.json"
+CSI_SOCKET: Final = "csi.sock"
+OTHER_POD_SECONDS: Final = 3.0
+"""How long a pod waits for the other. A destroy ends both at once."""
+LOOK_SECONDS: Final = 0.1
+
+
+def after_holder(folder: Path) -> None:
+    """Call it when the holder's socket is closed. Only the holder sees the folder's parent."""
+    if not _empty(folder, other=CSI_SOCKET):
+        return
+    # The kubelet creates these for each volume. It never removes them for a driver that does not stage.
+    staging = folder.parent / "kubernetes.io/csi" / folder.name
+    for empty in (*staging.glob("*/globalmount"), *staging.glob("*"), staging, folder):
+        with contextlib.suppress(OSError):
+            empty.rmdir()
+
+
+def after_plugin(folder: Path, registration: Path) -> None:
+    """Call it when the plugin's sockets are closed. A holder of an earlier release removes nothing itself."""
+    registration.unlink(missing_ok=True)
+    (folder / CSI_SOCKET).unlink(missing_ok=True)
+    _empty(folder, other=link.SOCKET)
+
+
+def _empty(folder: Path, other: str) -> bool:
+    """Deletes the files once the pod at the socket `other` has ended. Returns False if they are needed."""
+    end = time.monotonic() + OTHER_POD_SECONDS
+    while _is_unused(folder):
+        if not _answers(folder / other):
+            for name in (link.SOCKET, CSI_SOCKET, RECORD):
+                (folder / name).unlink(missing_ok=True)
+            return True
+        if time.monotonic() > end:
+            break
+        time.sleep(LOOK_SECONDS)
+    return False
+
+
+def _is_unused(folder: Path) -> bool:
+    record = Record(folder / RECORD)
+    return not record.all() and not record.aside()
+
+
+def _answers(path: Path) -> bool:
+    with socket.socket(socket.AF_UNIX) as line:
+        line.settimeout(LOOK_SECONDS)
+        try:
+            line.connect(str(path))
+        except (FileNotFoundError, ConnectionRefusedError):
+            return False
+        except OSError:  # busy
+            return True
+    return True
