@@ -10,13 +10,14 @@ from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.reasons import IPV4_ONLY
 
 _PORT_NAME = "glusterfs"
 
 
 def declare_client_entry(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
-) -> tuple[pulumi.Resource, ...]:
+) -> tuple[core.Service, discovery.EndpointSlice, core.Endpoints]:
     """The Service, its EndpointSlice, and the same addresses as Endpoints."""
     labels = layout.cluster_labels(args.cluster_name)
     service = core.Service(
@@ -64,3 +65,20 @@ def declare_client_entry(
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[service])),
     )
     return service, members, for_kube_dns
+
+
+def on_ipv4(service: core.Service, then: pulumi.Output[pulumi.Resource]) -> pulumi.Output[pulumi.Resource]:
+    """Returns the dependency `then`, which fails in a cluster that is IPv6-only or IPv6-first.
+
+    The API server gives a Service the cluster's first family as its own first.
+    """
+
+    def check(spec: core.outputs.ServiceSpec | None) -> pulumi.Output[pulumi.Resource]:
+        if spec and spec.ip_families and spec.ip_families[0] == "IPv6":
+            raise pulumi.RunError(
+                f"the first IP family of this Kubernetes cluster is IPv6, but {IPV4_ONLY}. No disk was"
+                " created: run `pulumi destroy`, and choose another cluster"
+            )
+        return then
+
+    return service.spec.apply(check)

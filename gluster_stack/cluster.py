@@ -13,7 +13,7 @@ from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterCluste
 from gluster_stack.cautions import cautions
 from gluster_stack.checks import Problem, problem, problems
 from gluster_stack.claim import GlusterClaim
-from gluster_stack.client import declare_client_entry
+from gluster_stack.client import declare_client_entry, on_ipv4
 from gluster_stack.config import camel_case
 from gluster_stack.driver import declare_driver
 from gluster_stack.encryption import declare_keys
@@ -82,6 +82,7 @@ class GlusterCluster(pulumi.ComponentResource):
         provider = self.get_provider("kubernetes:core/v1:Pod") or kubernetes_provider(
             f"{name}-kubernetes", opts=pulumi.ResourceOptions(parent=self)
         )
+        self.kubernetes = provider
         root = pulumi.ResourceOptions(parent=self, provider=provider)
         within = pulumi.ResourceOptions(depends_on=[*declare_namespace(name, args, root)])
         foundation = declare_foundation(name, args, title, say, pulumi.ResourceOptions.merge(root, within))
@@ -96,12 +97,12 @@ class GlusterCluster(pulumi.ComponentResource):
         )
         guard = declare_guard(name, args, child)
         clients = declare_client_entry(name, args, child)
-        storage = disks.way(args).declare_disks(name, args, foundation, child)
+        storage = disks.way(args).declare_disks(name, args, usable := on_ipv4(clients[0], foundation), child)
         mark = mark_of(args)
         # Nodes are components, so they take `providers`. Their children inherit the protection.
         whole = pulumi.ResourceOptions(parent=self, providers=[provider], protect=args.protect_disks)
         common = Common(
-            *(name, args, mark, foundation, storage, guard, shared),
+            *(name, args, mark, usable, storage, guard, shared),
             never_smaller=refuse_smaller(name, say),
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())
@@ -133,14 +134,13 @@ class GlusterCluster(pulumi.ComponentResource):
         declare_protection(name, args, [*last, *storage.shared, *shared], child)
         for caution in cautions(args):
             pulumi.warn(caution, self)
-        server = f"{args.cluster_name}.{args.namespace}.svc.{args.cluster_domain}"
         known = pulumi.Output.from_input
         self.volume_name = known(args.volume_name)
         self.cluster_service = known(args.cluster_name)
         self.node_names = known([node.controller for node in args.nodes()])
         self.disk_names = pulumi.Output.all(*(node.disk.name for node in self.nodes))
         self.claim_name = known(args.cluster_name)
-        self.mount_command = known(f"mount -t glusterfs {server}:/{args.volume_name} {MOUNT_POINT}")
+        self.mount_command = known(f"mount -t glusterfs {args.server()}:/{args.volume_name} {MOUNT_POINT}")
         self.status_command = known(f"kubectl gluster status --namespace {args.namespace}")
         self.abandon_command = known(abandon_command(args))
         self.register_outputs(self.outputs())

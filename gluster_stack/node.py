@@ -67,7 +67,7 @@ class GlusterNode(pulumi.ComponentResource):
             *self.disk.during,
         ]
         self.member = declare_member(common.name, common.args, node, before, child)
-        self.register_outputs({"host": self._args.settings().host(node.number), "disk": self.disk.name})
+        self.register_outputs({"host": node.host, "disk": self.disk.name})
 
     def _metadata(self, *, annotations: dict[str, pulumi.Input[str]] | None = None) -> meta.ObjectMetaArgs:
         return meta.ObjectMetaArgs(

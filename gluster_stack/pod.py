@@ -130,6 +130,12 @@ def unprivileged() -> core.SecurityContextArgs:
     )
 
 
+def unconfined() -> core.SELinuxOptionsArgs:
+    """Returns the SELinux type of a container that connects to the socket of a privileged one. The policy
+    denies that to the ordinary type. Machines without SELinux ignore it."""
+    return core.SELinuxOptionsArgs(type="spc_t")
+
+
 def _toleration(item: Mapping[str, Any]) -> core.TolerationArgs:
     return core.TolerationArgs(
         key=item.get("key"),
@@ -243,6 +249,7 @@ def _sidecar(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
             # Runs as root, which owns glusterd's socket and the hosts file, but with almost no capabilities.
             allow_privilege_escalation=False,
             read_only_root_filesystem=True,
+            se_linux_options=unconfined(),
             seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
             capabilities=core.CapabilitiesArgs(
                 drop=["ALL"],

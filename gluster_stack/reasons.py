@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Any, Final
 
-from gluster_sidecar.contract import TEMPLATE_ANNOTATION
+from gluster_sidecar.contract import PLAN_NAME, TEMPLATE_ANNOTATION, MemberKey, PlanKey, controller_name
 
 Object = Mapping[str, Any]
 
@@ -17,6 +18,7 @@ class Cause(StrEnum):
     CRASH = "crash"
     IMAGE = "image"
     MACHINE = "machine"
+    NETWORK = "network"
     OUTDATED = "outdated"
     """The pod has older settings, and the sidecars will replace it."""
     POLICY = "policy"
@@ -52,6 +54,7 @@ _START: Final = frozenset({"CreateContainerConfigError", "CreateContainerError",
 _VOLUME: Final = ("FailedAttachVolume", "FailedMapVolume", "FailedMount", "FailedCreatePodSandBox")
 """Event reasons, the most informative first."""
 _CLAIM: Final = ("ProvisioningFailed", "VolumeMismatch")
+IPV4_ONLY: Final = "GlusterFS nodes need IPv4, or dual stack with IPv4 first"
 PRIVILEGED: Final = "pod-security.kubernetes.io/enforce=privileged"
 """Label of a namespace that may have pods on the machines' network."""
 
@@ -83,18 +86,40 @@ def ready_owners(pods: Sequence[Object]) -> set[str]:
     return {owner_of(pod)["name"] for pod in pods if _is_ready(pod)}
 
 
-def with_way_out(trouble: Trouble, pods: Sequence[Object], controllers: Sequence[Object]) -> Trouble:
+def with_way_out(
+    trouble: Trouble, pods: Sequence[Object], controllers: Sequence[Object], *, old_leader: bool = False
+) -> Trouble:
     """Says what replaces the pod if its settings have been changed since. `controllers` are the nodes'. They
-    keep their pods, so it takes a sidecar or a person."""
+    keep their pods, so it takes a sidecar or a person.
+
+    `old_leader`: one of the first release leads. It compares pods with the plan, which `up` writes only once
+    every node has a ready pod.
+    """
     marks = {one["metadata"]["name"]: _mark(one["spec"]["template"]) for one in controllers}
     for pod in pods:
         if owner_of(pod)["name"] != trouble.subject or marks.get(trouble.subject, _mark(pod)) == _mark(pod):
             continue
         why = f"{trouble.why}; the pod has older settings"
+        namespace = pod["metadata"]["namespace"]
+        if old_leader:
+            patch = json.dumps({"data": {PlanKey.TEMPLATE: marks[trouble.subject]}})
+            command = f"kubectl patch configmap -n {namespace} {PLAN_NAME} -p '{patch}'"
+            why += f", and the leader, of the first release, replaces it only after `{command}`"
+            return replace(trouble, cause=Cause.OUTDATED, why=why)
         if ready_owners(pods) & marks.keys():
             return replace(trouble, cause=Cause.OUTDATED, why=f"{why}, and the sidecars will replace it")
-        command = f"kubectl delete pod -n {pod['metadata']['namespace']} {pod['metadata']['name']}"
+        command = f"kubectl delete pod -n {namespace} {pod['metadata']['name']}"
         return replace(trouble, why=f"{why}, `{command}` replaces it")
+    return trouble
+
+
+def with_report(trouble: Trouble, maps: Sequence[Object]) -> Trouble:
+    """Replaces the status code of a failed readiness probe with the reason that the node reports."""
+    for item in maps if trouble.cause is Cause.PROBE else ():
+        data = item.get("data") or {}
+        node, why = data.get(MemberKey.NODE, ""), _line(data.get(MemberKey.WHY))
+        if why and node.isdecimal() and controller_name(int(node)) == trouble.subject:
+            return replace(trouble, why=f"its pod runs and is not ready: {why}")
     return trouble
 
 
@@ -176,6 +201,8 @@ def _causes(pod: Object, status: Object, said: _Events) -> Iterator[tuple[Cause,
     containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
     if scheduled.get("status") == "False":
         yield Cause.SCHEDULING, f"no machine takes its pod: {_line(scheduled.get('message'))}"
+    if pod["spec"].get("hostNetwork") and ":" in status.get("hostIP", ""):
+        yield Cause.NETWORK, f"the first address of {_machine(pod)} is IPv6, but {IPV4_ONLY}"
     for container in containers:
         yield from _of_container(pod, container, said)
     if not any("running" in (container.get("state") or {}) for container in containers):

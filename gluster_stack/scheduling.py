@@ -1,4 +1,4 @@
-"""Where pods may run, and the disruption budget and priority that protect the nodes' pods."""
+"""Where pods may run, and the disruption budget, priority and policy that protect the nodes' pods."""
 
 from __future__ import annotations
 
@@ -6,12 +6,15 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 import pulumi
+from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.policy import v1 as policy
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.late import when_known
+from gluster_stack.policy import declare_policy, only_in, rule
 
 BUDGET_NAME: Final = "gluster"
 QUOTA_NAME: Final = "gluster-critical-pods"
@@ -21,10 +24,15 @@ The other way to that score is a memory limit, which would kill a busy brick or 
 MOST_CRITICAL_PODS: Final = "100k"
 """More than any cluster needs: the quota must exist, but shall not limit."""
 
-KEEPS_MACHINE: Final = {"cluster-autoscaler.kubernetes.io/safe-to-evict": "false"}
-"""A node requests little CPU, so the autoscaler would remove its machine as idle and take a copy offline."""
+KEEPS_MACHINE: Final = {
+    "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+    "karpenter.sh/do-not-disrupt": "true",
+}
+"""A node requests little CPU, so an autoscaler would remove its machine as idle and take a copy offline."""
 STAYS_TO_THE_END: Final = {"cluster-autoscaler.kubernetes.io/enable-ds-eviction": "false"}
 """The autoscaler would evict the driver together with the pods that still write through it."""
+
+NOT_PREEMPTED: Final = "a node's pod is not preempted while the sidecars roll out another priority class"
 
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
 OS_KEY: Final = "kubernetes.io/os"
@@ -49,19 +57,9 @@ def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs |
 
 def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
     """Selects the machines that can mount the volume. Meant for pods that tolerate all taints."""
-    return _only(_real_machines(args))
-
-
-def without_clients(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
-    """Selects the machines of `mounting` that lack any label of `client_node_selector`."""
-    lacking = _expressions("NotIn", {key: [value] for key, value in args.client_node_selector.items()})
-    return _only(*([*_real_machines(args), one] for one in lacking))
-
-
-def _real_machines(args: GlusterClusterArgs) -> list[core.NodeSelectorRequirementArgs]:
     wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}
     unwanted = {key: [value] for key, value in NO_MACHINES.items()}
-    return [*_expressions("In", wanted), *_expressions("NotIn", unwanted)]
+    return _only([*_expressions("In", wanted), *_expressions("NotIn", unwanted)])
 
 
 def _expressions(
@@ -74,10 +72,10 @@ def _expressions(
     ]
 
 
-def _only(*alternatives: list[core.NodeSelectorRequirementArgs]) -> core.NodeAffinityArgs | None:
-    terms = [core.NodeSelectorTermArgs(match_expressions=one) for one in alternatives if one]
-    if not terms:
+def _only(wanted: list[core.NodeSelectorRequirementArgs]) -> core.NodeAffinityArgs | None:
+    if not wanted:
         return None
+    terms = [core.NodeSelectorTermArgs(match_expressions=wanted)]
     return core.NodeAffinityArgs(
         required_during_scheduling_ignored_during_execution=core.NodeSelectorArgs(node_selector_terms=terms)
     )
@@ -86,7 +84,7 @@ def _only(*alternatives: list[core.NodeSelectorRequirementArgs]) -> core.NodeAff
 def declare_scheduling(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Declares the budget and the quota, which must exist before a node's pod is created."""
+    """Declares the budget, the policy and the quota, which must exist before a node's pod is created."""
     labels = layout.cluster_labels(args.cluster_name)
     budget = policy.PodDisruptionBudget(
         f"{name}-budget",
@@ -99,8 +97,10 @@ def declare_scheduling(
         ),
         opts=opts,
     )
+    preemption = layout.preemption_policy(args.namespace)
+    guards = (budget, *declare_policy(f"{name}-preemption", preemption, labels, _no_preemption(args), opts))
     if args.priority_class:
-        return (budget,)
+        return guards
     # GKE admits critical pods outside of kube-system only if a quota covers them (facts/google.md, 6).
     critical = core.ScopedResourceSelectorRequirementArgs(
         scope_name="PriorityClass", operator="In", values=[CRITICAL]
@@ -114,4 +114,36 @@ def declare_scheduling(
         ),
         opts=opts,
     )
-    return budget, quota
+    return *guards, quota
+
+
+def _no_preemption(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    """Keeps a node's new pod from preempting the other nodes while a roll raises their priority.
+
+    A controller creates the new pod while the old one still has the machine. If no other machine is free, the
+    scheduler takes that of a node with the lower priority, even against the budget. It marks its victim
+    before it deletes it, and gives up if that is refused. Its user's name differs among clusters.
+    """
+    marked = (
+        "object.status.?conditions.orValue([]).exists(one, one.type == 'DisruptionTarget'"
+        " && one.?reason.orValue('') == 'PreemptionByScheduler')"
+    )
+    outdated = when_known("object.spec.?priorityClassName.orValue('') != '{}'".format, priority_class(args))
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[rule(["pods/status"], ["UPDATE"])],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+            object_selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
+        ),
+        match_conditions=[admission.MatchConditionArgs(name="of-another-class", expression=outdated)],
+        validations=[
+            admission.ValidationArgs(
+                # The kubelet still reports on a pod that was preempted before this policy existed.
+                expression=f"!{marked} || {marked.replace('object', 'oldObject')}",
+                message=NOT_PREEMPTED,
+                reason="Forbidden",
+            )
+        ],
+    )

@@ -20,7 +20,15 @@ from dataclasses import dataclass, field
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL, PLAN_NAME, SETTLED_NAME, Kind, SettledKey
+from gluster_sidecar.contract import (
+    CLUSTER_LABEL,
+    KIND_LABEL,
+    PLAN_NAME,
+    SETTLED_NAME,
+    Kind,
+    SettledKey,
+    first_release,
+)
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
@@ -40,6 +48,7 @@ from gluster_stack.reasons import (
     owner_of,
     ready_owners,
     troubles,
+    with_report,
     with_way_out,
 )
 
@@ -48,7 +57,7 @@ LOOKS: Final = 3
 """A trouble is reported after this many observations, because many are transient while a pod starts."""
 LAST_SECONDS: Final = 60 * POD_MINUTES - 30.0
 """After this time Pulumi's wait for a node is about to time out, so `up` ends with the reason."""
-PATIENCE_MINUTES: Final = {Cause.POLICY: 2, Cause.IMAGE: 5, Cause.START: 5, Cause.CRASH: 5}
+PATIENCE_MINUTES: Final = {Cause.NETWORK: 1, Cause.POLICY: 2, Cause.IMAGE: 5, Cause.START: 5, Cause.CRASH: 5}
 """`up` ends when a node has had one of these troubles for so long, because they need a person. The others may
 pass: an autoscaler adds a machine, a disk is detached from a dead one, a brick heals."""
 REPEAT_SECONDS: Final = 60.0
@@ -58,6 +67,8 @@ NO_SIDECAR: Final = (
     "no sidecar has reported on this plan. If none can run, `pulumi destroy` waits, too, until you abandon"
     " the data with: "
 )
+
+INTERRUPTS: Final = "`up` interrupts itself and undoes nothing: fix that, and run it again"
 
 THREAD: Final = "why `up` waits"
 
@@ -96,12 +107,14 @@ class Waiting:
     _repeated: set[int] = field(default_factory=set)
     """The timeouts, in minutes, before which the reason was repeated."""
     _unreadable: int = 0
+    _old_answer: str = ""
     _moving: Moving = field(default_factory=Moving)
 
     def look(self, now: float) -> Iterator[Message]:
         """Observes the cluster and yields messages, each reason once. `now`: monotonic seconds."""
         try:
             yield from self._unsettled(now)
+            yield from self._of_an_old_leader()
             pods = self._read("pods")
             found = self._troubles(pods, now)
             progress = self._progress(pods)
@@ -124,8 +137,7 @@ class Waiting:
                 yield Message(log, str(trouble), name)
             if name in nodes and not self.given_up and (minutes := self._waited_out(trouble, now)):
                 self.given_up = True
-                way_out = "`up` interrupts itself and undoes nothing: fix that, and run it again"
-                text = f"not ready after {minutes} minutes: {trouble}. {way_out}"
+                text = f"not ready after {minutes} minutes: {trouble}. {INTERRUPTS}"
                 yield Message(pulumi.log.error, text, name)
 
     def _waited_out(self, trouble: Trouble, now: float) -> int:
@@ -161,7 +173,10 @@ class Waiting:
         events = self.read(where, {"fieldSelector": "type=Warning"})
         found = troubles(pods, self._read("persistentvolumeclaims"), events, self._controllers)
         controllers = self._read("replicationcontrollers") if found else ()
-        return [with_way_out(trouble, pods, controllers) for trouble in found]
+        probed = any(trouble.cause is Cause.PROBE for trouble in found)
+        members = self._read("configmaps", f"{KIND_LABEL}={Kind.MEMBER}") if probed else ()
+        old = bool(found and self._old_leaders_answer())
+        return [with_way_out(with_report(one, members), pods, controllers, old_leader=old) for one in found]
 
     def _progress(self, pods: Sequence[Object]) -> str:
         owners = [owner_of(pod) for pod in pods]
@@ -192,6 +207,23 @@ class Waiting:
                 text = f"not settled after {waited // 60:.0f} minutes: {why}"
                 yield Message(pulumi.log.warn, text, SETTLED_NAME)
 
+    def _of_an_old_leader(self) -> Iterator[Message]:
+        """Shows the reports of a leader of the first release, which Pulumi's own wait does not read."""
+        if not self._has_passed(PLAN_NAME) or self._has_passed(SETTLED_NAME) or self.given_up:
+            return
+        said = self._old_leaders_answer()
+        if said == first_release.OLD_IMAGE:
+            self.given_up = True
+            yield Message(pulumi.log.error, f"{said}. {INTERRUPTS}", SETTLED_NAME)
+        elif said and said != self._old_answer:
+            yield Message(show, said, SETTLED_NAME)
+        self._old_answer = said
+
+    def _old_leaders_answer(self) -> str:
+        maps = self._read("configmaps", f"{KIND_LABEL} in ({Kind.PLAN},{Kind.SETTLED})")
+        data = {item["metadata"]["labels"][KIND_LABEL]: item.get("data") or {} for item in maps}
+        return first_release.answer(data.get(Kind.PLAN, {}), data.get(Kind.SETTLED, {}))
+
     @property
     def _controllers(self) -> Sequence[str]:
         return [*(node.controller for node in self.args.nodes()), PLUGIN, HOLDER]
@@ -215,7 +247,8 @@ def say_why(
     except Unreadable:
         return
     passed: set[str] = set()
-    places: dict[str, pulumi.Resource] = {SETTLED_NAME: cluster.settled}
+    # Only components: Pulumi holds a message about another resource back until the wait for it is over.
+    places: dict[str, pulumi.Resource] = {}
     for awaited in (cluster.plan, cluster.settled):
         awaited.id.apply(passed.add)
     for node, component in zip(args.nodes(), cluster.nodes, strict=True):

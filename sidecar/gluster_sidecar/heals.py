@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import logging
 import threading
+import xml.etree.ElementTree as ET
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -98,7 +99,7 @@ class Heals:
     def _ask(self, volume: str, seconds: int) -> None:
         began = self.clock()
         try:
-            answer = self.gluster.ask("volume", "heal", volume, "info", "summary", seconds=seconds)
+            answer = summary(self.gluster, volume, seconds)
             self._split_brain = parse.split_brain(answer)
             self._answer = self.clock(), parse.heals(answer)
         except (ActionError, ObservationError) as error:
@@ -107,6 +108,11 @@ class Heals:
         finally:
             self._ended = self.clock()
             self._rest = min(max(LEAST_REST, REST * (self._ended - began)), LONGEST_SECONDS)
+
+
+def summary(gluster: Gluster, volume: str, seconds: int = LEAST_SECONDS) -> ET.Element:
+    """Runs `heal info`. Raises ActionError."""
+    return gluster.ask("volume", "heal", volume, "info", "summary", seconds=seconds)
 
 
 def _is_awaited(cluster: Cluster, sets: Iterable[tuple[Brick, ...]]) -> bool:

@@ -24,6 +24,7 @@ from .metrics import Samples
 from .model import Cluster
 from .observe import Observer, Seen
 from .own_node import OwnNode
+from .partners import OlderPartners
 from .planner.encryption import own_stage
 from .planner.replaced import fenced, own_replaced
 from .planner.unclean import may_start, to_mark
@@ -76,7 +77,7 @@ class Loop:
     """The error of the last cluster step. It is reported, but no decision depends on it."""
 
     def __post_init__(self) -> None:
-        self._node = OwnNode(self.settings.disk)
+        self._node = OwnNode(self.settings.disk, partners=OlderPartners(self.executor.gluster))
 
     def run(self) -> None:
         """Runs until `stop` is set. An external error ends a cycle; a bug ends the process."""
@@ -117,6 +118,7 @@ class Loop:
         except SidecarError as error:
             log.warning("cycle failed: %s", error)
             self.health.tally["gluster_sidecar_cycles_total", "failed"] += 1
+            self.health.tally["gluster_sidecar_cycles_failed_total",] += 1
             self._observes = isinstance(error, ActionError)
             if isinstance(error, ObservationError):
                 self.health.readiness = report.Readiness(False, str(error))

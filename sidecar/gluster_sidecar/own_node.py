@@ -10,6 +10,7 @@ from typing import Final
 from . import parse, report
 from .errors import ActionError, ObservationError
 from .model import Cluster
+from .partners import OlderPartners
 from .planner import is_leader
 from .planner.gates import entries_missing
 from .planner.removal import to_search
@@ -28,6 +29,8 @@ class OwnNode:
     """The mount point of the node's disk."""
     caught_up: str = ""
     """The process of this node's brick if it is in sync (`Own.processes`), else empty."""
+    partners: OlderPartners | None = None
+    """Answers for the copies that do not report on this node's brick."""
     _versioned: tuple[disk.FileMark | None, str] = None, ""
     """The fingerprint of glusterd.info, and glusterd's operating version at that time."""
     _max_op_version: str | None = None
@@ -52,6 +55,10 @@ class OwnNode:
             self.caught_up = ""
             return None
         behind = entries_missing(cluster, brick)
+        if self.partners and behind is not None:
+            self.partners.forget()
+        elif self.partners and pool.volume and not self.caught_up:
+            behind = self.partners.behind(cluster, pool.volume, brick)
         if behind is None:
             return 0 if self.caught_up else None
         self.caught_up = "" if behind else processes.get(brick.path, "")

@@ -1,14 +1,20 @@
-"""What our own pods may do, and the filter on machines that do not mount the volume."""
+"""What our own pods may do, and the filter of other pods."""
 
 from __future__ import annotations
 
 import json
+import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
 
 import pytest
 from gluster_sidecar.access_rules import pods_table_name, removal
 from gluster_sidecar.contract import (
     CLUSTER_LABEL,
+    FILTER_ONLY,
     GLUSTERD_PORT,
+    HEALTH_PORT,
     LEASE_NAME,
     PLAN_NAME,
     SPARE_ANNOTATION,
@@ -16,17 +22,21 @@ from gluster_sidecar.contract import (
 )
 
 from gluster_stack import reach
-from gluster_stack.driver import FILTER, HOLDER
+from gluster_stack.driver import HOLDER
 from lab.addresses import node_address, node_name, pod_range
 from lab.errors import LabError
 from lab.run import run
 from lab.settings import NAMESPACE
 from tests.e2e.bench import Stack, wait_for
+from tests.e2e.clients import on_machine
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 MAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
 LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases"
+METRICS = (
+    f"import urllib.request as r; print(r.urlopen('http://localhost:{HEALTH_PORT}/metrics').read().decode())"
+)
 ALLOWED = "allowed"
 ATTEMPTS = f"""
 import json, os, sys
@@ -118,9 +128,11 @@ def test_capabilities_give_neither_fuse_nor_shared_mounts(cluster: Stack) -> Non
         cluster.kubectl("delete", "pod", "capable")
 
 
-def test_a_machine_without_a_holder_filters_its_masqueraded_pods(cluster: Stack, machine: int) -> None:
+def test_a_masqueraded_pod_is_stopped_or_reported(cluster: Stack, machine: int) -> None:
+    """A machine without the second table is like one with a pod network that bypasses netfilter."""
+
     def nft(command: str) -> str:
-        return cluster.kubectl("exec", f"daemonset/{FILTER}", "--", "nft", command)
+        return cluster.lab.node_exec(machine, ["nft", command])
 
     target = node_address(cluster.machine(cluster.pod(1))), GLUSTERD_PORT
     connect = f"import socket; s = socket.socket(); s.settimeout(2); print(s.connect_ex({target}) == 0)"
@@ -131,25 +143,36 @@ def test_a_machine_without_a_holder_filters_its_masqueraded_pods(cluster: Stack,
     iptables = (*cluster.lab.node(machine).entry(), "iptables")
     run([*iptables, "-I", *hide])
     cluster.kubectl("run", "stranger", "--image=gluster-stack:dev", f"--overrides={here}", "--", *insist)
-    cluster.kubectl("label", "nodes", "-l", f"kubernetes.io/hostname!={name}", "mounts=yes")
-    cluster.pulumi("config", "set", "--path", "clientNodeSelector.mounts", "yes")
     try:
-        cluster.up()
-        holders = ("get", "pods", "-l", f"name={HOLDER}", f"--field-selector=spec.nodeName={name}", "-oname")
-        wait_for("the holder has left", lambda: not cluster.kubectl(*holders) and cluster.ready("stranger"))
-        assert [cluster.machine(pod) for pod in cluster.pods(f"name={FILTER}")] == [machine]
-        wait_for("the filter runs", lambda: all(map(cluster.ready, cluster.pods(f"name={FILTER}"))))
+        wait_for("the pod runs", lambda: cluster.ready("stranger"))
 
-        def connects_without_the_table() -> bool:
+        def without_the_table(condition: Callable[[], bool]) -> bool:
             nft(removal(table))
-            return "True" in cluster.kubectl("logs", "stranger")
+            return condition()
 
-        wait_for("the pod passes for its machine", connects_without_the_table)
+        connects = partial(without_the_table, lambda: "True" in cluster.kubectl("logs", "stranger"))
+        wait_for("the pod passes for its machine", connects)
         wait_for("the filter has restored the table", lambda: table in nft("list tables"))
         assert cluster.kubectl("exec", "stranger", "--", "python3", "-c", connect) == "False\n"
+        assert cluster.status()["exitCode"] == 0
+        said = f"pods on machine {name} get past the firewall"
+        with _bypassed(cluster, machine, table):
+            wait_for("status says so", lambda: said in " ".join(cluster.status()["advice"]), 300)
+            leader = cluster.pod(int(cluster.data("gluster-status", "actor")))
+            metrics = cluster.kubectl("exec", leader, "-c", "sidecar", "--", "python3", "-c", METRICS)
+            assert re.search(r'^gluster_troubles{kind="exposed"} [1-9]', metrics, re.MULTILINE)
+        wait_for("status is healthy again", lambda: cluster.status()["exitCode"] == 0, 300)
     finally:
         run([*iptables, "-D", *hide])
-        cluster.kubectl("delete", "pod", "stranger")
-        cluster.pulumi("config", "rm", "clientNodeSelector")
-        cluster.up()
-        cluster.kubectl("label", "nodes", "--all", "mounts-")
+        cluster.kubectl("delete", "pod", "stranger", "--grace-period=1")
+
+
+@contextmanager
+def _bypassed(stack: Stack, machine: int, table: str) -> Iterator[None]:
+    """Stops the machine's filter, so that it neither restores the table nor reports that it is missing."""
+    process = on_machine(stack, machine, f"pgrep -f '^python3 .* {FILTER_ONLY}'").strip()
+    on_machine(stack, machine, f"kill -STOP {process}; nft delete table inet {table}")
+    try:
+        yield
+    finally:
+        on_machine(stack, machine, f"kill -CONT {process}")

@@ -23,9 +23,8 @@ def equip(project: Project, every: float) -> None:
     """Gives the project a `kubectl` and a shorter polling interval."""
     project.add_kubectl()
     main = project.folder / "__main__.py"
-    patient, impatient = "config.kube_context)\nfor ", f"config.kube_context, every={every})\nfor "
-    assert patient in main.read_text()
-    main.write_text(main.read_text().replace(patient, impatient))
+    impatient = f"program.say_why = functools.partial(program.say_why, every={every})"
+    main.write_text(f"import functools\nfrom gluster_stack import program\n{impatient}\nprogram.deploy()\n")
 
 
 def pods(project: Project) -> list[str]:

@@ -12,6 +12,7 @@ def test_nodes_and_driver_have_priority_and_the_autoscaler_does_not_evict_them()
     recording = record()
     node = template(recording, 1)
     assert node["metadata"]["annotations"][f"{AUTOSCALER}/safe-to-evict"] == "false"
+    assert node["metadata"]["annotations"]["karpenter.sh/do-not-disrupt"] == "true"
     for name in ("gluster-client", "gluster-csi"):
         pod = recording.manifest(DAEMON_SET, name)["spec"]["template"]
         assert pod["metadata"]["annotations"][f"{AUTOSCALER}/enable-ds-eviction"] == "false"

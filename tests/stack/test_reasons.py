@@ -40,6 +40,13 @@ def test_a_wrong_image(state: Object) -> None:
     assert str(trouble) == f"gluster-1: the image {IMAGE} cannot be pulled: {PULL}"
 
 
+@pytest.mark.parametrize(("address", "causes"), [("fd00::5", [Cause.NETWORK]), ("10.0.0.5", [])])
+def test_a_machine_whose_first_address_is_ipv6(address: str, causes: list[Cause]) -> None:
+    one = pod("gluster-1", container(RUNS))
+    one["spec"]["hostNetwork"], one["status"]["hostIP"] = True, address
+    assert [trouble.cause for trouble in found(one) if "IPv4 first" in trouble.why] == causes
+
+
 def test_an_unschedulable_pod() -> None:
     why = "0/3 nodes are available: 3 node(s) didn't have free ports for the requested pod ports."
     assert only(pod("gluster-1", unscheduled=why)) == Trouble(

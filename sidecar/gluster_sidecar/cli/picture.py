@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any, Final, TypeVar
 
 from gluster_sidecar import documents
-from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, parse_brick
+from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, first_release, parse_brick
 from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.model import Brick, Cluster, Member, Plan, Pool, Task, TaskState, Volume
@@ -21,6 +21,10 @@ from .objects import Object, Objects
 from .words import duration, parse_time
 
 ZONE_LABEL: Final = "topology.kubernetes.io/zone"
+FAILED_STARTS: Final = frozenset(
+    {"ErrImagePull", "ErrImageNeverPull", "ImagePullBackOff", "InvalidImageName", "CrashLoopBackOff"}
+)
+"""Reasons for which a container waits."""
 
 T = TypeVar("T")
 
@@ -36,6 +40,10 @@ class Host:
     answers: bool = True
     """False if Kubernetes reports that the machine is not Ready."""
     pod: str = ""
+    unready_since: datetime | None = None
+    """Since when its pod has not been Ready; None if it is, or if that is not known."""
+    cannot_start: bool = False
+    """Whether the kubelet has failed to pull the image or to keep a container running."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,10 +78,11 @@ def picture(objects: Objects) -> Picture:
     notes, unreadable = documents.notes(status)
     wrong += unreadable
     data = {name: item.get("data") or {} for name, item in maps.items()}
-    volume = _read(lambda said: _volume(said, plan, wrong), data.get(STATUS_NAME, {}), STATUS_NAME, wrong)
     pods = _by_name(objects.pods, "Pod", wrong)
+    said = data.get(STATUS_NAME, {})
+    volume = _read(lambda it: _volume(_with_shape(it, pods), plan, wrong), said, STATUS_NAME, wrong)
     known = {name: _read(documents.pod, item, f"Pod {name}", wrong) for name, item in pods.items()}
-    leader = data.get(STATUS_NAME, {}).get(StatusKey.LEADER, "")
+    leader = said.get(StatusKey.LEADER, "")
     cluster = Cluster(
         at=objects.at,
         me=int(leader) if leader.isdecimal() and len(leader) < 9 else 0,
@@ -133,6 +142,15 @@ def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wr
     return None
 
 
+def _with_shape(said: Mapping[str, str], pods: Mapping[str, Object]) -> Mapping[str, str]:
+    """Completes the status of a leader of the first release. Raises one of `NONSENSE`."""
+    if StatusKey.SHAPE in said or not said.get(StatusKey.BRICKS):
+        return said
+    variables = [one for pod in pods.values() for one in pod["spec"]["containers"][0]["env"]]
+    arbiter = {"name": first_release.ARBITER, "value": "true"} in variables
+    return {**said, StatusKey.SHAPE: first_release.shape(said.get(StatusKey.VOLUME, ""), arbiter=arbiter)}
+
+
 def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Volume | None:
     """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of `NONSENSE`."""
     if not (text := said.get(StatusKey.SHAPE)):
@@ -177,11 +195,22 @@ def _host(pod: Object, machines: Mapping[str, Object], at: datetime) -> Host:
     zone = str(((item.get("metadata") or {}).get("labels") or {}).get(ZONE_LABEL, ""))
     conditions = {c["type"]: c for c in (item.get("status") or {}).get("conditions") or ()}
     ready = conditions.get("Ready", {"status": "True"})
+    host = Host(machine, zone, unready_since=_unready_since(pod))
     if ready["status"] != "True":
         since = parse_time(ready.get("lastTransitionTime"))
         lasts = f" for {duration((at - since).total_seconds())}" if since else ""
-        return Host(machine, zone, f"its machine has not answered Kubernetes{lasts}", answers=False)
-    return Host(machine, zone, _silence(pod, machine))
+        return replace(host, silent=f"its machine has not answered Kubernetes{lasts}", answers=False)
+    containers = pod.get("status", {}).get("containerStatuses") or ()
+    waiting = {container["state"].get("waiting", {}).get("reason") for container in containers}
+    return replace(host, silent=_silence(pod, machine), cannot_start=bool(waiting & FAILED_STARTS))
+
+
+def _unready_since(pod: Object) -> datetime | None:
+    """A pod that has no machine yet has no such condition either."""
+    for condition in pod.get("status", {}).get("conditions") or ():
+        if condition["type"] == "Ready":
+            return None if condition["status"] == "True" else parse_time(condition.get("lastTransitionTime"))
+    return parse_time(pod["metadata"].get("creationTimestamp"))
 
 
 def _silence(pod: Object, machine: str) -> str:

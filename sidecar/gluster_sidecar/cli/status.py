@@ -7,13 +7,21 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.access_rules import UNFILTERED, UNFILTERED_SECONDS
-from gluster_sidecar.contract import PLAN_NAME, SETTLED_NAME, STATUS_NAME, SettledKey, StatusKey, settled_mark
+from gluster_sidecar.access_rules import UNFILTERED, UNFILTERED_SECONDS, is_kept_out
+from gluster_sidecar.contract import (
+    PLAN_NAME,
+    SETTLED_NAME,
+    STATUS_NAME,
+    SettledKey,
+    StatusKey,
+    first_release,
+    settled_mark,
+)
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.model import TaskState
 from gluster_sidecar.report.data import full_sets
 
-from . import copies
+from . import copies, rollout
 from .objects import Objects
 from .picture import Picture, picture
 from .verdict import Facts, judge
@@ -53,7 +61,11 @@ def status(objects: Objects) -> View:
         volume=described,
         sets=shown,
         leader=(leader := _leader(objects, seen)),
-        troubles=(*seen.said(STATUS_NAME, StatusKey.TROUBLE).splitlines(), *_unfiltered(objects)),
+        troubles=(
+            *seen.said(STATUS_NAME, StatusKey.TROUBLE).splitlines(),
+            *_unfiltered(objects),
+            *rollout.obstacles(seen, shown),
+        ),
         waits=(waits := _waits(seen)),
         split_brain=int(split_brain) if split_brain.isdecimal() and len(split_brain) < 19 else None,
         full=full_sets(seen.cluster, volume) if volume else (),
@@ -79,6 +91,7 @@ def _unfiltered(objects: Objects) -> Iterator[str]:
     events = tuple(one for one in objects.events if isinstance(one, dict) and one.get("reason") == UNFILTERED)
     since = objects.at - timedelta(seconds=2 * UNFILTERED_SECONDS)
     recent = {one.message for one in happened(replace(objects, events=events)) if one.at and one.at > since}
+    recent = {message for message in recent if not is_kept_out(message)}
     if recent:
         others = f" (and {len(recent) - 1} more)" if len(recent) > 1 else ""
         yield f"{min(recent)}{others}; see docs/security.md"
@@ -139,7 +152,10 @@ def _waits(seen: Picture) -> str:
     """Returns the unmet parts of the plan, as `pulumi up` shows them; empty if there are none."""
     if PLAN_NAME not in seen.data:
         return "there is no plan: `pulumi up` writes it, and a destroy deletes it first"
-    settled = seen.said(SETTLED_NAME, SettledKey.SETTLED)
+    if SETTLED_NAME in seen.data:
+        settled = rollout.old_answer(seen) or seen.said(SETTLED_NAME, SettledKey.SETTLED)
+    else:  # a stack of the first release
+        settled = seen.said(PLAN_NAME, first_release.MARK)
     holds = settled == settled_mark(seen.data[PLAN_NAME])
     return "" if holds else short(settled, seen.cluster.namespace) or "the plan is new"
 

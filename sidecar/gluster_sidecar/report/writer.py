@@ -8,9 +8,11 @@ from dataclasses import dataclass
 
 from gluster_sidecar.contract import (
     ENCRYPTION_ANNOTATION,
+    PLAN_NAME,
     SETTLED_NAME,
     STATUS_NAME,
     endpoint_slice_name,
+    first_release,
     member_name,
 )
 from gluster_sidecar.errors import ApiError
@@ -56,9 +58,19 @@ class Writer:
                 order, held = member_order(cluster, decision, node), document.get("data") or {}
                 self.write(document, {key: said for key, said in order.items() if said or key in held})
         self.write_endpoints(cluster)
+        if PLAN_NAME in documents:
+            self._drop_old_answer(documents[PLAN_NAME])
 
-    def write(self, document: Object, data: dict[str, str]) -> None:
-        """Merges the changed keys by compare-and-swap, so that it never overwrites an unseen change."""
+    def _drop_old_answer(self, plan: Object) -> None:
+        """Removes the last report of a leader of the first release, which would mislead its readers."""
+        try:
+            self.write(plan, dict.fromkeys(first_release.PLAN_KEYS))
+        except ApiError as error:  # an older stack forbids this, and repairs must not wait for it
+            log.warning("%s keeps an outdated report: %s", PLAN_NAME, error)
+
+    def write(self, document: Object, data: Mapping[str, str | None]) -> None:
+        """Merges the changed keys by compare-and-swap, so that it never overwrites an unseen change. None
+        removes a key."""
         held = document.get("data") or {}
         changed = {key: value for key, value in data.items() if held.get(key) != value}
         if changed:

@@ -1,0 +1,173 @@
+"""An upgrade is `pulumi up` and nothing else: from each release's own program and image, beside a writer."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.contract import driver_folder
+from gluster_sidecar.contract.first_release import OLD_IMAGE
+
+from gluster_stack.driver import HOLDER
+from lab import releases
+from lab.addresses import node_name
+from lab.images import PRODUCT
+from lab.settings import NAMESPACE
+from tests.e2e.bench import ROOT, Stack, wait_for
+from tests.e2e.clients import PLACE, App, free_machines, on_machine
+from tests.e2e.machines import await_clean, is_readable, remove_empty_folders
+from tests.e2e.upgrades import check_out, watched
+from tests.releases import source
+
+pytestmark = pytest.mark.lab
+
+FIRST, SECOND = releases.RELEASES
+thorough = pytest.mark.thorough
+
+
+@dataclass
+class Running:
+    """A release's stack, on machines that have no room for a further node, and a pod that writes to it."""
+
+    stack: Stack
+    nodes: int
+    replication: int
+    writer: App
+
+    def use(self, release: str | None, image: str) -> None:
+        """Checks out a release, or today's program for None, and sets the image."""
+        check_out(source(release) if release else ROOT, self.stack.project)
+        self.stack.set(image=image)
+
+    def up_harms_nothing(self, image: str) -> None:
+        stack, writer = self.stack, self.writer
+        holders, disks = stack.pods(f"name={HOLDER}"), {disk: disk.stat().st_ino for disk in stack.disks()}
+        with watched(stack) as history:
+            stack.up()
+        assert history.disrupted() == set()
+        assert history.down_together(self.nodes, self.replication) == set()
+        assert max(history.pods_per_node().values()) <= 2, "no pod is replaced twice"
+        images = stack.kubectl("get", "pods", "-l", "role=gluster", "-o", "jsonpath={..containers[*].image}")
+        assert set(images.split()) == {image}
+        assert stack.pods(f"name={HOLDER}") == holders, "the old clients still run"
+        assert {disk: disk.stat().st_ino for disk in stack.disks()} == disks
+        writer.writes_on()
+        assert writer.errors() == []
+        written = writer.written()
+        lines = writer.shell(f"head -n {written} {PLACE}/{writer.name}").split()
+        assert lines == [str(number) for number in range(written)]
+        wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
+        stack.pulumi("preview", "--expect-no-changes")
+
+
+def destroy(stack: Stack) -> None:
+    stack.kubectl("delete", "pods", "-l", "app", "--grace-period=1")
+    stack.destroy()
+
+
+@pytest.fixture
+def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[str, int, int], Running]]:
+    """The shared stack gives up the machines meanwhile."""
+    lab, old = stack.lab, Stack(stack.lab, tmp_path)
+    writer = App(old, "writer")
+
+    def start(release: str, nodes: int, replication: int) -> Running:
+        check_out(source(release), tmp_path)
+        image = releases.load_image(lab, release, partial(print, file=sys.stderr, flush=True))
+        stack.destroy()
+        (tmp_path / "Pulumi.upgraded.yaml").write_bytes((source(release) / "Pulumi.dev.yaml").read_bytes())
+        old.pulumi("stack", "init", "upgraded")
+        if release == FIRST:  # it could not create a namespace
+            lab.kubectl("create", "namespace", NAMESPACE)
+            old.set(namespace=NAMESPACE, protectDisks=False)
+        old.set(image=image, nodeCount=nodes, replication=replication)
+        old.up()
+        free = free_machines(old)
+        writer.write(machine=free[0]).ready().writes_on()
+        # A pod that finds no machine makes the scheduler look for one to preempt.
+        lab.kubectl("cordon", *map(node_name, free))
+        return Running(old, nodes, replication, writer)
+
+    yield start
+    if (tmp_path / "Pulumi.upgraded.yaml").exists():
+        lab.kubectl("uncordon", *(node.name for node in lab.nodes()))
+        destroy(old)
+        old.pulumi("stack", "rm", "--yes")
+        lab.kubectl("delete", "namespace", NAMESPACE, "--ignore-not-found")
+        for machine in lab.ready():
+            on_machine(old, machine, f"rm -rf {driver_folder(NAMESPACE)}")
+        remove_empty_folders(old)
+
+
+@pytest.mark.parametrize(
+    ("release", "nodes", "replication"),
+    [
+        pytest.param(SECOND, 2, 2),
+        pytest.param(FIRST, 4, 2, marks=thorough),
+        pytest.param(FIRST, 3, 3, marks=thorough),
+    ],
+)
+def test_an_upgrade_is_one_pulumi_up(
+    run_release: Callable[[str, int, int], Running], release: str, nodes: int, replication: int
+) -> None:
+    running = run_release(release, nodes, replication)
+    stack, writer = running.stack, running.writer
+    running.use(None, PRODUCT)
+    running.up_harms_nothing(PRODUCT)
+    for machine in stack.lab.ready():
+        wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)
+    # The new plugin mounts through the old holder.
+    reader = App(stack, "reader").sleep(machine=stack.machine(stack.pod(1))).ready()
+    assert reader.shell(f"head -n 2 {PLACE}/{writer.name}").split() == ["0", "1"]
+    destroy(stack)
+    await_clean(stack, old_holders=True)
+
+
+@thorough
+def test_an_upgrade_that_cannot_go_on_says_why(run_release: Callable[[str, int, int], Running]) -> None:
+    running = run_release(FIRST, 2, 2)
+    stack, missing = running.stack, "gluster-stack:never-built"
+    running.use(None, releases.image_name(FIRST))
+    assert OLD_IMAGE in stack.pulumi("up", "--yes", "--skip-preview", ok=False)
+    assert OLD_IMAGE in stack.status()["advice"]
+    stack.set(image=missing)
+    with stack.start("up", "--yes", "--skip-preview") as up:
+        try:
+            assert up.stdout
+            reason = re.compile(f"gluster-[12]: the image {missing} cannot be pulled")
+            assert any(map(reason.search, up.stdout))
+            assert "the roll to the new image or settings waits for node" in stack.status()["advice"][0]
+        finally:
+            os.killpg(up.pid, signal.SIGINT)
+            up.communicate()
+    stack.set(image=PRODUCT)
+    with stack.start("up", "--yes", "--skip-preview") as up:
+        try:
+            assert up.stdout
+            way_out = next(filter(None, map(re.compile("only after `kubectl (.*?)`").search, up.stdout)))
+            stack.lab.kubectl(*shlex.split(way_out[1]))
+            output, _ = up.communicate(timeout=600)
+        finally:
+            up.kill()
+    assert up.returncode == 0, output
+    running.writer.writes_on()
+    assert running.writer.errors() == []
+    wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
+    stack.pulumi("preview", "--expect-no-changes")
+
+
+@thorough
+def test_going_back_is_one_pulumi_up(run_release: Callable[[str, int, int], Running]) -> None:
+    running = run_release(SECOND, 3, 3)
+    running.use(None, PRODUCT)
+    running.up_harms_nothing(PRODUCT)
+    running.use(SECOND, releases.image_name(SECOND))
+    running.up_harms_nothing(releases.image_name(SECOND))

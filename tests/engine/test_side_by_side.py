@@ -1,0 +1,62 @@
+"""The admission policies while pods of an earlier release still run, on a real API server."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from gluster_sidecar.contract import PLAN_NAME
+
+from gluster_stack import access, reach, scheduling
+from tests.engine.project import Project
+from tests.standins.control_plane import wait_for
+
+pytestmark = pytest.mark.lab
+
+ALLOWED = "allowed"
+
+
+def attempt(project: Project, *words: str) -> str:
+    """Sends a merge patch as a dry run. Returns the API server's refusal, or `ALLOWED`."""
+    assert project.plane
+    try:
+        project.plane.kubectl("patch", "-n", project.namespace, "--type=merge", "--dry-run=server", *words)
+    except AssertionError as refusal:
+        return str(refusal)
+    return ALLOWED
+
+
+def test_old_pods_may_report_and_are_not_preempted(project: Project) -> None:
+    assert project.plane
+    project.configure(sampleApp=False)
+    project.go().ok()
+
+    def write_plan(body: object) -> str:
+        sidecar = f"--as=system:serviceaccount:{project.namespace}:{access.NAME}"
+        return attempt(project, sidecar, "configmap", PLAN_NAME, "-p", json.dumps(body))
+
+    wait_for("the policy is in force", lambda: reach.MAPS in write_plan({"data": {"nodes": "7,8"}}))
+    assert write_plan({"data": {"settled": "node 2 is not ready", "why": "node 2 is not ready"}}) == ALLOWED
+    for more in (
+        {"data": {"why": "", "spares": None}},
+        {"data": {"why": "", "encryption": "tls"}},
+        {"metadata": {"finalizers": ["example.com/for-ever"]}},
+        {"metadata": {"annotations": {"pulumi.com/patchForce": "false"}}},
+        {"immutable": True},
+    ):
+        assert reach.MAPS in write_plan(more), more
+
+    def disrupt(pod: str, reason: str) -> str:
+        status = {"conditions": [{"type": "DisruptionTarget", "status": "True", "reason": reason}]}
+        return attempt(project, "pod", pod, "--subresource=status", "-p", json.dumps({"status": status}))
+
+    for pod, labels, priority in (
+        ("old", "role=gluster,environment=test", "system-cluster-critical"),
+        ("new", "role=gluster,environment=test", scheduling.CRITICAL),
+        ("other", "role=web", "system-cluster-critical"),
+    ):
+        overrides = f"--overrides={json.dumps({'spec': {'priorityClassName': priority}})}"
+        project.plane.kubectl("run", "-n", project.namespace, pod, "--image=none", "-l", labels, overrides)
+    assert scheduling.NOT_PREEMPTED in disrupt("old", "PreemptionByScheduler")
+    assert disrupt("old", "DeletionByTaintManager") == ALLOWED
+    assert disrupt("new", "PreemptionByScheduler") == disrupt("other", "PreemptionByScheduler") == ALLOWED
