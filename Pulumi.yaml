@@ -211,7 +211,7 @@ config:
   kubeContext:
     type: string
     default: ""
-    description: Context of the kubeconfig to use; empty for the current one. A stack stays on the cluster it was made on
+    description: Context of the kubeconfig to use; empty for kubernetes:context, or else the current one. A stack stays on the cluster it was made on
   nodeSelector:
     type: object
     default: {}

@@ -6,7 +6,7 @@ The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the tw
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from types import MappingProxyType
 from typing import Any
 
@@ -16,7 +16,7 @@ from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.profiles import DURABILITY, LATENCY, PROFILES
 from gluster_sidecar.settings import Settings
 
-from gluster_stack import layout
+from gluster_stack import layout, spelling
 
 
 def _texts(**values: str) -> Any:
@@ -144,6 +144,10 @@ class GlusterClusterArgs:
     runbook_url: str = ""
     """Web address of a copy of the folder docs/runbooks. Each alert then links to its page."""
 
+    def __post_init__(self) -> None:
+        for item in fields(self):
+            object.__setattr__(self, item.name, spelling.usual(item.name, getattr(self, item.name)))
+
     def settings(self) -> Settings:
         """The sidecar's settings. Holds nothing that changes with the number of nodes."""
         return Settings(
@@ -164,6 +168,10 @@ class GlusterClusterArgs:
             authority=self.certificate_authority or AUTHORITY,
         )
 
+    def server(self) -> str:
+        """The name by which clients find the nodes."""
+        return f"{self.cluster_name}.{self.namespace}.svc.{self.cluster_domain}"
+
     def nodes(self) -> tuple[layout.Node, ...]:
         """All nodes in the order of their numbers, the spares last."""
         return layout.nodes(
@@ -172,6 +180,7 @@ class GlusterClusterArgs:
             spares=self.spare_count,
             zones=self.zone_names(),
             disk_prefix=self.disk_prefix,
+            domain=self.cluster_domain,
         )
 
     def zone_names(self) -> tuple[str, ...]:

@@ -12,10 +12,9 @@ from typing import Any, Final
 
 from gluster_sidecar import contract
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.profiles import DURABILITY, PROFILES
 from gluster_sidecar.settings import Settings
 
-from gluster_stack import disks, layout, values
+from gluster_stack import disks, layout, spelling, values
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.late import is_late, known_part
 from gluster_stack.values import Check, between, each, like
@@ -23,8 +22,7 @@ from gluster_stack.values import Check, between, each, like
 MAX_NODES: Final = 1000
 LONGEST_SOCKET: Final = 107
 """The maximum length of a Unix socket's path on Linux."""
-PULL_POLICIES: Final = ("IfNotPresent", "Always", "Never")
-MONITORING: Final = ("none", "prometheus-operator", "google")
+MONITORING: Final = spelling.CHOICES["monitoring"]
 _EVERYWHERE = re.compile("default|kube-.*")
 """Namespaces that Kubernetes creates or reserves."""
 LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Input[" in str(item.type))
@@ -61,12 +59,22 @@ def problems(args: GlusterClusterArgs) -> list[Problem]:
 
 def problem(args: GlusterClusterArgs, name: str, value: object) -> list[Problem]:
     """Checks `value` in isolation as the field `name` of `args`. Returns at most one problem."""
+    why = _why(args, name, value)
+    return [Problem(name, value, why, meant(args, name, value))] if why else []
+
+
+def meant(args: GlusterClusterArgs, name: str, value: object) -> object:
+    """Returns the valid value that an invalid one probably meant, or else the default or an example."""
+    valid = (guess for guess in spelling.guesses(name, value) if not _why(args, name, guess))
+    return next(valid, EXAMPLES.get(name, default(name)))
+
+
+def _why(args: GlusterClusterArgs, name: str, value: object) -> str | None:
     own = disks.way(args).CHECKS.get(name) or _OWN.get(name)
     kind, words = _kind(name)
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
-        return [Problem(name, value, f"must be {words}", _mend(name))]
-    why = _by_sidecar(name, value) or (own(value) if own else None)
-    return [Problem(name, value, why, _mend(name))] if why else []
+        return f"must be {words}"
+    return _by_sidecar(name, value) or (own(value) if own else None)
 
 
 def default(name: str) -> Any:
@@ -109,7 +117,7 @@ def _above_limit(
         asked, most = quantity(str(requests[resource])), quantity(str(limits[resource]))
         if asked is not None and most is not None and asked > most:
             why = f"gives {resource} {limits[resource]}, less than the {requests[resource]} requested"
-            yield Problem(limits_name, limits, why, default(name))
+            yield Problem(limits_name, limits, why, {**limits, resource: requests[resource]})
             return
 
 
@@ -125,10 +133,6 @@ def _kind(name: str) -> tuple[type | tuple[type, ...], str]:
 
 EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
 """Example values for required fields."""
-
-
-def _mend(name: str) -> object:
-    return EXAMPLES[name] if name in EXAMPLES else default(name)
 
 
 def _by_sidecar(name: str, value: object) -> str | None:
@@ -149,6 +153,7 @@ def _as_variable(value: object) -> str:
 
 
 _OWN: Final[Mapping[str, Check]] = {
+    **{name: values.one_of(choices) for name, choices in spelling.CHOICES.items()},
     "storage_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a StorageClass"),
     "node_count": between(2, MAX_NODES),
     "spare_count": between(0, MAX_NODES),
@@ -156,16 +161,12 @@ _OWN: Final[Mapping[str, Check]] = {
     "environment": like(values.LABEL_VALUE.pattern.removesuffix("?"), "the value of a label"),
     "cluster_name": values.cluster_name,
     "brick_name": values.brick_name,
-    "profile": like("|".join(PROFILES), " or ".join(PROFILES)),
-    "encryption": like("none|tls", "none or tls"),
     "certificate_authority": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a Secret"),
     "volume_options": values.volume_options,
-    "durability": like("|".join(DURABILITY), " or ".join(DURABILITY)),
     "snapshot_days": between(1, 3650),
     "scrub_schedule": like(r"|@(dai|week|month)ly|([\w*/,-]+ ){4}[\w*/,-]+", "a schedule such as 0 2 * * 6"),
     "scrub_rate": between(1, 10_000),
     "image": like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image"),
-    "image_pull_policy": like("|".join(PULL_POLICIES), " or ".join(PULL_POLICIES)),
     "image_pull_secrets": each(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?", "name of a Secret"),
     "architectures": each(r"[a-z0-9]+", "value of the label kubernetes.io/arch, such as amd64"),
     "tolerations": values.tolerations,
@@ -174,7 +175,6 @@ _OWN: Final[Mapping[str, Check]] = {
     "glusterd_limits": values.amounts,
     "sidecar_requests": values.amounts,
     "sidecar_limits": values.amounts,
-    "monitoring": like("|".join(MONITORING), " or ".join(MONITORING)),
     **dict.fromkeys(("node_selector", "client_node_selector", "monitoring_labels"), values.selector),
     "runbook_url": like(r"(https?://[^\s{}?#]+)?", "the http or https address of a folder"),
 }

@@ -10,20 +10,22 @@ import difflib
 import json
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields
 from typing import Any, Final
 
 import pulumi
 from pulumi.runtime import config as runtime_config
 
+from gluster_stack import spelling, stack_file, target
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.checks import Problem, default, problems
+from gluster_stack.checks import EXAMPLES, Problem, default, problems
 from gluster_stack.values import shown
 
 CONTEXT_KEY: Final = "kubeContext"
 _GOOGLE: Final = ("project", "zone")
 """Fields that are read from the configuration of Pulumi's Google provider, which users set anyway."""
+_PROVIDERS: Final = ("gcp", target.NAMESPACE, "pulumi")
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,30 +34,36 @@ class StackConfig:
 
     cluster: GlusterClusterArgs
     kube_context: str | None
-    """Context of the kubeconfig; None for the current one."""
+    """Context of the kubeconfig; None for `kubernetes:context`, or else the current one."""
 
     @staticmethod
     def load() -> StackConfig:
         """Raises RunError, which Pulumi prints without a traceback, with one line for each bad key."""
         own = pulumi.Config()
-        wrong: dict[str, str] = {}
         values: dict[str, Any] = {}
         for item in fields(GlusterClusterArgs):
-            text = _text(item.name, own)
-            if text is None:
-                continue
-            try:
+            if (text := _text(item.name, own)) is not None:
                 values[item.name] = _parse(text, default(item.name))
-            except ValueError as error:
-                wrong[item.name] = _line(_key(item.name, own), text, str(error), default(item.name))
         args = GlusterClusterArgs(**values)
-        for problem in problems(args):
-            wrong.setdefault(problem.field, line(problem))
+        wrong = {problem.field: line(problem) for problem in problems(args)} | dict(_misread(own))
         lines = [wrong[item.name] for item in fields(GlusterClusterArgs) if item.name in wrong]
-        lines += _unknown(own)
-        if lines:
-            raise pulumi.RunError("\n".join(["the configuration cannot be used:", *lines]))
+        _refuse([*lines, *_of_target(own), *_unknown(own)])
+        for key in _given():
+            if key.startswith(f"{target.NAMESPACE}:") and key.partition(":")[2] not in target.KEYS:
+                pulumi.warn(f"{key} has no effect on the storage, which has a Kubernetes provider of its own")
         return StackConfig(args, own.get(CONTEXT_KEY) or None)
+
+
+def load_context() -> str | None:
+    """Returns `StackConfig.kube_context`, for a program whose other settings are its own. Raises RunError."""
+    own = pulumi.Config()
+    _refuse([*_of_target(own)])
+    return own.get(CONTEXT_KEY) or None
+
+
+def _refuse(lines: Sequence[str]) -> None:
+    if lines:
+        raise pulumi.RunError("\n".join(["the configuration cannot be used:", *lines]))
 
 
 def camel_case(name: str) -> str:
@@ -83,62 +91,107 @@ def _text(name: str, own: pulumi.Config) -> str | None:
 
 
 def _parse(text: str, like: object) -> Any:
-    """Parses `text` as the type of `like`. Raises ValueError, which names the expected form."""
+    """Parses `text` as the type of `like`. Otherwise it stays a text, for the checks to refuse."""
     if isinstance(like, bool):
-        if text not in ("true", "false"):
-            raise ValueError("must be true or false")
-        return text == "true"
+        return text if (found := spelling.boolean(text)) is None else found
     if isinstance(like, int):
-        if not re.fullmatch(r"-?[0-9]{1,18}", text):
-            raise ValueError("must be a whole number")
-        return int(text)
+        return int(text) if re.fullmatch(r" *[-+]?[0-9]{1,18} *", text) else text
     if isinstance(like, Mapping | tuple):
         try:
-            found = json.loads(text)
+            parsed = json.loads(text)
         except (ValueError, RecursionError):
-            raise ValueError(
-                f"must be {'a list' if isinstance(like, tuple) else 'an object of texts'}"
-            ) from None
-        return tuple(found) if isinstance(found, list) and isinstance(like, tuple) else found
+            return text
+        return tuple(parsed) if isinstance(parsed, list) and isinstance(like, tuple) else parsed
     return text
 
 
 def line(problem: Problem) -> str:
     """Describes what is wrong with a stack setting, with the command that fixes it."""
-    return _line(_key(problem.field, pulumi.Config()), problem.value, problem.why, problem.mend)
-
-
-def _line(key: str, value: object, why: str, mend: object) -> str:
-    """Formats one error line. An empty value means that the setting was never set."""
-    short = key.split(":")[1] if not key.startswith("gcp:") else key
+    key, value, mend = _key(problem.field, pulumi.Config()), problem.value, problem.mend
+    if _hidden(key) and isinstance(value, str | Mapping):  # a guess would give the secret away
+        mend = EXAMPLES.get(problem.field, default(problem.field))
     if isinstance(mend, Mapping):
-        command = f"pulumi config set --path {shlex.quote(short + '.KEY')} VALUE"
+        given = value if isinstance(value, Mapping) and mend != default(problem.field) else {}
+        changed = [item for item in mend if item in given and mend[item] != given[item]]
+        command = " && ".join(_set(key, mend[item], item) for item in changed) or _set(key, "VALUE", "KEY")
     elif isinstance(mend, Sequence) and not isinstance(mend, str):
-        command = f"pulumi config set --path {shlex.quote(short + '[0]')} VALUE"
+        command = _set(key, "VALUE", 0)
     else:
-        text = str(mend).lower() if isinstance(mend, bool) else str(mend)
-        command = f"pulumi config set {short} {shlex.quote(text)}"
+        command = _set(key, mend)
+    return _line(key, value, problem.why, command)
+
+
+def _line(key: str, value: object, why: str, command: str) -> str:
+    """Formats one error line. An empty value means that the setting was never set."""
     said = "is not set:" if value == "" else f"is {_hidden(key) or shown(value)}:"
     return f"{key} {said} {why}; fix it with `{command}`"
 
 
+def _short(key: str) -> str:
+    return key.removeprefix(f"{pulumi.get_project()}:")
+
+
+def _set(key: str, value: object, *steps: str | int) -> str:
+    """Returns the command that sets a key, or the item at `steps` in it."""
+    path = _short(key) + "".join(
+        f".{step}" if isinstance(step, str) and re.fullmatch(r"[\w-]+", step) else f"[{json.dumps(step)}]"
+        for step in steps
+    )
+    text = str(value).lower() if isinstance(value, bool) else str(value)
+    return f"pulumi config set {'--path ' if steps else ''}{shlex.quote(path)} {shlex.quote(text)}"
+
+
+def _remove(key: str) -> str:
+    return f"pulumi config rm {shlex.quote(_short(key))}"
+
+
 def _hidden(key: str) -> str:
     """Returns a placeholder for the value if the key is a secret, otherwise an empty string."""
-    secret = runtime_config.is_config_secret(key) or key in runtime_config.get_config_secret_keys_env()
-    return "[secret]" if secret else ""
+    return "[secret]" if target.is_secret(key) else ""
 
 
-def _unknown(own: pulumi.Config) -> list[str]:
-    given = {**runtime_config.get_config_env(), **runtime_config.CONFIG.get()}
-    known = list(keys())
-    lines = []
-    for full in sorted(given):
-        name = full.removeprefix(f"{own.name}:")
-        if name == full or name in known:
+def _given() -> dict[str, str]:
+    return dict(sorted({**runtime_config.get_config_env(), **runtime_config.CONFIG.get()}.items()))
+
+
+def _misread(own: pulumi.Config) -> Iterator[tuple[str, str]]:
+    """Yields the field and the line for each number that lost its meaning on the way from the file."""
+    names = {_key(item.name, own): item.name for item in fields(GlusterClusterArgs)}
+    for found in stack_file.misread():
+        key = found.key if ":" in found.key else f"{own.name}:{found.key}"
+        if (name := names.get(key)) is None or str(found.read) not in _given().get(key, ""):
+            continue  # not ours, or overridden on the command line
+        is_number = isinstance(default(name), int) or found.steps[-1:] == ("tolerationSeconds",)
+        is_text = not is_number and name not in spelling.AMOUNTS
+        if found.is_octal or is_text:
+            mend = found.typed if is_text else int(found.typed)
+            why = f"YAML reads that as {found.read} unless it is quoted"
+            yield name, _line(key, found.typed, why, _set(key, mend, *found.steps))
+
+
+def _of_target(own: pulumi.Config) -> Iterator[str]:
+    """Yields a line for each setting that does not name one Kubernetes cluster."""
+    context, named = own.get(CONTEXT_KEY), target.Target.of()
+    if context and named.context and context != named.context:
+        key = f"{own.name}:{CONTEXT_KEY}"
+        why = f"disagrees with kubernetes:context, which is {shown(named.context)}, so remove one of them"
+        yield _line(key, context, why, _remove(key))
+    if named.kubeconfig and not named.file and "clusters" not in named.kubeconfig:
+        key = f"{target.NAMESPACE}:kubeconfig"
+        why = "is neither a file nor the content of one (a list of files belongs in $KUBECONFIG)"
+        yield _line(key, named.kubeconfig, why, _remove(key))
+
+
+def _unknown(own: pulumi.Config) -> Iterator[str]:
+    """Yields a line for each key that seems meant for the stack, and that nothing reads."""
+    known = {spelling.folded(name): f"{own.name}:{name}" for name in keys()}
+    known |= {name: f"gcp:{name}" for name in _GOOGLE}
+    ours = [spelling.folded(name) for name in (own.name, "gluster-stack", "gluster")]
+    for key, value in _given().items():
+        space, _, name = key.partition(":")
+        near = [known[fold] for fold in difflib.get_close_matches(spelling.folded(name), known, 1)]
+        seems_ours = near and difflib.get_close_matches(spelling.folded(space), ours, 1, cutoff=0.85)
+        if key in known.values() or space in _PROVIDERS or not (space == own.name or seems_ours):
             continue
-        near = difflib.get_close_matches(name, known, 1)
-        meant = f", {near[0]} may be meant" if near else ""
-        value = _hidden(full) or shown(given[full])
-        command = f"pulumi config rm {shlex.quote(name)}"
-        lines.append(f"{full} is {value}: there is no such setting{meant}; fix it with `{command}`")
-    return lines
+        meant = f", {_short(near[0])} may be meant" if near else ""
+        yield _line(key, value, f"there is no such setting{meant}", _remove(key))

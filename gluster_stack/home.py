@@ -11,6 +11,7 @@ from typing import Final
 import pulumi
 
 from gluster_stack.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.target import Target
 
 NAME: Final = "kubernetes-cluster"
 
@@ -36,10 +37,12 @@ def same_cluster(context: str | None) -> pulumi.Output[pulumi.Resource]:
     def compare(before: str | None, urn: str) -> pulumi.Resource:
         record = f"pulumi up --replace '{urn}'"
         if before and now and before != now:
-            given = f'is "{context}": it' if context else "is not set: the current context"
+            named = Target.of(context).context
+            key = "kubernetes:context" if Target.of().context else "kubeContext"
+            given = f'is "{named}": it' if named else "is not set: the current context"
             raise pulumi.RunError(
-                f"kubeContext {given} leads to another Kubernetes cluster than the one that has this stack;"
-                " fix it with `pulumi config set kubeContext NAME`. To move the stack on purpose, run"
+                f"{key} {given} leads to another Kubernetes cluster than the one that has this stack;"
+                f" fix it with `pulumi config set {key} NAME`. To move the stack on purpose, run"
                 f" `{record} --run-program` (docs/how-to/move-cluster.md)"
             )
         if before and not now:

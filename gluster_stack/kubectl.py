@@ -11,6 +11,7 @@ from typing import Final
 from urllib.parse import urlencode
 
 from gluster_stack.reasons import Object
+from gluster_stack.target import Target
 
 ANSWER_SECONDS: Final = 10
 
@@ -26,27 +27,26 @@ class Unreadable(Exception):
 class Kubectl:
     program: str
     """The full path. Without it Python forks to start the program on macOS, and gRPC warns of forks."""
-    context: str | None
+    target: Target
 
     @staticmethod
     def find(context: str | None) -> Kubectl:
         """Returns the `kubectl` on the PATH. Raises Unreadable if there is none."""
         if (program := shutil.which("kubectl")) is None:
             raise Unreadable("there is no `kubectl`")
-        return Kubectl(program, context)
+        return Kubectl(program, Target.of(context))
 
     def items(self, path: str, query: Mapping[str, str]) -> Sequence[Object]:
         """Returns the items of a list request. Raises Unreadable."""
-        choice = [f"--context={self.context}"] if self.context else []
-        command = [self.program, *choice, "get", "--raw", f"{path}?{urlencode(query)}"]
         try:
-            done = subprocess.run(
-                command,
-                stdin=subprocess.DEVNULL,
-                capture_output=True,
-                timeout=ANSWER_SECONDS,
-                close_fds=False,
-            )
+            with self.target.flags() as flags:
+                done = subprocess.run(
+                    [self.program, *flags, "get", "--raw", f"{path}?{urlencode(query)}"],
+                    stdin=subprocess.DEVNULL,
+                    capture_output=True,
+                    timeout=ANSWER_SECONDS,
+                    close_fds=False,
+                )
             if done.returncode == 0:
                 found: Sequence[Object] = json.loads(done.stdout)["items"]
                 return found

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pulumi
 import pulumi_kubernetes as kubernetes
 
+from gluster_stack.target import NAMESPACE, Target, is_secret
+
 
 def kubernetes_provider(
     name: str,
@@ -13,13 +15,21 @@ def kubernetes_provider(
     *,
     kubeconfig: pulumi.Input[str] | None = None,
 ) -> kubernetes.Provider:
-    """Returns a provider for the cluster of `context`, or of the kubeconfig's current context.
+    """Returns a provider for the cluster of `context`. What is not given comes from the stack's settings
+    `kubernetes:context`, `kubernetes:cluster` and `kubernetes:kubeconfig`, and then from kubectl's rules.
 
-    `kubeconfig` is the content of a kubeconfig file, for a cluster that the same program creates.
+    `kubeconfig` is the content of a kubeconfig file, for a cluster that the same program creates. With it,
+    the stack's settings do not apply.
     """
+    target = Target.of(context) if kubeconfig is None else Target(context)
+    if kubeconfig is None:
+        # Never None: the SDK would then write the value of $KUBECONFIG into the state.
+        hidden = is_secret(f"{NAMESPACE}:kubeconfig")
+        kubeconfig = pulumi.Output.secret(target.kubeconfig) if hidden else target.kubeconfig
     return kubernetes.Provider(
         name,
-        context=context,
+        context=target.context,
+        cluster=target.cluster,
         kubeconfig=kubeconfig,
         # Without it each change would replace the plan and the settled object (examples/README.md).
         enable_config_map_mutable=True,

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 from gluster_sidecar import contract
 from gluster_sidecar.contract.quantity import quantity
 
+from gluster_stack import spelling
 from gluster_stack.late import is_late
 
 _SYSTEM_FOLDER = re.compile("bin|boot|dev|etc|lib(32|64|x32)?|proc|root|run|sbin|sys|tmp|usr|var")
@@ -23,9 +24,9 @@ WORD: Final = {str: "a text", int: "a whole number", bool: "true or false"}
 _RESOURCES: Final = ("cpu", "memory", "ephemeral-storage")
 _TOLERATION: Final[Mapping[str, tuple[str, ...] | type]] = {
     "key": str,
-    "operator": ("Exists", "Equal"),
+    "operator": spelling.TOLERATION_CHOICES["operator"],
     "value": str,
-    "effect": ("NoSchedule", "PreferNoSchedule", "NoExecute"),
+    "effect": spelling.TOLERATION_CHOICES["effect"],
     "tolerationSeconds": int,
 }
 
@@ -51,6 +52,10 @@ def between(least: int, most: int) -> Check:
 def like(pattern: str, what: str) -> Check:
     compiled = re.compile(pattern)
     return lambda value: None if compiled.fullmatch(value) else f"must be {what}"
+
+
+def one_of(choices: Sequence[str]) -> Check:
+    return lambda value: None if value in choices else f"must be {' or '.join(choices)}"
 
 
 def each(pattern: str, what: str) -> Check:
@@ -132,4 +137,7 @@ def amounts(value: Any) -> str | None:
         number = quantity(str(amount)) if isinstance(amount, str | int | float) else None
         if number is None or isinstance(amount, bool) or number < 0:
             return f"has {shown(amount)}, which is no quantity such as 500m or 1Gi"
+        if not spelling.is_plausible(key, number):
+            unit = "processors" if key == "cpu" else "bytes"
+            return f"has the {key} {shown(amount)}, which means {number.normalize():,f} {unit}"
     return None

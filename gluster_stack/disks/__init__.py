@@ -5,6 +5,7 @@ A module is imported only if a cluster uses it, because it may need an extra pac
 
 from __future__ import annotations
 
+import importlib.util
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
@@ -12,6 +13,7 @@ from typing import TYPE_CHECKING, Protocol
 import pulumi
 
 from gluster_stack import layout
+from gluster_stack.compat import deprecated
 
 if TYPE_CHECKING:
     from gluster_stack.args import GlusterClusterArgs
@@ -34,6 +36,17 @@ class Disk:
     """Resources that the claim depends on. They are deleted after it."""
     during: Sequence[pulumi.Resource] = ()
     """Resources that must exist while the node is a member."""
+    resource: pulumi.CustomResource | None = None
+    """The disk at its cloud, or None if a StorageClass provides it."""
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name):
+            """In the first release, a node's disk was `resource` itself."""
+            if name.startswith("_") or name == "resource" or not hasattr(self.resource, name):
+                raise AttributeError(f"a node's disk has no attribute {name!r}")
+            deprecated(f"disk.{name}", f"disk.resource.{name}")
+            return getattr(self.resource, name)
 
 
 class Disks(Protocol):
@@ -71,11 +84,16 @@ class Way(Protocol):
 
 
 def way(args: GlusterClusterArgs) -> Way:
-    """Returns the disk module that the arguments select."""
+    """Returns the disk module that the arguments select. Raises RunError if it lacks its package."""
     if args.storage_class:
         from gluster_stack.disks import provided
 
         return provided
+    if importlib.util.find_spec("pulumi_gcp") is None:
+        raise pulumi.RunError(
+            "storageClass is not set, so the disks are Google's, which need the package pulumi-gcp: add it to"
+            " requirements.txt and run `pulumi install`, or set storageClass"
+        )
     from gluster_stack.disks import google
 
     return google

@@ -18,7 +18,8 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.checks import EXAMPLES, MAX_NODES, Problem
 from gluster_stack.disks import Disk
 from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
-from gluster_stack.values import Check, between, each, like, shown
+from gluster_stack.spelling import CHOICES
+from gluster_stack.values import Check, between, each, like, one_of, shown
 
 DRIVER: Final = "pd.csi.storage.gke.io"
 ZONE_KEY: Final = "topology.gke.io/zone"
@@ -44,7 +45,7 @@ SMALLEST_GB: Final = 10
 LARGEST_GB: Final = 65_536
 """Google's limits of a persistent disk."""
 LONGEST_NAME: Final = 63
-FILE_SYSTEMS: Final = ("ext4", "xfs")
+FILE_SYSTEMS: Final = CHOICES["file_system"]
 CLUSTER_LABEL: Final = "gluster-cluster"
 NODE_LABEL: Final = "gluster-node"
 _LABEL_KEY: Final = re.compile(r"[a-z][a-z0-9_-]{0,62}")
@@ -94,7 +95,7 @@ CHECKS: Final[Mapping[str, Check]] = {
     "disk_key": like(_KEY, "a key of Cloud KMS, projects/P/locations/L/keyRings/R/cryptoKeys/K"),
     "disk_labels": _labels,
     "disk_prefix": _disk_prefix,
-    "file_system": like("|".join(FILE_SYSTEMS), " or ".join(FILE_SYSTEMS)),
+    "file_system": one_of(FILE_SYSTEMS),
     "snapshot_hours": between(0, 24),
 }
 
@@ -133,6 +134,7 @@ class GoogleDisks:
         child = pulumi.ResourceOptions(parent=parent)
         return Disk(
             name=disk.name,
+            resource=disk,
             storage_class=layout.storage_class(self.args.namespace),
             volume=node.persistent_volume,
             before=[volume, self.storage_class],

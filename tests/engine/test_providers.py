@@ -13,7 +13,7 @@ import yaml
 from tests.engine.project import Project
 from tests.standins.control_plane import ControlPlane
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 PLAIN_PROVIDER = """
 import pulumi, pulumi_kubernetes
@@ -38,6 +38,7 @@ def lasting(project: Project) -> dict[str, str]:
     return {name: identity for name, identity in project.everything().items() if name not in replaced}
 
 
+@pytest.mark.thorough
 def test_a_provider_that_replaces_config_maps_replaces_no_member(project: Project) -> None:
     program(project)
     project.configure(nodeCount=2, spareCount=1, sampleApp=False, protectDisks=True)
@@ -54,6 +55,7 @@ def test_a_provider_that_replaces_config_maps_replaces_no_member(project: Projec
     project.has_gone()
 
 
+@pytest.mark.thorough
 def test_a_claim_keeps_what_it_shows(project: Project) -> None:
     """Pulumi would delete its volume first, and wait for ever, because the claim is bound to it."""
     program(project)
@@ -77,6 +79,7 @@ def two_contexts(current: ControlPlane, new: ControlPlane) -> str:
     return json.dumps(both)
 
 
+@pytest.mark.thorough
 def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, tmp_path: Path) -> None:
     assert project.plane
     project.add_kubectl()
@@ -112,3 +115,32 @@ def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, t
     project.run("destroy", "--skip-preview").ok()
     assert project.disks() == {}
     assert not json.loads(project.run("stack", "export").ok().text)["deployment"].get("resources")
+
+
+def test_the_kubeconfig_may_be_a_list_and_may_move(project: Project, tmp_path: Path) -> None:
+    assert project.plane
+    project.add_kubectl()
+    project.configure(nodeCount=2, sampleApp=False)
+    (tmp_path / "other").write_text("preferences: {}")
+    first = Path(shutil.copy(project.plane.kubeconfig, tmp_path / "first"))
+    project.variables["KUBECONFIG"] = f"{tmp_path / 'other'}:{first}"
+    project.go().ok()
+    project.variables["KUBECONFIG"] = str(first.rename(tmp_path / "moved"))
+    project.unchanged()
+    project.run("destroy", "--skip-preview").ok()
+
+
+@pytest.mark.thorough
+def test_pulumis_usual_settings_name_the_cluster(project: Project) -> None:
+    assert project.plane
+    project.add_kubectl()
+    without_current = json.loads(two_contexts(project.plane, project.plane)) | {"current-context": "gone"}
+    project.variables["KUBECONFIG"] = "/nowhere/kubeconfig"
+    project.configure(nodeCount=2, sampleApp=False, **{"kubernetes:context": "new"})
+    project.run("config", "set", "--secret", "kubernetes:kubeconfig", json.dumps(without_current)).ok()
+    project.go().ok()
+    assert "current-context" not in json.dumps(project.saved()), "it stays secret"
+    project.configure(nodeCount=4)
+    cost = "the sidecars do not report the volume's bricks"
+    assert cost in project.run("preview").ok().text, "kubectl has read that cluster"
+    project.run("destroy", "--skip-preview").ok()

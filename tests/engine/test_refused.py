@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import json
 import os
+import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -236,3 +238,15 @@ def images(project: Project) -> list[str]:
     path = "{range .items[*]}{.spec.containers[0].image} {end}"
     command = ("get", "pods", "-l", "role=gluster", "-n", project.namespace, "-o", f"jsonpath={path}")
     return project.plane.kubectl(*command).split()
+
+
+def test_numbers_that_pulumi_misreads_are_refused_and_the_commands_mend_them(project: Project) -> None:
+    file = project.folder / "Pulumi.dev.yaml"
+    mask = "  gluster-stack:volumeOptions: {storage.create-mask: 0755}\n  gluster-stack:diskSizeGb: 0100"
+    file.write_text(file.read_text().replace("  gluster-stack:diskSizeGb: 10", mask))
+    refused = project.run("preview").failed("YAML reads that as 64", "YAML reads that as 493")
+    for command in set(re.findall(r"fix it with `pulumi (.*)`", refused.text)):
+        project.run(*shlex.split(command)).ok()
+    planned = project.run("preview", "--diff").ok().text
+    assert "100Gi" in planned
+    assert "0755" in planned

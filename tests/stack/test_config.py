@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import subprocess
 from collections.abc import Mapping
 from typing import Any
 
@@ -120,9 +119,7 @@ def test_user_options_override_the_profile(profile: str) -> None:
 
 
 def test_the_shipped_stack_is_valid_and_has_no_local_values() -> None:
-    # Read the committed file, because the first `up` writes a salt into the working copy.
-    show = subprocess.run(["git", "show", "HEAD:Pulumi.dev.yaml"], cwd=ROOT, capture_output=True, text=True)
-    shipped = yaml.safe_load(show.stdout or (ROOT / "Pulumi.dev.yaml").read_text())
+    shipped = yaml.safe_load((ROOT / "Pulumi.dev.yaml").read_text())
     assert set(shipped) == {"config"}, "an encryption salt or a secret would be ours, not the reader's"
     texts = {key: json.dumps(v) if isinstance(v, int) else v for key, v in shipped["config"].items()}
     args = load(texts).cluster

@@ -7,13 +7,14 @@ from pathlib import Path
 import pytest
 
 from gluster_stack.kubectl import Kubectl, Unreadable
+from gluster_stack.target import Target
 
 
 def kubectl(folder: Path, script: str) -> Kubectl:
     program = folder / "kubectl"
     program.write_text(f"#!/bin/sh\n{script}\n")
     program.chmod(0o755)
-    return Kubectl(str(program), "mine")
+    return Kubectl(str(program), Target("mine"))
 
 
 def test_kubectl_is_asked_in_the_context_of_the_provider(tmp_path: Path) -> None:

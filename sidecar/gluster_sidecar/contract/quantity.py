@@ -6,10 +6,12 @@ import re
 from decimal import Decimal
 from typing import Final
 
-_FORM: Final = re.compile(r"([+-]?\d{1,18}(?:\.\d{1,9})?)(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?", re.ASCII)
+_FORM: Final = re.compile(
+    r"([+-]?(?:\d{1,30}(?:\.\d{0,30})?|\.\d{1,30}))(?:[eE]([+-]?\d{1,2})|([numkMGTPE]|[KMGTPE]i))?", re.ASCII
+)
 _UNITS: Final[dict[str | None, Decimal]] = {
     None: Decimal(1),
-    "m": Decimal("0.001"),
+    **{unit: Decimal(1000) ** -power for power, unit in enumerate(("m", "u", "n"), 1)},
     **{unit: Decimal(1000) ** power for power, unit in enumerate(("k", "M", "G", "T", "P", "E"), 1)},
     **{f"{unit}i": Decimal(1024) ** power for power, unit in enumerate(("K", "M", "G", "T", "P", "E"), 1)},
 }
@@ -22,4 +24,4 @@ def quantity(text: str) -> Decimal | None:
     True
     """
     found = _FORM.fullmatch(text)
-    return Decimal(found[1]) * _UNITS[found[2]] if found else None
+    return Decimal(found[1]).scaleb(int(found[2] or 0)) * _UNITS[found[3]] if found else None
