@@ -76,7 +76,7 @@ def commands() -> str:
         usage = " ".join(re.sub(r"\x1b\[[\d;]*m", "", command.format_usage()).split()[1:])
         rows = ([f"`{_spelling(one)}`", one.help or ""] for one in command._actions if one.dest != "help")
         text += f"\n## {entry.dest}\n{_sentence(entry.help or '')}\n\n    {usage}\n\n"
-        text += table(("argument", "meaning"), rows)
+        text += table(("argument", "meaning"), rows) if command._actions[1:] else ""
         if command.epilog:
             text += f"\n{_sentence(command.epilog)}\n"
     return text

@@ -28,7 +28,7 @@ def of(
 ) -> dict[tuple[str, ...], float]:
     """Returns all gauges. `pending` counts the entries on this node's brick that another copy lacks. `usage`
     describes this node's disk. `troubles` are the cluster's, if this node leads."""
-    me = str(cluster.me)
+    me, kinds = str(cluster.me), Counter(one.kind for one in troubles)
     found: dict[tuple[str, ...], float | None] = {
         ("gluster_node_ready", me): ready,
         ("gluster_brick_entries_to_heal", me): pending,
@@ -44,12 +44,17 @@ def of(
         found["gluster_node_certificate_seconds_left", me] = (ends - cluster.at).total_seconds()
     if pool := cluster.pool:
         found["gluster_node_peers", me] = len(pool.peers)
-        found["gluster_node_peers_connected", me] = sum(
-            peer.connected and peer.in_cluster for peer in pool.peers.values()
-        )
+        found["gluster_node_peers_connected", me] = _connected(pool)
     if planner.is_leader(cluster):
         found |= dict(_of_cluster(cluster))
-        found |= {("gluster_troubles", kind): n for kind, n in Counter(one.kind for one in troubles).items()}
+        found |= {("gluster_troubles", kind): n for kind, n in kinds.items()}
+    first = {
+        "ready": ready,
+        "pending_heals": pending,
+        "troubles": kinds.total(),
+        **dict(_deprecated(cluster)),
+    }
+    found |= {(f"gluster_sidecar_{name}",): value for name, value in first.items()}
     return {sample: float(value) for sample, value in found.items() if value is not None}
 
 
@@ -62,6 +67,27 @@ def of_disk(node: int, usage: Usage) -> dict[tuple[str, ...], float]:
         ("gluster_disk_used_inodes", me): usage.inodes_used,
         ("gluster_disk_free_inodes", me): usage.inodes_free,
     }
+
+
+def _deprecated(cluster: Cluster) -> Found:
+    """Yields the first release's gauges, by the ends of their names."""
+    pool, volume = cluster.pool, _volume(cluster.pool)
+    yield "actor", planner.is_leader(cluster)
+    yield "glusterd_up", pool is not None
+    if pool is not None:
+        yield "peers", len(pool.peers)
+        yield "peers_connected", _connected(pool)
+    if volume is not None:
+        yield "bricks", len(volume.bricks)
+    if volume is not None and volume.detailed and planner.is_leader(cluster):
+        yield "bricks_up", sum(brick.online is True for brick in volume.bricks)
+        yield "bricks_whole", sum(brick.id in cluster.notes.in_sync for brick in volume.bricks)
+        yield "volume_pending_heals", volume.heals
+        yield "split_brain_entries", volume.split_brain
+
+
+def _connected(pool: Pool) -> int:
+    return sum(peer.connected and peer.in_cluster for peer in pool.peers.values())
 
 
 def _parts_up(cluster: Cluster) -> Found:

@@ -47,6 +47,10 @@ def _of_cluster(text: str, *labels: str) -> Metric:
     return Metric(text, labels, Teller.LEADER)
 
 
+def _replaced_by(name: str, teller: Teller = Teller.NODE) -> Metric:
+    return Metric(f"Deprecated: use {name}", teller=teller)
+
+
 METRICS: Final[Mapping[str, Metric]] = {
     # the copies of the data
     "gluster_set_copies_wanted": _of_cluster("Number of copies that a replica set should have", SET),
@@ -130,4 +134,18 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_sidecar_api_requests_total": Metric(
         "Requests to Kubernetes; a watch is one for its whole life", ("verb",)
     ),
+    # the first release's names
+    "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),
+    "gluster_sidecar_actor": _replaced_by("gluster_sidecar_leader"),
+    "gluster_sidecar_glusterd_up": _replaced_by("gluster_node_part_up"),
+    "gluster_sidecar_peers": _replaced_by("gluster_node_peers"),
+    "gluster_sidecar_peers_connected": _replaced_by("gluster_node_peers_connected"),
+    "gluster_sidecar_bricks": _replaced_by("gluster_volume_bricks"),
+    "gluster_sidecar_pending_heals": _replaced_by("gluster_brick_entries_to_heal"),
+    "gluster_sidecar_cycles_failed_total": _replaced_by("gluster_sidecar_cycles_total"),
+    "gluster_sidecar_troubles": _replaced_by("gluster_troubles"),
+    "gluster_sidecar_bricks_up": _replaced_by("gluster_volume_bricks_up", Teller.LEADER),
+    "gluster_sidecar_bricks_whole": _replaced_by("gluster_brick_in_sync", Teller.LEADER),
+    "gluster_sidecar_volume_pending_heals": _replaced_by("gluster_brick_entries_to_heal", Teller.LEADER),
+    "gluster_sidecar_split_brain_entries": _replaced_by("gluster_volume_split_brain_entries", Teller.LEADER),
 }

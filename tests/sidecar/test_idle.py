@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -163,7 +164,7 @@ def site(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Callable[[int], Sit
             assert Lease(api, "default", "pod-1").contend(0)  # type: ignore[arg-type]
         lease = Lease(api, "default", f"pod-{me}")  # type: ignore[arg-type]
         observer: Any = values
-        executor: Any = None  # there is nothing to do
+        executor: Any = SimpleNamespace(gluster=None)  # there is nothing to do
         nothing: Any = NoObjects()
         events, writer = Events(Outbox(nothing, "pod"), "default"), Writer(Settings(), observer)
         loop = Loop(Settings(), observer, executor, writer, lease, Health(), Announcer(events), started)

@@ -1,0 +1,141 @@
+"""Programs that were written for a release run with today's package."""
+
+from __future__ import annotations
+
+import json
+import re
+import runpy
+import signal
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pulumi
+import pytest
+import yaml
+from gluster_sidecar.metrics import METRICS
+
+import gluster_stack
+from gluster_stack import ClusterReference, GlusterClaim, GlusterClaimArgs, GlusterCluster
+from gluster_stack.hosted import host
+from lab.releases import RELEASES
+from tests.releases import source
+from tests.stack import test_examples
+from tests.stack.recording import (
+    CONTROLLER,
+    DISK,
+    ROOT,
+    VOLUME,
+    Recording,
+    arguments,
+    record_main,
+    run,
+    settings,
+)
+
+FIRST, SECOND = RELEASES
+
+
+def of_file(file: Path, config: dict[str, str]) -> Recording:
+    handler, path = signal.getsignal(signal.SIGINT), [*sys.path]
+    try:
+        found = run(lambda: runpy.run_path(str(file), run_name="__main__"), config)
+    finally:
+        signal.signal(signal.SIGINT, handler)
+        sys.path[:] = path
+    assert Path(gluster_stack.__file__).is_relative_to(ROOT)
+    assert not found.refusal
+    return found
+
+
+def defaults(project: Path) -> dict[str, str]:
+    """Returns the settings as the engine passes them for a stack that sets none."""
+    declared = yaml.safe_load((project / "Pulumi.yaml").read_text())["config"]
+    return settings(**{key: item["default"] for key, item in declared.items()})
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_its_program_runs_with_all_its_settings(release: str) -> None:
+    config = defaults(source(release))
+    old, new = of_file(source(release) / "__main__.py", config), record_main(config)
+    assert {urn for urn in new.requests if "Stash::kubernetes-cluster" not in urn} <= old.requests.keys()
+    assert old.outputs == new.outputs
+
+
+def test_its_example_for_google_runs() -> None:
+    example = source(SECOND) / "examples/gke"
+    found = of_file(example / "program.py", defaults(example))
+    assert len(found.of(CONTROLLER)) == len(found.of(DISK)) == 3
+    assert found.of(test_examples.POOL)
+
+
+def test_its_example_in_yaml_fits_the_schema() -> None:
+    declared = yaml.safe_load((source(SECOND) / "examples/yaml/Pulumi.yaml").read_text())["resources"]
+    schema = json.loads(host().schema or "")["resources"]
+    ours = [one for one in declared.values() if one["type"].startswith("gluster-stack:")]
+    assert len(ours) == 2
+    for one in ours:
+        known = schema[f"gluster-stack:index:{one['type'].rpartition(':')[2]}"]
+        assert (
+            {*known.get("requiredInputs", ())} <= one["properties"].keys() <= known["inputProperties"].keys()
+        )
+
+
+@pytest.mark.parametrize(("release", "page"), [(FIRST, "docs/clients.md"), (SECOND, "examples/README.md")])
+def test_the_first_program_in_its_docs_runs(release: str, page: str) -> None:
+    code = re.findall(r"```python\n(.*?)```", (source(release) / page).read_text(), re.DOTALL)[0]
+    found = run(lambda: exec(code, {"args": arguments()}))
+    assert not found.refusal
+    assert found.of(VOLUME)
+
+
+def test_the_first_form_of_a_claim_declares_the_same() -> None:
+    args = arguments(namespace="storage", cluster_name="files", volume_name="shared")
+
+    def first() -> None:
+        before = pulumi.ComponentResource("test:index:Before", "before")
+        fields = {"directory": "teams/a", "make_directory": True, "mount_options": ["acl"]}
+        opts = pulumi.ResourceOptions(protect=True)
+        GlusterClaim("a", args, "files", "team-a", **fields, read_only=False, after=[before], opts=opts)
+
+    def today() -> None:
+        before = pulumi.ComponentResource("test:index:Before", "before")
+        cluster = ClusterReference(namespace="storage", cluster_name="files", volume_name="shared")
+        claim = GlusterClaimArgs(
+            namespace="team-a", claim="files", directory="teams/a", make_directory=True, mount_options=["acl"]
+        )
+        claim = replace(claim, cluster=replace(cluster, after=[before]))
+        GlusterClaim("a", claim, pulumi.ResourceOptions(protect=True))
+
+    old, new = run(first), run(today)
+    assert old.of(VOLUME)
+    assert {urn: one.whole for urn, one in old.requests.items()} == {
+        urn: one.whole for urn, one in new.requests.items()
+    }
+    assert old.warnings == ("GlusterClaim a with GlusterClusterArgs is deprecated: use GlusterClaimArgs",)
+    assert new.warnings == ()
+
+
+def test_the_first_releases_attributes_are_there() -> None:
+    args = arguments(replication=3, node_count=3, cluster_domain="example.internal")
+
+    def program() -> None:
+        cluster = GlusterCluster("gluster", args)
+        disk = cluster.nodes[0].disk
+        pulumi.export("volume", cluster.claim.volume.metadata["name"])
+        pulumi.export("size", disk.size)
+        assert disk.self_link is disk.resource.self_link
+        assert not hasattr(disk, "colour")
+
+    found = run(program)
+    assert found.outputs == {"volume": "default-glusterfs-cluster", "size": 1000}
+    assert "disk.self_link is deprecated: use disk.resource.self_link" in found.warnings
+    assert args.nodes()[0].host == "gluster-1.default.svc.example.internal"
+
+
+@pytest.mark.parametrize(("release", "prefix"), [(FIRST, "gluster_sidecar_"), (SECOND, "")])
+def test_its_metrics_are_there(release: str, prefix: str) -> None:
+    table = (source(release) / "sidecar/gluster_sidecar/metrics.py").read_text()
+    names = {prefix + name for name in re.findall(r'^    "(\w+)": ', table, re.MULTILINE)}
+    assert len(names) >= 20
+    assert names <= METRICS.keys()
