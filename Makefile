@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 # The first build what all others need, or end processes by the dozen. The others wait more than they work, so four
 # workers share two cores; the long ones come first.
 FIRST := tests/lab tests/csi
-TOGETHER := tests/e2e tests/engine tests/integration tests/standins
+TOGETHER := tests/e2e tests/engine tests/integration tests/standins tests/package
 LIFE_CYCLE := tests/e2e/test_life.py tests/e2e/test_guard.py
 
 up: venv

@@ -1,8 +1,14 @@
 """Declares the resources of a storage cluster in Pulumi. The sidecars operate the cluster."""
 
+from gluster_stack import _checkout  # noqa: F401
+
+# isort: split
+from gluster_sidecar import __version__
+
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import GlusterClaim
 from gluster_stack.cluster import GlusterCluster
+from gluster_stack.program import deploy
 from gluster_stack.providers import kubernetes_provider
 
 __all__ = [
@@ -11,5 +17,7 @@ __all__ = [
     "GlusterClaimArgs",
     "GlusterCluster",
     "GlusterClusterArgs",
+    "__version__",
+    "deploy",
     "kubernetes_provider",
 ]

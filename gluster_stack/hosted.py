@@ -15,14 +15,14 @@ from pulumi.provider import ConstructResult
 from pulumi.provider.experimental.component import ComponentProvider
 from pulumi.provider.server import ComponentInitError
 
-from gluster_stack import claim, cluster
+from gluster_stack import __version__, claim, cluster
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.checks import Problem, problems
 from gluster_stack.config import camel_case
 from gluster_stack.values import shown
 
 PACKAGE: Final = "gluster-stack"
-VERSION: Final = "0.1.0"
+VERSION: Final = __version__
 
 
 def _known(hint: Any) -> Any:

@@ -101,7 +101,7 @@ RUN test "$(cat /tmp/patched/version)" = "$(dpkg-query -W -f '${source:Version}'
     && rm -r /tmp/patched
 
 # The patches go along: they are the part of the source that Debian's archive does not have.
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 COPY patches/*.patch /usr/share/gluster-stack/patches/
 COPY image/bill_of_materials.py /tmp/
 RUN python3 /tmp/bill_of_materials.py "$VERSION" /usr/share/gluster-stack/patches \

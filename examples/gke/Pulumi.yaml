@@ -20,5 +20,5 @@ config:
     description: Type of these machines; docs/google.md says which disks it takes
   diskSizeGb:
     type: integer
-    default: 100
+    default: 20
     description: Size of each disk; it can be raised later

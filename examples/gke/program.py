@@ -81,6 +81,7 @@ def pool(name: str, machine_type: str, count: int, *, storage: bool) -> gcp.cont
         node_count=count,
         node_config=gcp.container.NodePoolNodeConfigArgs(
             machine_type=machine_type,
+            disk_size_gb=30,  # boot disks count against the region's SSD quota
             service_account=account.email,
             oauth_scopes=["https://www.googleapis.com/auth/cloud-platform"],
             labels={"pool": name},
@@ -175,10 +176,14 @@ def declare_site(files: GlusterClaim, opts: pulumi.ResourceOptions) -> None:
     labels = {"app": "site"}
     core = k8s.core.v1
     claim = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=files.claim)
+    # With the propagation, the site works again after the client on its machine has restarted.
+    mount = core.VolumeMountArgs(
+        name="files", mount_path="/usr/share/nginx/html", mount_propagation="HostToContainer"
+    )
     server = core.ContainerArgs(
         name="nginx",
         image="nginx:1.29",
-        volume_mounts=[core.VolumeMountArgs(name="files", mount_path="/usr/share/nginx/html")],
+        volume_mounts=[mount],
     )
     k8s.apps.v1.Deployment(
         "site",

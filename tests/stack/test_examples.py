@@ -61,6 +61,20 @@ def test_nodes_go_to_the_pool_that_is_made_for_them(whole: Recording) -> None:
     assert pool["upgradeSettings"] == {"maxSurge": 1, "maxUnavailable": 0}
 
 
+def test_all_disks_fit_a_small_quota_during_an_upgrade_of_the_machines(whole: Recording) -> None:
+    pools = [pool.object for pool in whole.of(POOL)]
+    boot = [pool["nodeConfig"]["diskSizeGb"] for pool in pools for _ in range(int(pool["nodeCount"]))]
+    needed = sum(boot) + sum(disk.object["size"] for disk in whole.of(DISK))
+    assert f"needs {needed:.0f} GB, and {max(boot):.0f} more" in (ROOT / "docs/google.md").read_text()
+    assert needed + max(boot) <= 250
+
+
+def test_the_site_gets_the_mount_of_a_restarted_client(whole: Recording) -> None:
+    (site,) = whole.of(DEPLOYMENT)
+    (server,) = site.object["spec"]["template"]["spec"]["containers"]
+    assert [mount["mountPropagation"] for mount in server["volumeMounts"]] == ["HostToContainer"]
+
+
 def test_storage_uses_the_cluster_and_goes_before_its_machines(whole: Recording) -> None:
     (provider,) = whole.of(PROVIDER)
     config = json.loads(provider.object["kubeconfig"])

@@ -12,12 +12,13 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar import __version__
 from gluster_sidecar.claims import Claim
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.report import shown
 from gluster_sidecar.world.inventory import Question
 
-from . import abandon, planned, split_brain, take
+from . import abandon, image_context, planned, split_brain, take, version
 from .alike import Repair
 from .arguments import parser
 from .bundle import Bundle, observed
@@ -243,6 +244,20 @@ def _replay(options: argparse.Namespace) -> int:
     return 1 if differ else 0
 
 
+def _version(options: argparse.Namespace) -> int:
+    _tell(f"kubectl-gluster: {__version__}")
+    if not options.client:
+        _tell(*version.of_cluster(_reader(options).source))
+    return 0
+
+
+def _image_context(_: argparse.Namespace) -> int:
+    if sys.stdout.isatty():
+        raise Unavailable("this writes an archive: add `| docker build -t IMAGE -`, or `> FILE.tar`")
+    image_context.write(sys.stdout.buffer)
+    return 0
+
+
 def _reader(options: argparse.Namespace) -> Reader:
     given = {"context": options.context, "kubeconfig": options.kubeconfig}
     return Reader(source(options.namespace, tuple(f"--{k}={v}" for k, v in given.items() if v)))
@@ -272,6 +287,8 @@ RUN: Final[Mapping[str, Callable[[argparse.Namespace], int]]] = {
     "page": _page,
     "bundle": _bundle,
     "replay": _replay,
+    "version": _version,
+    "image-context": _image_context,
 }
 
 

@@ -6,6 +6,7 @@ import argparse
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar import __version__
 from gluster_sidecar.contract.scrub import RATE
 
 CODES: Final = (
@@ -21,6 +22,7 @@ def parser() -> argparse.ArgumentParser:
     found = argparse.ArgumentParser(
         prog="kubectl gluster", description="GlusterFS on Kubernetes, at a glance."
     )
+    found.add_argument("--version", action="version", version=f"kubectl-gluster: {__version__}")
     commands = found.add_subparsers(required=True, metavar="COMMAND", dest="command")
     shows = commands.add_parser(
         "status", parents=[shared], help="show what is wrong, and what to do", epilog=CODES
@@ -97,6 +99,15 @@ def parser() -> argparse.ArgumentParser:
         epilog="exit code: 0 the decisions are the same, 1 they differ",
     )
     plays.add_argument("bundle", type=Path, metavar="BUNDLE", help="a file that `bundle` wrote")
+    versions = commands.add_parser(
+        "version", parents=[shared], help="show the release of this command, the nodes and the clients"
+    )
+    versions.add_argument("--client", action="store_true", help="of this command only; ask no cluster")
+    commands.add_parser(
+        "image-context",
+        help="write the image's build context to standard output, as a tar archive",
+        epilog="to build the image: `kubectl gluster image-context | docker build -t IMAGE -`",
+    )
     return found
 
 

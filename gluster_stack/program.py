@@ -1,0 +1,46 @@
+"""A whole Pulumi program as one function."""
+
+from __future__ import annotations
+
+import signal
+import threading
+
+import pulumi
+
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.cluster import GlusterCluster
+from gluster_stack.config import StackConfig, line, load_context
+from gluster_stack.home import same_cluster
+from gluster_stack.preview import say_cost
+from gluster_stack.providers import kubernetes_provider
+from gluster_stack.waiting import say_why
+
+
+def deploy(
+    args: GlusterClusterArgs | None = None, opts: pulumi.ResourceOptions | None = None
+) -> GlusterCluster:
+    """Declares the stack's storage cluster with its Kubernetes provider, and exports its outputs.
+
+    Beyond the component, it refuses another Kubernetes cluster than the stack's own, shows in a preview what
+    a change costs, and says why `up` waits. Without `args`, all of the stack's configuration is taken as the
+    cluster's settings. Call it once in a stack. Raises RunError for invalid settings.
+    """
+    _stop_quietly()
+    config = StackConfig(args, load_context()) if args else StackConfig.load()
+    context = config.kube_context
+    at_home = pulumi.ResourceOptions(depends_on=[same_cluster(context)])
+    own = pulumi.ResourceOptions(providers=[kubernetes_provider("kubernetes", context, at_home)])
+    options = pulumi.ResourceOptions.merge(opts, own)
+    cluster = GlusterCluster("gluster", config.cluster, options, say=None if args else line)
+    say_cost(cluster, config.cluster, context)
+    say_why(cluster, config.cluster, context)
+    for name, value in cluster.outputs().items():
+        pulumi.export(name, value)
+    return cluster
+
+
+def _stop_quietly() -> None:
+    """After Ctrl-C or an error, Pulumi stops the program with SIGINT. The default action avoids two
+    tracebacks. An inline program of the Automation API runs in another thread, and keeps its process's."""
+    if threading.current_thread() is threading.main_thread():
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
