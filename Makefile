@@ -42,7 +42,7 @@ test: check
 
 # Hours: what `make test` takes a slice of, whole, and what shows the same once more.
 thorough: venv
-	THOROUGH=1 $(PYTHON) -m pytest -n auto tests/sidecar/test_planner_states.py tests/stack/test_config.py
+	THOROUGH=1 $(PYTHON) -m pytest -n auto tests/sidecar/planner/test_states.py tests/stack/config/test_config.py
 	SIMULATION_HISTORIES=5000 $(PYTHON) -m pytest -n auto tests/simulation/test_histories.py
 	$(PYTHON) -m pytest -m thorough -n 2 --dist loadfile $(filter-out tests/e2e,$(TOGETHER))
 	LAB_HISTORIES=10 $(PYTHON) -m pytest -m lab tests/e2e

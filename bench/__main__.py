@@ -18,7 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.profiles import COMMON, LATENCY
+from gluster_sidecar.contract.volume_options import COMMON, LATENCY
 
 from bench import (
     claim,
@@ -44,7 +44,7 @@ VOLUME_ROUNDS: Final = 3
 DRIVER_ROUNDS: Final = 12
 
 RESIDENT = """
-import gluster_sidecar.__main__, gluster_sidecar.loop, gluster_sidecar.world.kubernetes
+import gluster_sidecar.controller.main
 with open("/proc/self/status") as status:
     print(next(int(line.split()[1]) for line in status if line.startswith("VmRSS")))
 """

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 from uuid import uuid4
 
-from gluster_sidecar.profiles import COMMON, DURABILITY
+from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 
 from bench import table
 from bench.pool import Pool

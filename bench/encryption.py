@@ -7,9 +7,9 @@ import json
 from collections.abc import Callable
 from typing import Final
 
-from gluster_sidecar.access_rules import for_machines, parse, removal
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
-from gluster_sidecar.profiles import COMMON
+from gluster_sidecar.contract.volume_options import COMMON
+from gluster_sidecar.firewall.rules import for_machines, parse, removal
 
 from bench import table
 from bench.pool import CLIENT, SERVERS, Pool
@@ -18,11 +18,10 @@ from bench.profiles import large_files, small_files
 VOLUME: Final = "data"
 KEYS: Final = """
 import json
-from pathlib import Path
-from gluster_sidecar.world.certificates import new_authority, new_certificate
+from gluster_sidecar.tls.certificates import new_authority, new_certificate
 
-authority = new_authority("bench", Path("/run"))
-print(json.dumps([authority.certificate, "".join(new_certificate(authority, "machine", Path("/run")))]))
+authority = new_authority("bench")
+print(json.dumps([authority.certificate, "".join(new_certificate(authority, "machine"))]))
 """
 _OPEN: Final = removal("bench")
 _FILTERED: Final = for_machines("bench", parse(["10.9.1.0/28"]))

@@ -15,8 +15,8 @@ from typing import Final
 from bench.sidecars import AS_SHIPPED, processor_seconds, scratch
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
+from tests.integration.observations import SUM, all_well, answers, bricks, fill, replaced, spread_over
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import SUM, all_well, answers, bricks, fill, replaced, spread_over
 
 NODES: Final = 64
 LATER: Final = 4

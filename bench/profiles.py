@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.profiles import COMMON, PROFILES
+from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 
 from bench import fio, table
 from bench.pool import CLIENT, Pool

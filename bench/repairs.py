@@ -18,8 +18,8 @@ from gluster_sidecar.errors import ActionError
 from bench.sidecars import AS_SHIPPED, scratch
 from tests.integration.bare import NodeGluster, bare, become_peers, start_volume
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, all_well, answers
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import MOUNT, all_well, answers
 
 NODES: Final = (1, 2)
 VICTIM: Final = 2

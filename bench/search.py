@@ -15,8 +15,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.daemon import marking, record
-from gluster_sidecar.world.entries import GFID, gfid_at, handle_of
+from gluster_sidecar.daemon import change_log, dirty_marking
+from gluster_sidecar.gluster.gfid import GFID, gfid_at, handle_of
 
 SIZES: Final = (10_000, 100_000, 300_000)
 IN_A_FOLDER: Final = 100
@@ -25,7 +25,7 @@ ROOT: Final = str(uuid.UUID(int=1))
 
 
 def report(say: Callable[[str], None]) -> None:
-    marking.log.setLevel(logging.ERROR)  # it warns of each search without the record
+    dirty_marking.log.setLevel(logging.ERROR)  # it warns of each search without the record
     with tempfile.TemporaryDirectory(prefix="gluster-bench-") as brick:
         _handle(brick, Path(brick), uuid.UUID(ROOT)).symlink_to("../../..")
         files = list[Path]()
@@ -34,7 +34,7 @@ def report(say: Callable[[str], None]) -> None:
                 files += _add_folder(brick, str(len(files)))
             since = _change(brick, files[:: size // CHANGED])
             recorded = _seconds(brick, since)
-            Path(brick, record.COMPLETE).unlink()
+            Path(brick, change_log.COMPLETE).unlink()
             whole = _seconds(brick, since)
             say(
                 f"{size:,} files, {CHANGED:,} changed: {recorded:.2f} s with the record,"
@@ -61,23 +61,23 @@ def _add_folder(brick: str, name: str) -> list[Path]:
 
 def _change(brick: str, files: list[Path]) -> float:
     """Changes and records these files. Returns the time of the first change."""
-    for old in Path(brick, record.RECORD).glob("*/*"):
+    for old in Path(brick, change_log.RECORD).glob("*/*"):
         old.unlink()
     for file in files:
         file.chmod(0o600)
     since = files[0].stat().st_ctime
-    (minute := Path(brick, record.RECORD, str(int(since) // 60))).mkdir(parents=True, exist_ok=True)
+    (minute := Path(brick, change_log.RECORD, str(int(since) // 60))).mkdir(parents=True, exist_ok=True)
     for file in files:
         (minute / gfid_at(str(file))).touch()
-    Path(brick, record.COMPLETE).touch()
-    os.utime(Path(brick, record.COMPLETE), (0, 0))
+    Path(brick, change_log.COMPLETE).touch()
+    os.utime(Path(brick, change_log.COMPLETE), (0, 0))
     return since
 
 
 def _seconds(brick: str, since: float) -> float:
     """Returns how long a running brick's daemon searches."""
     began = time.perf_counter()
-    for search in (marking.changed_since, marking.changed_by_handle):
+    for search in (dirty_marking.changed_since, dirty_marking.changed_by_handle):
         for _ in search(brick, since):
             pass
     return time.perf_counter() - began

@@ -11,12 +11,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from gluster_sidecar import parse, profiles
+from gluster_sidecar.contract import volume_options
+from gluster_sidecar.gluster import xml
 
 from tests.integration.bare import NodeGluster, bare
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, answers, metrics
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import MOUNT, answers, metrics
 from tests.simulation.pool import host
 
 NODES = (1, 2, 3, 4)
@@ -45,14 +46,14 @@ def by_hand() -> float:
         wait_for("all have met", lambda: met(gluster))
         bricks = (f"{host(node)}:/data/brick" for node in NODES)
         gluster.change("volume", "create", "data", "replica", "2", "transport", "tcp", *bricks)
-        for key, value in sorted(profiles.COMMON.items()):
+        for key, value in sorted(volume_options.COMMON.items()):
             gluster.change("volume", "set", "data", key, value)
         gluster.change("volume", "start", "data")
         return time.monotonic() - started
 
 
 def met(gluster: NodeGluster) -> bool:
-    peers = parse.peers(gluster.ask("pool", "list")).values()
+    peers = xml.peers(gluster.ask("pool", "list")).values()
     return all(peer.connected and peer.in_cluster for peer in peers)
 
 

@@ -10,7 +10,7 @@ from chaos.compare import Comparison
 from chaos.expected import Expected
 from chaos.findings import Finding, Kind
 from chaos.journal import Event, Looked, Tried
-from chaos.promise import Risk
+from chaos.loss_windows import Risk
 from chaos.scan import Tree
 
 

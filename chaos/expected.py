@@ -1,8 +1,8 @@
 """The expected state of a writer's folder after all acknowledged operations, and allowed deviations. Pure.
 
 A deviation has one of two causes. A failed operation may or may not have taken effect. Or a part lost its
-memory (`promise.Risk`), so unsynced changes may be undone. Both apply until a later operation on the same
-name or file is acknowledged.
+memory (`loss_windows.Risk`), so unsynced changes may be undone. Both apply until a later operation on the
+same name or file is acknowledged.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from itertools import chain
 
 from chaos.contents import Run
 from chaos.files import ROOT, Born, Effect, File, Files, Key, Moded, Named, Operation, Written
-from chaos.promise import Risk
+from chaos.loss_windows import Risk
 
 Options = dict[Key, set[int | None]]
 """The other files that each name may refer to."""

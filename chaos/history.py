@@ -1,4 +1,4 @@
-"""Converts the logs of all rivals to rounds for a linearizability checker. Pure."""
+"""Converts the logs of all contenders to rounds for a linearizability checker. Pure."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 
 from chaos import journal
-from chaos.rival import LOCK, NAMES, ROUNDS_PER_FOLDER, Asked
+from chaos.contender import LOCK, NAMES, ROUNDS_PER_FOLDER, Asked
 from chaos.scan import Tree, parse
 
 DONE, REFUSED, UNKNOWN = "done", "refused", "unknown"
@@ -26,7 +26,7 @@ Round = dict[str, object]
 class Answered:
     """One operation. Times are seconds of the monotonic clock."""
 
-    rival: int
+    contender: int
     """Numbered from 1."""
     asked: Asked
     since: float
@@ -37,19 +37,19 @@ class Answered:
     """The inode of the file that the operation created."""
 
 
-def read(rival: int, text: str) -> Iterator[Answered]:
-    """Parses one rival's log. A lock whose unlock is missing or has failed may have ended at any time,
+def read(contender: int, text: str) -> Iterator[Answered]:
+    """Parses one contender's log. A lock whose unlock is missing or has failed may have ended at any time,
     because it ends with its process or its client."""
-    logged = _answered(rival, journal.lines(text))
+    logged = _answered(contender, journal.lines(text))
     answered = [one for one in logged if one.asked.kind != "unlock" or one.answer != UNKNOWN]
     for one, following in zip_longest(answered, answered[1:]):
         yield one
         holds = one.asked.kind == "lock" and one.answer != REFUSED
         if holds and not (following and following.asked.kind == "unlock"):
-            yield Answered(rival, one.asked._replace(kind="unlock"), one.since)
+            yield Answered(contender, one.asked._replace(kind="unlock"), one.since)
 
 
-def _answered(rival: int, lines: Iterable[dict[str, object]]) -> Iterator[Answered]:
+def _answered(contender: int, lines: Iterable[dict[str, object]]) -> Iterator[Answered]:
     last: Answered | None = None
     for line in lines:
         at = float(str(line["at"]))
@@ -59,14 +59,14 @@ def _answered(rival: int, lines: Iterable[dict[str, object]]) -> Iterator[Answer
             yield last
             last = None
         if "ask" in line:
-            last = Answered(rival, Asked(*line["ask"]), at)  # type: ignore[misc]
+            last = Answered(contender, Asked(*line["ask"]), at)  # type: ignore[misc]
     if last:
         yield last
 
 
 @dataclass(frozen=True)
 class Swept:
-    """The contents of a folder, as the sweeper read them before it deleted them."""
+    """The contents of a folder, as the cleanup client read them before it deleted them."""
 
     since: float
     until: float
@@ -79,7 +79,8 @@ class Swept:
 
 
 def sweeps(text: str) -> dict[int, Swept]:
-    """Parses the sweeper's log. Only the first scan of a folder counts: later ones lack what it deleted."""
+    """Parses the cleanup client's log. Only the first scan of a folder counts: later ones lack what it
+    deleted."""
     first: dict[int, Swept] = {}
     for line in journal.lines(text):
         swept = Swept(float(str(line["since"])), float(str(line["at"])), parse(line["look"]))  # type: ignore[arg-type]
@@ -88,14 +89,14 @@ def sweeps(text: str) -> dict[int, Swept]:
 
 
 def rounds(logs: Iterable[str], found: Tree, without: Periods = (), swept: str = "") -> list[Round]:
-    """Groups the operations in all rivals' `logs` by round.
+    """Groups the operations in all contenders' `logs` by round.
 
-    `found` is the final contents of their folder, and `swept` the sweeper's log. `without` are the periods
-    without guarantees. A round is omitted if it overlaps one, or if its folder was swept during one.
+    `found` is the final contents of their folder, and `swept` the cleanup client's log. `without` are the
+    periods without guarantees. A round is omitted if it overlaps one, or if its folder was swept during one.
     """
     by_round: dict[int, list[Answered]] = {}
     makers: dict[int, int] = {}
-    for one in (one for rival, log in enumerate(logs, 1) for one in read(rival, log)):
+    for one in (one for contender, log in enumerate(logs, 1) for one in read(contender, log)):
         by_round.setdefault(one.asked.round, []).append(one)
         if one.asked.kind == "make" and one.answer == DONE:
             makers[one.inode] = len(makers) + 1
@@ -124,14 +125,14 @@ def _links(other: Answered, move: Answered) -> bool:
     """Whether `other` may have made both names of `move` links of one file while `move` ran. A rename across
     replica sets does that for a moment, and a rename between two links of a file does nothing."""
     same_names = {other.asked.name, other.asked.to} == {move.asked.name, move.asked.to}
-    is_rival = other.rival != move.rival and other.answer != REFUSED
-    return same_names and is_rival and _overlaps([other], move.since, move.until or 0)
+    is_contender = other.contender != move.contender and other.answer != REFUSED
+    return same_names and is_contender and _overlaps([other], move.since, move.until or 0)
 
 
 def _withdrew(other: Answered, lock: Answered) -> bool:
     """Whether `other` may have held the lock on one copy while `lock` ran, before the next refused it."""
-    is_rival = other.rival != lock.rival and (other.asked.kind, other.answer) == ("lock", REFUSED)
-    return is_rival and _overlaps([other], lock.since, lock.until or 0)
+    is_contender = other.contender != lock.contender and (other.asked.kind, other.answer) == ("lock", REFUSED)
+    return is_contender and _overlaps([other], lock.since, lock.until or 0)
 
 
 def _operations(
@@ -158,9 +159,9 @@ def _operations(
         elif kind == "lock" and answer == REFUSED and any(_withdrew(other, one) for other in operations):
             continue  # both are refused (docs/clients.md)
         elif kind in ("lock", "unlock"):
-            kind, file = "make" if kind == "lock" else "take", one.rival
+            kind, file = "make" if kind == "lock" else "take", one.contender
         yield {
-            "client": one.rival,
+            "client": one.contender,
             "kind": kind,
             "name": PLACES.index(one.asked.name),
             "to": PLACES.index(one.asked.to) if kind == "move" else 0,

@@ -7,13 +7,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.page.markup import Child, html, tag
+from gluster_sidecar.page.html import Child, html, tag
 
 from chaos.check import Checked
 from chaos.journal import Event, pauses, succeeded
-from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
-from chaos.promise import Durability
+from chaos.linearizability import Judgement
+from chaos.loss_windows import Durability
 from chaos.scan import TWICE
 from chaos.states import State
 
@@ -113,7 +113,7 @@ class Report:
         copies = "copies differ" if self.differences else "no copies were seen to differ"
         return (
             f"{injected} faults, {count} acknowledged operations, {self.shared.rounds} rounds of"
-            f" rivals, {len(self.broken)} broken promises; {copies}; {healed} the last fault;"
+            f" contenders, {len(self.broken)} broken promises; {copies}; {healed} the last fault;"
             f" seed {self.seed}, durability {self.durability}; {len(self.pending)} steps in the preview"
         )
 

@@ -12,11 +12,12 @@ from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
-from chaos import crew, deeds, history, journal, lanes, schedule, whole_cluster
+from chaos import history, journal, lanes, schedule, whole_cluster, workload
 from chaos.check import check
-from chaos.judge import Judgement, judge
+from chaos.faults import ENDS, OF_MACHINE, OF_SET, end_all
 from chaos.lanes import Happened, Runner
-from chaos.promise import End, Ended, risks
+from chaos.linearizability import Judgement, judge
+from chaos.loss_windows import End, Ended, risks
 from chaos.report import Report, WriterReport
 from chaos.scan import Tree
 from chaos.schedule import ALL, Lane, Planned
@@ -35,7 +36,7 @@ class Scene(NamedTuple):
     """A cluster in use, ready for faults."""
 
     storage: Storage
-    clients: crew.Crew
+    clients: workload.Workload
     samples: Sequence[Sample]
     """The status over time. It grows while the run lasts."""
 
@@ -79,7 +80,7 @@ def random_faults(
     try:
         return lanes.run(list(_runners(scene, seed, most or {}, only)), seconds, say)
     finally:
-        deeds.end_all(scene.storage.lab)
+        end_all(scene.storage.lab)
 
 
 def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed: str, say: Say) -> Report:
@@ -92,7 +93,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
     if not machines:
         raise LabError("every machine has a brick: the writers need one without (LAB_NODES, nodeCount)")
     folder = f"chaos-{seed}-{time.monotonic_ns()}"
-    with crew.at_work(lab, machines, folder) as clients, ExitStack() as sampling:
+    with workload.at_work(lab, machines, folder) as clients, ExitStack() as sampling:
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
         samples = sampling.enter_context(storage.sampled())
@@ -105,7 +106,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
         except LabError as error:
             say(str(error))
             healthy = None
-        found = crew.Found([None for _ in clients.writers])
+        found = workload.Found([None for _ in clients.writers])
         differences: tuple[str, ...] = ()
         hung = clients.hung(ended)
         sampling.close()
@@ -121,7 +122,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
                 say(line)
     took = tuple(ends(happened))
     at_risk = [(risk.names_since, risk.until) for risk in risks(durability, took, "")]
-    logs = {client.name: client.log() for client in (*clients.all, clients.sweeper)}
+    logs = {client.name: client.log() for client in (*clients.all, clients.cleanup)}
     return Report(
         seed=seed,
         durability=durability,
@@ -147,25 +148,25 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
     )
 
 
-def judged(clients: crew.Crew, found: Tree | None, without: history.Periods, say: Say) -> Judgement:
-    """Checks whether the rivals' operations are linearizable. `found` is None if nothing was read."""
+def judged(clients: workload.Workload, found: Tree | None, without: history.Periods, say: Say) -> Judgement:
+    """Checks whether the contenders' operations are linearizable. `found` is None if nothing was read."""
     if found is None:
         return Judgement(rounds=0)
-    logs = (rival.log() for rival in clients.rivals)
-    return judge(history.rounds(logs, found, without, clients.sweeper.log()), say)
+    logs = (contender.log() for contender in clients.contenders)
+    return judge(history.rounds(logs, found, without, clients.cleanup.log()), say)
 
 
 def ends(happened: Sequence[Happened]) -> Iterator[Ended]:
     """Yields the faults that lost data that was only in memory."""
     for one in happened:
-        if what := deeds.ENDS.get(one.kind):
+        if what := ENDS.get(one.kind):
             yield Ended(one.since, one.begun, what, one.lane)
 
 
 def without_a_set(happened: Sequence[Happened]) -> Iterator[tuple[float, float]]:
     """Yields the periods in which all copies of a set were down, or a client may not have reconnected."""
     for one in happened:
-        if deeds.ENDS.get(one.kind) is End.SET:
+        if ENDS.get(one.kind) is End.SET:
             yield one.since, math.inf if one.well is None else one.well
 
 
@@ -186,12 +187,12 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int], only: Collection
     def of_set(watched: WatchedSet) -> Runner:
         def deed(plan: Planned) -> AbstractContextManager[None]:
             # Not looked up again: another lane may have silenced the API server by now.
-            return deeds.OF_SET[plan.kind](storage, watched.copies, plan.victim % len(watched.copies))
+            return OF_SET[plan.kind](storage, watched.copies, plan.victim % len(watched.copies))
 
         return runner(f"set {watched.index + 1}", Lane.SET, deed, watched.in_sync_after)
 
     def on(machine: int, plan: Planned) -> AbstractContextManager[None]:
-        return deeds.OF_MACHINE[plan.kind](storage.lab, machine)
+        return OF_MACHINE[plan.kind](storage.lab, machine)
 
     def on_a_server(plan: Planned) -> AbstractContextManager[None]:
         machines = [copy.machine for one in sets for copy in one.copies]  # a drain moves a copy

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from threading import Event, Thread
 from typing import Any
 
-from chaos.promise import Durability
+from chaos.loss_windows import Durability
 from chaos.states import Sample
 from lab.cluster import Lab
 from lab.errors import LabError
@@ -154,7 +154,7 @@ class Storage:
     def has_client(self, machine: int) -> bool:
         """Whether a pod that uses the volume runs there, besides the writers."""
         places = self.lab.kubectl(
-            *("get", "pods", "-l", f"name={SAMPLE_APP}", "-o", "jsonpath={.items[*].spec.nodeName}")
+            "get", "pods", "-l", f"name={SAMPLE_APP}", "-o", "jsonpath={.items[*].spec.nodeName}"
         )
         return f"kn{machine}" in places.split()
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from threading import Event
 
-from chaos import deeds
+from chaos.faults import BLACKOUT, IN_GROWTH, IN_SHRINK, without_power
 from chaos.lanes import CLUSTER, Happened, inject
 from chaos.storage import Storage
 from chaos.updates import Updates
@@ -27,8 +27,8 @@ def killed_updates(storage: Storage, updates: Updates) -> Iterator[Fault]:
     if staying := storage.sets()[:-1]:
         yield "up killed in a shrink", updates.killed(nodeCount=sum(map(len, staying)))
         yield "up killed in a growth", updates.killed()
-        yield from _cut_in_a_move(storage, updates.killed(nodeCount=sum(map(len, staying))), deeds.IN_SHRINK)
-        yield from _cut_in_a_move(storage, updates.killed(), deeds.IN_GROWTH)
+        yield from _cut_in_a_move(storage, updates.killed(nodeCount=sum(map(len, staying))), IN_SHRINK)
+        yield from _cut_in_a_move(storage, updates.killed(), IN_GROWTH)
     yield "up killed in a roll", updates.killed(sleepSeconds=OTHER_SLEEP_SECONDS)
     yield "up killed in a roll", updates.killed()
 
@@ -44,14 +44,14 @@ def _cut_in_a_move(storage: Storage, update: AbstractContextManager[None], kind:
 
         @contextmanager
         def fault() -> Iterator[None]:
-            with updating.pop_all(), deeds.without_power(storage.lab, machines):
+            with updating.pop_all(), without_power(storage.lab, machines):
                 yield
 
         yield kind, fault()
 
 
 def blackout(storage: Storage) -> Iterator[Fault]:
-    yield deeds.BLACKOUT, deeds.without_power(storage.lab, storage.lab.ready())
+    yield BLACKOUT, without_power(storage.lab, storage.lab.ready())
 
 
 def run(

@@ -8,8 +8,8 @@ from gluster_sidecar import __version__
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import GlusterClaim
 from gluster_stack.cluster import GlusterCluster
+from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.program import deploy
-from gluster_stack.providers import kubernetes_provider
 
 __all__ = [
     "ClusterReference",

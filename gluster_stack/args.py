@@ -1,4 +1,4 @@
-"""The arguments of a storage cluster. `checks` validates them.
+"""The arguments of a storage cluster. `config.validation` validates them.
 
 The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the two equal.
 """
@@ -6,17 +6,18 @@ The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the tw
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import MISSING, dataclass, field, fields
 from types import MappingProxyType
-from typing import Any
+from typing import Any, Final
 
 import pulumi
 from gluster_sidecar.contract import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER
 from gluster_sidecar.contract.scrub import RATE
-from gluster_sidecar.profiles import DURABILITY, LATENCY, PROFILES
-from gluster_sidecar.settings import Settings
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES
 
-from gluster_stack import layout, spelling
+from gluster_stack import layout
+from gluster_stack.values import spelling
 
 
 def _texts(**values: str) -> Any:
@@ -136,7 +137,7 @@ class GlusterClusterArgs:
     sidecar_requests: Mapping[str, Any] = _texts(cpu="20m", memory="64Mi")
     sidecar_limits: Mapping[str, Any] = _texts()
     monitoring: str = "none"
-    """System that scrapes the metrics and raises the alerts, one of `checks.MONITORING`."""
+    """System that scrapes the metrics and raises the alerts, one of `config.validation.MONITORING`."""
     monitoring_labels: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels by which a Prometheus selects the objects that `monitoring` creates."""
     measure_latency: bool = False
@@ -236,3 +237,18 @@ class GlusterClaimArgs:
     read_only: bool = False
     mount_options: Sequence[str] = ()
     """Options of `mount.glusterfs`, such as `acl`."""
+
+
+MAX_NODES: Final = 1000
+
+
+def default(name: str) -> Any:
+    """Default of a field; None for one that must be given."""
+    item = next(item for item in fields(GlusterClusterArgs) if item.name == name)
+    if item.default is not MISSING:
+        return item.default
+    return item.default_factory() if item.default_factory is not MISSING else None
+
+
+EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
+"""Example values for required fields."""

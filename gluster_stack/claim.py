@@ -8,19 +8,19 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar import contract
+from gluster_sidecar.contract import volume_attributes
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.csi import request
-from gluster_sidecar.csi.errors import Refusal
+from gluster_sidecar.contract.refusal import Refusal
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
-from gluster_stack.access import let_tell
+from gluster_stack.admission.deletion import let_free
 from gluster_stack.args import GlusterClaimArgs
 from gluster_stack.compat import also_with_cluster_args, deprecated
-from gluster_stack.guard import let_free
-from gluster_stack.late import when_known
-from gluster_stack.membership import wait_for
+from gluster_stack.resources.membership import wait_for
+from gluster_stack.resources.rbac import let_tell
+from gluster_stack.values.outputs import when_known
 
 TYPE: Final = "gluster-stack:index:GlusterClaim"
 
@@ -142,7 +142,7 @@ def _unchanged(
     """Returns a dependency that fails if `wanted` differs from what the claim was created with.
 
     To change that, Pulumi would delete the PersistentVolume first and wait for ever, because Kubernetes keeps
-    a volume while its claim exists (facts/google.md, 13).
+    a volume while its claim exists.
     """
     first = pulumi.Stash(f"{name}-shows", input=wanted, opts=opts)
 
@@ -168,13 +168,13 @@ def _attributes(
     name: str, volume: str, directory: str, make_directory: bool, mount_options: Sequence[str]
 ) -> dict[str, str]:
     """Returns the volume attributes for the driver."""
-    attributes = {request.VOLUME: volume}
+    attributes = {volume_attributes.VOLUME: volume}
     if directory:
-        attributes[request.DIRECTORY] = directory
+        attributes[volume_attributes.DIRECTORY] = directory
     if make_directory:
-        attributes[request.MAKE_DIRECTORY] = "true"
+        attributes[volume_attributes.MAKE_DIRECTORY] = "true"
     try:
-        request.read("check", attributes, mount_options, read_only=False, default_volume="")
+        volume_attributes.read("check", attributes, mount_options, read_only=False, default_volume="")
     except Refusal as refusal:
         raise pulumi.RunError(f"GlusterClaim {name}: {refusal}") from None
     return attributes

@@ -5,33 +5,34 @@ from __future__ import annotations
 from typing import Any, Final
 
 import pulumi
+from gluster_sidecar.codec import camel_case
 
 from gluster_stack import disks
-from gluster_stack.access import declare_access
-from gluster_stack.app import MOUNT_POINT, declare_sample_app
+from gluster_stack.admission.deletion import abandon_command, declare_guard
+from gluster_stack.admission.sidecar_limits import declare_reach
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
-from gluster_stack.cautions import cautions
-from gluster_stack.checks import Problem, problem, problems
 from gluster_stack.claim import GlusterClaim
-from gluster_stack.client import declare_client_entry, on_ipv4
-from gluster_stack.config import camel_case
-from gluster_stack.driver import declare_driver
-from gluster_stack.encryption import declare_keys
-from gluster_stack.foundation import Say, declare_foundation, refuse
-from gluster_stack.guard import abandon_command, declare_guard
-from gluster_stack.late import checked
-from gluster_stack.membership import declare_observed, declare_plan, declare_settled, declare_status
+from gluster_stack.config.cautions import cautions
+from gluster_stack.config.immutable import declare_foundation
+from gluster_stack.config.validation import problem, problems
+from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.monitoring.objects import declare_monitoring
-from gluster_stack.namespace import declare_namespace
 from gluster_stack.node import Common, GlusterNode
-from gluster_stack.page import declare_page
-from gluster_stack.pod import mark_of
-from gluster_stack.protection import declare_protection, refuse_smaller
-from gluster_stack.providers import kubernetes_provider
-from gluster_stack.reach import declare_reach
-from gluster_stack.scheduling import declare_scheduling
-from gluster_stack.scrub import declare_scrub
-from gluster_stack.values import shown
+from gluster_stack.resources.csi_driver import declare_driver
+from gluster_stack.resources.membership import declare_observed, declare_plan, declare_settled, declare_status
+from gluster_stack.resources.namespace import declare_namespace
+from gluster_stack.resources.pod import mark_of
+from gluster_stack.resources.protection import declare_protection, refuse_smaller
+from gluster_stack.resources.rbac import declare_access
+from gluster_stack.resources.sample_app import MOUNT_POINT, declare_sample_app
+from gluster_stack.resources.scheduling import declare_scheduling
+from gluster_stack.resources.scrub_job import declare_scrub
+from gluster_stack.resources.service import declare_client_entry, on_ipv4
+from gluster_stack.resources.status_page import declare_page
+from gluster_stack.resources.tls_secrets import declare_keys
+from gluster_stack.values.outputs import checked
+from gluster_stack.values.problems import Problem, Say, refuse
+from gluster_stack.values.validators import shown
 
 TYPE: Final = "gluster-stack:index:GlusterCluster"
 
@@ -102,7 +103,13 @@ class GlusterCluster(pulumi.ComponentResource):
         # Nodes are components, so they take `providers`. Their children inherit the protection.
         whole = pulumi.ResourceOptions(parent=self, providers=[provider], protect=args.protect_disks)
         common = Common(
-            *(name, args, mark, usable, storage, guard, shared),
+            name=name,
+            args=args,
+            template_mark=mark,
+            foundation=usable,
+            disks=storage,
+            guard=guard,
+            shared=shared,
             never_smaller=refuse_smaller(name, say),
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())

@@ -154,9 +154,29 @@ def selector(node: Node, environment: str) -> Mapping[str, str]:
     return {"name": contract.pod_label_name(node.number), **shared_labels(environment)}
 
 
+def cluster_selector(cluster_name: str) -> dict[str, str]:
+    """Returns the part of `cluster_labels` for selectors, which cannot change and must match old objects."""
+    return {contract.CLUSTER_LABEL: cluster_name}
+
+
 def cluster_labels(cluster_name: str) -> dict[str, str]:
     """Returns the labels of every object of the storage cluster."""
-    return {contract.CLUSTER_LABEL: cluster_name}
+    return {
+        **cluster_selector(cluster_name),
+        "app.kubernetes.io/name": "gluster-stack",
+        "app.kubernetes.io/instance": cluster_name,
+        "app.kubernetes.io/managed-by": "pulumi",
+    }
+
+
+def workload_selector(cluster_name: str, name: str) -> dict[str, str]:
+    """Returns the labels that select the pods of one DaemonSet or Deployment."""
+    return {**cluster_selector(cluster_name), "name": name}
+
+
+def workload_labels(cluster_name: str, name: str) -> dict[str, str]:
+    """Returns all labels of those pods."""
+    return {**cluster_labels(cluster_name), "name": name, "app.kubernetes.io/component": name}
 
 
 def node_labels(node: Node, cluster_name: str) -> dict[str, str]:

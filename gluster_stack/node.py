@@ -12,11 +12,11 @@ from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
+from gluster_stack.admission.deletion import declare_node_rights
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.disks import Disk, Disks
-from gluster_stack.guard import declare_node_rights
-from gluster_stack.membership import declare_member, wait_for
-from gluster_stack.pod import pod_template
+from gluster_stack.disks.interface import Disk, Disks
+from gluster_stack.resources.membership import declare_member, wait_for
+from gluster_stack.resources.pod import pod_template
 
 TYPE: Final = "gluster-stack:index:GlusterNode"
 

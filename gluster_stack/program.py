@@ -9,11 +9,11 @@ import pulumi
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
-from gluster_stack.config import StackConfig, line, load_context
-from gluster_stack.home import same_cluster
-from gluster_stack.preview import say_cost
-from gluster_stack.providers import kubernetes_provider
-from gluster_stack.waiting import say_why
+from gluster_stack.config.load import StackConfig, line, load_context
+from gluster_stack.connection.cluster_identity import same_cluster
+from gluster_stack.connection.providers import kubernetes_provider
+from gluster_stack.progress.preview import say_cost
+from gluster_stack.progress.watcher import say_why
 
 
 def deploy(

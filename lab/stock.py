@@ -18,7 +18,7 @@ OLDER: Final = "bookworm"
 """Debian 12, which has the previous major release of GlusterFS: 10.3."""
 PACKAGES: Final = (
     "attr,fuse3,glusterfs-client,glusterfs-server,nftables,openssl,procps,tini,"
-    "python3,python3-prometheus-client"
+    "python3,python3-cryptography,python3-prometheus-client"
 )
 AS_IN_THE_DOCKERFILE: Final = """set -e
 cd "$1"

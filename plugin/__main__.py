@@ -10,6 +10,6 @@ from pulumi.provider import main
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 if __name__ == "__main__":
-    from gluster_stack.hosted import host
+    from gluster_stack.component_provider import host
 
     main(host(), sys.argv[1:])

@@ -11,11 +11,11 @@ from typing import Final
 
 import yaml
 from gluster_sidecar.cli.arguments import parser
+from gluster_sidecar.codec import camel_case
 from gluster_sidecar.contract import HEALTH_PORT
-from gluster_sidecar.metrics import METRICS, Teller
+from gluster_sidecar.contract.metrics import METRICS, Reporter
 
-from gluster_stack.config import camel_case
-from gluster_stack.foundation import KEPT
+from gluster_stack.config.immutable import KEPT
 from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS, Severity
 from gluster_stack.monitoring.dashboard import dashboard
@@ -96,7 +96,7 @@ def metrics() -> str:
         f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its machine.\n"
         "What is not known is absent: it is neither 0 nor any other number.\n"
     )
-    for teller in Teller:
+    for teller in Reporter:
         rows = (
             [f"`{name}`", ", ".join(f"`{label}`" for label in metric.labels), metric.help]
             for name, metric in METRICS.items()

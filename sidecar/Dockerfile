@@ -71,6 +71,7 @@ RUN apt-get update \
         openssl \
         procps \
         python3 \
+        python3-cryptography \
         python3-grpcio \
         python3-prometheus-client \
         python3-protobuf \

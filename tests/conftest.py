@@ -10,7 +10,9 @@ from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling  # type: ignore[import-untyped]
 
 # The speed of an example depends on the machine's load, so slowness must not fail a test.
-settings.register_profile("ours", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile(
+    "ours", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.load_profile("ours")
 
 # A shell's background job ignores SIGINT. The processes that tests interrupt would inherit that.

@@ -6,81 +6,11 @@ A module is imported only if a cluster uses it, because it may need an extra pac
 from __future__ import annotations
 
 import importlib.util
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Protocol
 
 import pulumi
 
-from gluster_stack import layout
-from gluster_stack.compat import deprecated
-
-if TYPE_CHECKING:
-    from gluster_stack.args import GlusterClusterArgs
-    from gluster_stack.checks import Problem
-    from gluster_stack.values import Check
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Disk:
-    """The disk of one node: the values for the node's claim, and the resources behind it."""
-
-    name: pulumi.Input[str]
-    """The name under which an operator finds the disk."""
-    storage_class: str
-    volume: str | None = None
-    """The PersistentVolume reserved for this claim, or None if the class provisions one."""
-    zone: str = ""
-    """The zone in which the pod must run. Empty if the volume determines it or any zone will do."""
-    before: Sequence[pulumi.Resource] = ()
-    """Resources that the claim depends on. They are deleted after it."""
-    during: Sequence[pulumi.Resource] = ()
-    """Resources that must exist while the node is a member."""
-    resource: pulumi.CustomResource | None = None
-    """The disk at its cloud, or None if a StorageClass provides it."""
-
-    if not TYPE_CHECKING:
-
-        def __getattr__(self, name):
-            """In the first release, a node's disk was `resource` itself."""
-            if name.startswith("_") or name == "resource" or not hasattr(self.resource, name):
-                raise AttributeError(f"a node's disk has no attribute {name!r}")
-            deprecated(f"disk.{name}", f"disk.resource.{name}")
-            return getattr(self.resource, name)
-
-
-class Disks(Protocol):
-    """The disks of one storage cluster. It is created once, with the resources that they share."""
-
-    @property
-    def shared(self) -> Sequence[pulumi.Resource]: ...
-
-    def declare(self, name: str, node: layout.Node, parent: pulumi.Resource) -> Disk:
-        """Declares the disk of a node. `name` is the node's name in Pulumi."""
-        ...
-
-
-class Way(Protocol):
-    """What a module of this package offers."""
-
-    @property
-    def CHECKS(self) -> Mapping[str, Check]:
-        """The checks of the arguments, by field name."""
-        ...
-
-    def together(self, args: GlusterClusterArgs, wrong: Collection[str]) -> Iterable[Problem]:
-        """Finds invalid combinations of fields. Those in `wrong` are already known to be invalid."""
-        ...
-
-    def declare_disks(
-        self,
-        name: str,
-        args: GlusterClusterArgs,
-        foundation: pulumi.Input[pulumi.Resource],
-        opts: pulumi.ResourceOptions,
-    ) -> Disks:
-        """`opts` are the options for Kubernetes objects. All resources must depend on `foundation`."""
-        ...
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.disks.interface import Way
 
 
 def way(args: GlusterClusterArgs) -> Way:

@@ -14,12 +14,12 @@ from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.storage import v1 as storage
 
 from gluster_stack import layout
-from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.checks import EXAMPLES, MAX_NODES, Problem
-from gluster_stack.disks import Disk
+from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs
+from gluster_stack.disks.interface import Disk
 from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
-from gluster_stack.spelling import CHOICES
-from gluster_stack.values import Check, between, each, like, one_of, shown
+from gluster_stack.values.problems import Problem
+from gluster_stack.values.spelling import CHOICES
+from gluster_stack.values.validators import Check, between, each, like, one_of, shown
 
 DRIVER: Final = "pd.csi.storage.gke.io"
 ZONE_KEY: Final = "topology.gke.io/zone"

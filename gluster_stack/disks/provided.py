@@ -12,11 +12,11 @@ from typing import Any, Final
 import pulumi
 
 from gluster_stack import layout
-from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.checks import Problem, default
-from gluster_stack.disks import Disk
-from gluster_stack.scheduling import ZONE_KEY
-from gluster_stack.values import Check, between, each
+from gluster_stack.args import GlusterClusterArgs, default
+from gluster_stack.disks.interface import Disk
+from gluster_stack.resources.scheduling import ZONE_KEY
+from gluster_stack.values.problems import Problem
+from gluster_stack.values.validators import Check, between, each
 
 LARGEST_GB: Final = 1_000_000
 OF_OTHERS: Final = (

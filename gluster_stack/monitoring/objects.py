@@ -12,7 +12,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.monitoring import rules
-from gluster_stack.pod import HEALTH
+from gluster_stack.resources.pod import HEALTH
 
 NAME: Final = "gluster"
 SCRAPED: Final[Mapping[str, str]] = {"port": HEALTH, "path": "/metrics", "interval": "30s"}
@@ -31,7 +31,12 @@ def declare_monitoring(
             metadata=meta.ObjectMetaArgs(
                 name=NAME,
                 namespace=args.namespace,
-                labels={**args.monitoring_labels, **layout.cluster_labels(args.cluster_name)},
+                # A Prometheus may select by `app.kubernetes.io/*`, so the user's values win there.
+                labels={
+                    **layout.cluster_labels(args.cluster_name),
+                    **args.monitoring_labels,
+                    **layout.cluster_selector(args.cluster_name),
+                },
             ),
             spec=spec,
             opts=own,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
-from gluster_sidecar.metrics import METRICS
+from gluster_sidecar.contract.metrics import METRICS
 
 from gluster_stack.monitoring.alerts import ALERTS, Alert
 

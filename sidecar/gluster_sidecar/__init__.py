@@ -1,4 +1,10 @@
-"""The programs that run in the image, and `kubectl gluster`."""
+"""The programs that run in the image, and `kubectl gluster`. docs/architecture.md lists them."""
+
+import sys
+
+from .moved import Forwarder
 
 __version__ = "0.2.0"
 """The version of the whole project. A test keeps the Dockerfile's default equal to it."""
+
+sys.meta_path.append(Forwarder())

@@ -90,3 +90,12 @@ def _key(item: Field[Any]) -> str:
 
 def _default(item: Field[Any]) -> object:
     return item.default_factory() if item.default_factory is not MISSING else item.default
+
+
+def camel_case(name: str) -> str:
+    """
+    >>> camel_case("disk_size_gb")
+    'diskSizeGb'
+    """
+    first, *rest = name.split("_")
+    return first + "".join(word.capitalize() for word in rest)

@@ -8,7 +8,7 @@
     └── ActionError        nobody: a step failed; the next cycle observes the result
 
 Anything else is a bug: it ends the process and shows as a restart. Each library's errors are mapped in one
-module (`world.kubernetes`, `world.gluster`) and chained with `from`.
+module (`kube.client`, `gluster.cli`) and chained with `from`.
 """
 
 from __future__ import annotations

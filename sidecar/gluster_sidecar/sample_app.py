@@ -17,8 +17,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
-from .world import filesystem
-from .world.disk import mount_type
+from .system import filesystem
+from .system.disk import mount_type
 
 log = logging.getLogger("gluster_sidecar.sample_app")
 

@@ -14,7 +14,7 @@ from chaos.check import check
 from chaos.files import FOLDER_MODE, Files, Operation
 from chaos.findings import Finding, Kind
 from chaos.journal import Looked, Tried
-from chaos.promise import Durability, End, Ended, risks
+from chaos.loss_windows import Durability, End, Ended, risks
 from chaos.scan import Entry
 from tests.chaos.folder import Written, written
 

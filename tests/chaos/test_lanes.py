@@ -9,9 +9,9 @@ from threading import Event
 
 import pytest
 
-from chaos import deeds, lanes
+from chaos import faults, lanes
 from chaos.lanes import Happened, Runner
-from chaos.promise import End, Ended
+from chaos.loss_windows import End, Ended
 from chaos.run import ends
 from chaos.schedule import KINDS, Lane, Planned, planned, selected
 from lab.errors import LabError
@@ -37,10 +37,10 @@ def test_a_selection_leaves_out_all_other_faults() -> None:
 
 
 def test_every_kind_of_fault_can_be_injected() -> None:
-    assert set(KINDS[Lane.SET]) == set(deeds.OF_SET)
-    assert {*KINDS[Lane.CLIENT], *KINDS[Lane.CONTROL]} == set(deeds.OF_MACHINE)
-    of_cluster = {deeds.BLACKOUT, deeds.IN_SHRINK, deeds.IN_GROWTH}
-    assert set(deeds.ENDS) - of_cluster < {*deeds.OF_SET, *deeds.OF_MACHINE}
+    assert set(KINDS[Lane.SET]) == set(faults.OF_SET)
+    assert {*KINDS[Lane.CLIENT], *KINDS[Lane.CONTROL]} == set(faults.OF_MACHINE)
+    of_cluster = {faults.BLACKOUT, faults.IN_SHRINK, faults.IN_GROWTH}
+    assert set(faults.ENDS) - of_cluster < {*faults.OF_SET, *faults.OF_MACHINE}
 
 
 def plans(*kinds: str, hold: float = 0) -> Iterator[Planned]:

@@ -12,9 +12,9 @@ from chaos.check import Checked
 from chaos.files import Operation
 from chaos.findings import Finding, Kind
 from chaos.journal import Tried
-from chaos.judge import Judgement
 from chaos.lanes import CLUSTER, Happened
-from chaos.promise import Durability
+from chaos.linearizability import Judgement
+from chaos.loss_windows import Durability
 from chaos.report import Report, WriterReport, as_json, page
 from chaos.states import Sample, State, states
 from chaos.storage import Copy, Storage, WatchedSet, copies, unhealed
@@ -35,7 +35,7 @@ def test_a_run_passes_if_no_data_is_lost_and_the_cluster_is_healthy() -> None:
     assert not differ.well
     assert "copies differ" in differ.summary()
     assert "<li>&lt;b&gt;</li>" in page(differ)
-    unordered = replace(REPORT, shared=Judgement(4, broken=("round 17, rival 2: drop a",), page="<svg>"))
+    unordered = replace(REPORT, shared=Judgement(4, broken=("round 17, contender 2: drop a",), page="<svg>"))
     assert not unordered.well
     assert "1 broken promises" in unordered.summary()
     assert "round 17" in page(unordered)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from chaos import choose, crew, writer
+from chaos import choose, workload, writer
 from chaos.check import check
 from chaos.files import Files, Operation
 from chaos.journal import Looked, pauses, read
@@ -43,7 +43,7 @@ def test_a_failed_operation_has_an_unknown_outcome(
 
 def test_a_killed_writer_resumes(tmp_path: Path) -> None:
     """The writer runs with only the files that its pod has."""
-    crew.install(tmp_path / "home")
+    workload.install(tmp_path / "home")
     folder, log = tmp_path / "folder", tmp_path / "log"
 
     def answers() -> int:

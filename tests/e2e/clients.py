@@ -8,7 +8,7 @@ from typing import Any
 
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack, wait_for
+from tests.e2e.harness import Stack, wait_for
 
 PLACE = "/mnt/volume"
 WRITER = f"""

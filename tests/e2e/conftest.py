@@ -20,8 +20,8 @@ import pytest
 
 from lab.cluster import Lab
 from lab.settings import NAMESPACE
-from tests.e2e.bench import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.e2e.clients import App, free_machines
+from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
 
 
 @pytest.fixture(scope="session")

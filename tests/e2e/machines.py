@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from lab import waiting
 from lab.run import ok
-from tests.e2e.bench import Stack
 from tests.e2e.clients import on_machine
+from tests.e2e.harness import Stack
 
 TRACES = """
 nft list tables | grep gluster

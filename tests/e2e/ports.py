@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from tests.e2e.bench import ROOT, Stack
+from tests.e2e.harness import ROOT, Stack
 
 PAGE = ROOT / "docs/security.md"
 SCRIPT = Path(__file__).with_name("listeners.py")

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from lab.faults import find_disk
-from tests.e2e.bench import STORAGE_CLASS, Stack, wait_for
+from tests.e2e.harness import STORAGE_CLASS, Stack, wait_for
 
 pytestmark = [
     pytest.mark.lab,

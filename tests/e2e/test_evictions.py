@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from chaos.deeds import KUBELET
+from chaos.faults import KUBELET
 from lab import cgroups
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack, wait_for
 from tests.e2e.clients import App, on_machine, pod_on, spec
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

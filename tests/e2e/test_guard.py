@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract import disk_name
 
-from tests.e2e.bench import SAMPLE_APP, Stack, wait_for
+from tests.e2e.harness import SAMPLE_APP, Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

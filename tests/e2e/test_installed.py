@@ -12,8 +12,8 @@ import pytest
 from gluster_stack import __version__
 from lab import classes
 from lab.images import PRODUCT
-from tests.e2e.bench import ROOT, Stack
 from tests.e2e.clients import App
+from tests.e2e.harness import ROOT, Stack
 from tests.package import installing
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

@@ -10,13 +10,13 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.access_rules import pods_table_name
+from gluster_sidecar.firewall.rules import pods_table_name
 
 from lab import classes
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.bench import STORAGE_CLASS, Stack, new_stack, wait_for
+from tests.e2e.harness import STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.e2e.machines import await_clean, has_table, is_readable, traces
 
 pytestmark = pytest.mark.lab

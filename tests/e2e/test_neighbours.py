@@ -22,13 +22,13 @@ from gluster_sidecar.contract import (
     Kind,
     volume_name,
 )
-from gluster_sidecar.world.bounded_server import MOST_CALLERS
+from gluster_sidecar.system.http_server import MOST_CALLERS
 
-from gluster_stack import reach
+from gluster_stack.admission import sidecar_limits
 from lab.addresses import node_address
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack, wait_for
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = pytest.mark.lab
 
@@ -116,9 +116,13 @@ def test_the_sidecars_token_cannot_change_foreign_objects(cluster: Stack) -> Non
 def test_the_sidecars_token_runs_no_program_and_takes_no_disk(cluster: Stack) -> None:
     owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "gone", "uid": "0"}
     attempts: list[tuple[str, object, str]] = [
-        ("rc/gluster-1", {"spec": {"template": {"spec": {"hostPID": True}}}}, reach.GUARDS),
-        ("pvc/gluster-1", {"metadata": {"ownerReferences": [owner]}}, reach.GUARDS),
-        (f"pv/{volume_name(1, NAMESPACE)}", {"spec": {"claimRef": {"name": "mine"}}}, reach.RELEASED),
+        ("rc/gluster-1", {"spec": {"template": {"spec": {"hostPID": True}}}}, sidecar_limits.GUARDS),
+        ("pvc/gluster-1", {"metadata": {"ownerReferences": [owner]}}, sidecar_limits.GUARDS),
+        (
+            f"pv/{volume_name(1, NAMESPACE)}",
+            {"spec": {"claimRef": {"name": "mine"}}},
+            sidecar_limits.RELEASED,
+        ),
     ]
     for name, change, refusal in attempts:
         with pytest.raises(LabError, match=refusal):
@@ -138,7 +142,7 @@ def test_a_sidecar_frees_a_released_volume_for_the_same_claim_only(cluster: Stac
     try:
         wait_for("it is released", lambda: "Released" in cluster.kubectl("get", "pv/left"))
         _patch_as_sidecar(cluster, "pv/left", {"spec": {"claimRef": {"uid": None}}})
-        with pytest.raises(LabError, match=reach.RELEASED):
+        with pytest.raises(LabError, match=sidecar_limits.RELEASED):
             _patch_as_sidecar(cluster, "pv/left", {"spec": {"claimRef": {"uid": None, "name": "mine"}}})
     finally:
         cluster.kubectl("delete", "pv/left")
@@ -163,9 +167,9 @@ def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
             ("--as=editor", *run, copied),
             ("--as=editor", *run, "--labels=role=gluster,environment=test,name=gluster-node-1"),
             ("--as=editor", "label", "pod", cluster.app_pod(), f"{NODE_LABEL}=1", "--dry-run=server"),
-            (f"--as={reach.CONTROLLERS[0]}", *run, copied),
+            (f"--as={sidecar_limits.CONTROLLERS[0]}", *run, copied),
         ):
-            with pytest.raises(LabError, match=reach.IMPOSTOR):
+            with pytest.raises(LabError, match=sidecar_limits.IMPOSTOR):
                 cluster.kubectl(*attempt)
     finally:
         cluster.kubectl("delete", "role,rolebinding", "editor")

@@ -6,14 +6,14 @@ import json
 from urllib.request import urlopen
 
 import pytest
-from gluster_sidecar.access_rules import pods_table_name, table_name
 from gluster_sidecar.contract import GLUSTERD_PORT, HEALTH_PORT, PAGE_PORT
+from gluster_sidecar.firewall.rules import pods_table_name, table_name
 
 from lab.addresses import node_address
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
 from tests.e2e import ports
-from tests.e2e.bench import Stack, wait_for
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("machine")]  # that waits for the sample app
 

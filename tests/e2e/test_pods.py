@@ -13,8 +13,8 @@ from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, driver_n
 from lab.addresses import node_address
 from lab.classes import LOCAL
 from lab.settings import NAMESPACE
-from tests.e2e.bench import STORAGE_CLASS, Stack, wait_for
 from tests.e2e.clients import PLACE, clients, free_machines, on_machine, pod_on, spec
+from tests.e2e.harness import STORAGE_CLASS, Stack, wait_for
 
 pytestmark = pytest.mark.lab
 

@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from gluster_sidecar.profiles import PROFILES
+from gluster_sidecar.contract.volume_options import PROFILES
 
 from lab.tools import crates
-from tests.e2e.bench import Stack, wait_for
 from tests.e2e.clients import PLACE, App
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -10,7 +10,7 @@ from chaos.report import as_json
 from chaos.run import random_faults, under_writers
 from chaos.schedule import Lane
 from chaos.storage import HEALTHY_SECONDS
-from tests.e2e.bench import Stack
+from tests.e2e.harness import Stack
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("machine")]  # that waits for the sample app
 

@@ -9,7 +9,6 @@ from contextlib import contextmanager
 from functools import partial
 
 import pytest
-from gluster_sidecar.access_rules import pods_table_name, removal
 from gluster_sidecar.contract import (
     CLUSTER_LABEL,
     FILTER_ONLY,
@@ -20,15 +19,16 @@ from gluster_sidecar.contract import (
     SPARE_ANNOTATION,
     member_name,
 )
+from gluster_sidecar.firewall.rules import pods_table_name, removal
 
-from gluster_stack import reach
-from gluster_stack.driver import HOLDER
+from gluster_stack.admission import sidecar_limits
+from gluster_stack.resources.csi_driver import HOLDER
 from lab.addresses import node_address, node_name, pod_range
 from lab.errors import LabError
 from lab.run import run
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack, wait_for
 from tests.e2e.clients import on_machine
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -41,7 +41,7 @@ ALLOWED = "allowed"
 ATTEMPTS = f"""
 import json, os, sys
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.world.kubernetes import Api
+from gluster_sidecar.kube.client import Api
 api = Api.in_cluster(os.environ)
 for method, path, body, _ in json.loads(sys.argv[1]):
     content = "application/merge-patch+json" if method == "PATCH" else "application/json"
@@ -60,22 +60,22 @@ def test_a_sidecar_writes_only_for_its_own_node(cluster: Stack) -> None:
     lease = {"metadata": {"name": LEASE_NAME}}
     attempts: list[tuple[str, str, object, str]] = [
         ("PATCH", own, {"data": {"blames": "forged"}}, ALLOWED),
-        ("PATCH", own, {"data": {"spare": "true"}}, reach.REPORT),
-        ("PATCH", own, {"metadata": {"annotations": {SPARE_ANNOTATION: "true"}}}, reach.REPORT),
+        ("PATCH", own, {"data": {"spare": "true"}}, sidecar_limits.REPORT),
+        ("PATCH", own, {"metadata": {"annotations": {SPARE_ANNOTATION: "true"}}}, sidecar_limits.REPORT),
         ("PATCH", other, {"data": {"startGranted": "now"}}, ALLOWED),
-        ("PATCH", other, {"data": {"blames": "forged"}}, reach.REPORT),
-        ("PATCH", other, {"data": {"leaves": "true"}}, reach.REPORT),
-        ("PATCH", other, {"data": {"uuid": None}}, reach.REPORT),
-        ("PATCH", other, {"data": None}, reach.REPORT),
+        ("PATCH", other, {"data": {"blames": "forged"}}, sidecar_limits.REPORT),
+        ("PATCH", other, {"data": {"leaves": "true"}}, sidecar_limits.REPORT),
+        ("PATCH", other, {"data": {"uuid": None}}, sidecar_limits.REPORT),
+        ("PATCH", other, {"data": None}, sidecar_limits.REPORT),
         ("DELETE", other, None, ALLOWED),
         ("POST", MAPS, {"metadata": new, "data": {"node": "11", "leaves": "true"}}, ALLOWED),
-        ("POST", MAPS, {"metadata": new, "data": {"node": "11", "blames": "forged"}}, reach.REPORT),
-        ("POST", MAPS, {"metadata": {**new, "name": "another"}}, reach.MAPS),
-        ("PATCH", f"{MAPS}/{PLAN_NAME}", {"data": {"nodes": "7,8"}}, reach.MAPS),
-        ("DELETE", f"{MAPS}/{PLAN_NAME}", None, reach.MAPS),
+        ("POST", MAPS, {"metadata": new, "data": {"node": "11", "blames": "forged"}}, sidecar_limits.REPORT),
+        ("POST", MAPS, {"metadata": {**new, "name": "another"}}, sidecar_limits.MAPS),
+        ("PATCH", f"{MAPS}/{PLAN_NAME}", {"data": {"nodes": "7,8"}}, sidecar_limits.MAPS),
+        ("DELETE", f"{MAPS}/{PLAN_NAME}", None, sidecar_limits.MAPS),
         ("POST", LEASES, {**lease, "spec": {"holderIdentity": cluster.pod(1)}}, "already exists"),
-        ("POST", LEASES, {**lease, "spec": {"holderIdentity": cluster.pod(2)}}, reach.LEASE),
-        ("POST", LEASES, {"metadata": {"name": "another"}}, reach.LEASE),
+        ("POST", LEASES, {**lease, "spec": {"holderIdentity": cluster.pod(2)}}, sidecar_limits.LEASE),
+        ("POST", LEASES, {"metadata": {"name": "another"}}, sidecar_limits.LEASE),
     ]
     script = ("python3", "-c", ATTEMPTS, json.dumps(attempts))
     answers = cluster.kubectl("exec", cluster.pod(1), "-c", "sidecar", "--", *script).splitlines()

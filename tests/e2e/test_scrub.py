@@ -7,12 +7,13 @@ from collections.abc import Iterator
 
 import pytest
 from gluster_sidecar.contract import ENCRYPTION_ANNOTATION, HEALTH_PORT, STATUS_NAME
-from gluster_sidecar.contract.scrub import IDLE, INVENTORY, SCRUB, module_command
+from gluster_sidecar.contract.scrub import IDLE, SCRUB
+from gluster_sidecar.contract.tools import INVENTORY, module_command
 
-from gluster_stack.scrub import LISTS, RECORDS
+from gluster_stack.resources.scrub_job import LISTS, RECORDS
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.bench import Stack, wait_for
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

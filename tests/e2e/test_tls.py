@@ -8,19 +8,19 @@ from collections.abc import Callable, Iterator, Sequence
 
 import pytest
 from gluster_sidecar.contract import AUTHORITY, CERTIFICATE, ENCRYPTION_FOLDER, KEY, SINCE
-from gluster_sidecar.keys import TURN_SECONDS
+from gluster_sidecar.tls.secrets import TURN_SECONDS
 
-from chaos.crew import Crew
 from chaos.journal import LEAST_PAUSE
 from chaos.lanes import Happened
 from chaos.run import Scene, under_writers
-from tests.e2e.bench import Stack, wait_for
+from chaos.workload import Workload
 from tests.e2e.clients import pod_on
+from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
-def without_an_error(stack: Stack, name: str, change: Callable[[Crew], None]) -> None:
+def without_an_error(stack: Stack, name: str, change: Callable[[Workload], None]) -> None:
     """Makes the change under the writers, and prints their longest pause."""
 
     def disturb(scene: Scene) -> Sequence[Happened]:
@@ -39,7 +39,7 @@ def without_an_error(stack: Stack, name: str, change: Callable[[Crew], None]) ->
 
 
 def test_a_cluster_in_use_is_moved_to_tls(cluster: Stack) -> None:
-    def migrate(_: Crew) -> None:
+    def migrate(_: Workload) -> None:
         cluster.set(encryption="tls")
         cluster.up()
         wait_for(
@@ -57,7 +57,7 @@ def test_the_authority_and_all_certificates_are_replaced(cluster: Stack) -> None
         since = str(int(time.time()) - turns * TURN_SECONDS - 1)  # noqa: TID251
         cluster.kubectl("patch", "secret", AUTHORITY, "-p", json.dumps({"stringData": {SINCE: since}}))
 
-    def rotate(clients: Crew) -> None:
+    def rotate(clients: Workload) -> None:
         pods = [*cluster.pods(), *(pod_on(cluster, "gluster-client", one.machine) for one in clients.writers)]
 
         def each(command: str) -> Iterator[str]:

@@ -11,7 +11,7 @@ import pytest
 
 from lab import classes
 from lab.images import PRODUCT
-from tests.e2e.bench import ROOT, Stack, new_stack
+from tests.e2e.harness import ROOT, Stack, new_stack
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -16,13 +16,13 @@ import pytest
 from gluster_sidecar.contract import driver_folder
 from gluster_sidecar.contract.first_release import OLD_IMAGE
 
-from gluster_stack.driver import HOLDER
+from gluster_stack.resources.csi_driver import HOLDER
 from lab import releases
 from lab.addresses import node_name
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
-from tests.e2e.bench import ROOT, Stack, wait_for
 from tests.e2e.clients import PLACE, App, free_machines, on_machine
+from tests.e2e.harness import ROOT, Stack, wait_for
 from tests.e2e.machines import await_clean, is_readable, remove_empty_folders
 from tests.e2e.upgrades import check_out, watched
 from tests.releases import source
@@ -121,6 +121,8 @@ def test_an_upgrade_is_one_pulumi_up(
     running = run_release(release, nodes, replication)
     stack, writer = running.stack, running.writer
     running.use(None, PRODUCT)
+    if release == SECOND:
+        assert re.findall(r"\d+ to (?:replace|delete)", stack.pulumi("preview")) == []
     running.up_harms_nothing(PRODUCT)
     for machine in stack.lab.ready():
         wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)

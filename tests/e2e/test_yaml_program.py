@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from lab.tools import programs
-from tests.e2e.bench import ROOT, Stack
 from tests.e2e.clients import PLACE, App
+from tests.e2e.harness import ROOT, Stack
 from tests.standins.workbench import installed_plugin
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

@@ -16,7 +16,7 @@ from gluster_sidecar.contract import NODE_LABEL
 
 from gluster_stack.layout import replica_sets
 from lab.settings import NAMESPACE
-from tests.e2e.bench import ROOT, Stack, wait_for
+from tests.e2e.harness import ROOT, Stack, wait_for
 
 PROGRAM = ("__main__.py", "Pulumi.yaml", "requirements.txt", "gluster_stack", "sidecar/gluster_sidecar")
 

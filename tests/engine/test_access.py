@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from gluster_stack import access, driver
+from gluster_stack.resources import csi_driver, rbac
 from tests.standins.control_plane import ControlPlane
 from tests.standins.workbench import ROOT
 
@@ -54,7 +54,11 @@ NEEDED = {
 def test_every_granted_verb_is_needed(plane: ControlPlane) -> None:
     plane.kubectl("create", "namespace", "duties")
     command = plane.inside(
-        *(sys.executable, "-m", "tests.engine.duties", str(plane.kubeconfig), "duties"),
+        sys.executable,
+        "-m",
+        "tests.engine.api_requests",
+        str(plane.kubeconfig),
+        "duties",
     )
     path = {"PYTHONPATH": f"{ROOT}:{ROOT}/sidecar"}
     done = subprocess.run(command, cwd=ROOT, env=path, capture_output=True, text=True, timeout=300)
@@ -63,7 +67,7 @@ def test_every_granted_verb_is_needed(plane: ControlPlane) -> None:
     assert found == NEEDED, done.stderr
     granted = [
         f"{who}: {kind} {verb}"
-        for who, rules in (("sidecar", access.RULES), ("holder", driver.RULES))
+        for who, rules in (("sidecar", rbac.RULES), ("holder", csi_driver.RULES))
         for _, kind, verbs in rules
         for verb in verbs
     ]

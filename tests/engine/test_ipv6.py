@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from gluster_stack.reasons import IPV4_ONLY
+from gluster_stack.resources.service import IPV4_ONLY
 from tests.engine.project import Project
 from tests.standins.conftest import Programs
 from tests.standins.control_plane import ControlPlane

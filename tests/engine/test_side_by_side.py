@@ -7,7 +7,8 @@ import json
 import pytest
 from gluster_sidecar.contract import PLAN_NAME
 
-from gluster_stack import access, reach, scheduling
+from gluster_stack.admission import sidecar_limits
+from gluster_stack.resources import rbac, scheduling
 from tests.engine.project import Project
 from tests.standins.control_plane import wait_for
 
@@ -32,10 +33,10 @@ def test_old_pods_may_report_and_are_not_preempted(project: Project) -> None:
     project.go().ok()
 
     def write_plan(body: object) -> str:
-        sidecar = f"--as=system:serviceaccount:{project.namespace}:{access.NAME}"
+        sidecar = f"--as=system:serviceaccount:{project.namespace}:{rbac.NAME}"
         return attempt(project, sidecar, "configmap", PLAN_NAME, "-p", json.dumps(body))
 
-    wait_for("the policy is in force", lambda: reach.MAPS in write_plan({"data": {"nodes": "7,8"}}))
+    wait_for("the policy is in force", lambda: sidecar_limits.MAPS in write_plan({"data": {"nodes": "7,8"}}))
     assert write_plan({"data": {"settled": "node 2 is not ready", "why": "node 2 is not ready"}}) == ALLOWED
     for more in (
         {"data": {"why": "", "spares": None}},
@@ -44,7 +45,7 @@ def test_old_pods_may_report_and_are_not_preempted(project: Project) -> None:
         {"metadata": {"annotations": {"pulumi.com/patchForce": "false"}}},
         {"immutable": True},
     ):
-        assert reach.MAPS in write_plan(more), more
+        assert sidecar_limits.MAPS in write_plan(more), more
 
     def disrupt(pod: str, reason: str) -> str:
         status = {"conditions": [{"type": "DisruptionTarget", "status": "True", "reason": reason}]}

@@ -9,16 +9,16 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from gluster_sidecar.access_rules import table_name
+from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.errors import ActionError
-from gluster_sidecar.profiles import COMMON
-from gluster_sidecar.world.gluster import READ_SECONDS
-from gluster_sidecar.world.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
+from gluster_sidecar.firewall.rules import table_name
+from gluster_sidecar.gluster.cli import READ_SECONDS
+from gluster_sidecar.system.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
 
 from tests.integration.commands import once_unlocked, wait_for
 from tests.integration.machines import LOCAL_HOSTS, address
+from tests.integration.observations import answers
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import answers
 from tests.simulation.pool import host
 
 TABLE = f"inet {table_name('default')}"

@@ -33,7 +33,7 @@ def kubectl_gluster(pool: Pool, *words: str, status: int | None = 0) -> str:
 
 
 def _kubectl(pool: Pool) -> str:
-    """Returns a script that handles `exec --namespace=N POD --container=C -- COMMAND...`, as `cli.source`
+    """Returns a script that handles `exec --namespace=N POD --container=C -- COMMAND...`, as `kube.access`
     calls it, and passes everything else to the real `kubectl`."""
     on = sorted(int(name[1:]) for name in pool.processes if name[1:].isdecimal())
     machines = "\n".join(

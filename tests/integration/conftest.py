@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.copies import await_alike
+from tests.integration.observations import SUM
 from tests.integration.pool import Pool
-from tests.integration.seen import SUM
 
 
 @pytest.fixture

@@ -9,12 +9,12 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from gluster_sidecar.world.entries import ELSEWHERE, GFID, MARK
+from gluster_sidecar.gluster.gfid import ELSEWHERE, GFID, MARK
 
 from lab.waiting import wait_for
 from tests.integration.commands import PATIENCE
+from tests.integration.observations import bricks
 from tests.integration.pool import Pool
-from tests.integration.seen import bricks
 
 Facts = dict[tuple[str, str], object]
 """Values by file path and property."""

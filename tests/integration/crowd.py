@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 
-from chaos import crew, history, journal
+from chaos import history, journal, workload
 from chaos.check import check
 from chaos.journal import UNANSWERED, Tried
-from chaos.judge import Judgement, judge
+from chaos.linearizability import Judgement, judge
 from chaos.scan import Tree, parse
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
@@ -22,12 +22,12 @@ from tests.simulation.pool import host
 HOME = "/run/chaos-home"
 MOUNT, NEW = "/run/crowd", "/run/new"
 SHARED = "shared"
-KINDS = ("writer", "rival")
+KINDS = ("writer", "contender")
 
 
 @dataclass
 class Crowd:
-    """Machines with a writer and a rival each (`chaos.writer`, `chaos.rival`)."""
+    """Machines with a writer and a contender each (`chaos.writer`, `chaos.contender`)."""
 
     pool: Pool
     nodes: Sequence[int]
@@ -82,22 +82,22 @@ class Crowd:
 
     def judged(self) -> Judgement:
         """Checks the history of the shared names for linearizability."""
-        logs = [self.log(node, "rival") for node in self.nodes]
+        logs = [self.log(node, "contender") for node in self.nodes]
         return judge(history.rounds(logs, self.found(SHARED)), print)
 
 
 @contextmanager
 def crowd(pool: Pool, *nodes: int) -> Iterator[Crowd]:
-    """Runs a writer and a rival on each node. Each node has its own client."""
+    """Runs a writer and a contender on each node. Each node has its own client."""
     made = Crowd(pool, nodes)
     with ExitStack() as ending:
         for node in nodes:
-            crew.install(pool.files(node) / HOME[1:])
+            workload.install(pool.files(node) / HOME[1:])
             pool.shell(node, f"mkdir -p {MOUNT} && mount -t glusterfs {host(1)}:/data {MOUNT}")
             ending.callback(pool.shell, node, f"umount {MOUNT}")
         ending.callback(made.stop)
         for node in nodes:
             made.start(node, "writer", f"writer-{node}")
-            made.start(node, "rival", SHARED)
+            made.start(node, "contender", SHARED)
         made.go_on()
         yield made

@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from gluster_sidecar.profiles import COMMON
+from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import bare, become_peers, mount, power_on, remount, start_volume
 from tests.integration.pool import Pool

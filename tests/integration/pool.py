@@ -35,7 +35,7 @@ from gluster_sidecar.contract import (
     member_name,
     settled_mark,
 )
-from gluster_sidecar.settings import Settings
+from gluster_sidecar.contract.settings import Settings
 
 from lab import rootfs
 from lab import tools as lab_tools

@@ -16,8 +16,8 @@ from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS
 from lab.waiting import looks
 from tests.integration.commands import PATIENCE
+from tests.integration.observations import metrics
 from tests.integration.pool import Pool
-from tests.integration.seen import metrics
 from tests.monitoring import promtool
 
 LONG: Final = max(alert.minutes for alert in ALERTS) + 20

@@ -14,8 +14,8 @@ from pathlib import Path
 
 from tests.integration.bare import NodeGluster, bare, power_on
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT
 from tests.integration.pool import Pool
-from tests.integration.seen import MOUNT
 from tests.simulation.pool import host
 
 NODES = (1, 2, 3, 4)

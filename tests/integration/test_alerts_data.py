@@ -8,9 +8,9 @@ import pytest
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, all_well, blame, fill, metrics, spread_over
 from tests.integration.pool import Pool, running
 from tests.integration.prometheus import watched
-from tests.integration.seen import MOUNT, all_well, blame, fill, metrics, spread_over
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -18,9 +18,9 @@ from gluster_sidecar.contract import (
 
 from tests.integration.commands import run, wait_for
 from tests.integration.machines import SIDECAR
+from tests.integration.observations import all_well, fill, metrics
 from tests.integration.pool import Pool, declared, unstarted
 from tests.integration.prometheus import watched
-from tests.integration.seen import all_well, fill, metrics
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

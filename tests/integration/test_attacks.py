@@ -1,4 +1,4 @@
-"""The attacks of issue 15, with GlusterFS's own tools.
+"""Attacks on the storage, with GlusterFS's own tools.
 
 The packet filter drops each of them. Each succeeds once the attacker counts as a machine of the cluster,
 which shows that the filter is what stopped it.
@@ -16,8 +16,8 @@ import pytest
 from tests.integration.bare import HOSTS, SPOKEN, TABLE, become_peers, listed, power_on, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
+from tests.integration.observations import MOUNT
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import MOUNT
 
 pytestmark = pytest.mark.lab
 

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.cli.bundle import observed
-from gluster_sidecar.cli.reader import observations
+from gluster_sidecar.cli.commands.bundle import observed
 from gluster_sidecar.contract import OBSERVED_NAME
+from gluster_sidecar.status.reader import observations
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, all_well, blame, bricks, fill, trouble
 from tests.integration.pool import Pool, declared, running
-from tests.integration.seen import MOUNT, all_well, blame, bricks, fill, trouble
 
 pytestmark = [pytest.mark.lab]
 

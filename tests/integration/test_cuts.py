@@ -17,18 +17,18 @@ from collections.abc import Iterator
 from os.path import dirname
 
 import pytest
-from gluster_sidecar.daemon import durable, marking
+from gluster_sidecar.daemon import checkpoint, dirty_marking
 
-from chaos import crew
+from chaos import workload
 from chaos.check import check
 from chaos.journal import Tried
-from chaos.promise import Durability, End, Ended, Risk, risks
+from chaos.loss_windows import Durability, End, Ended, Risk, risks
 from chaos.scan import Tree, parse
 from chaos.sequences import START, Sequence, after, sequences
 from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for
+from tests.integration.observations import all_well, come_back, starts
 from tests.integration.pool import Pool, running
-from tests.integration.seen import all_well, come_back, starts
 from tests.integration.test_unclean import CLIENT, COPIES
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
@@ -80,7 +80,7 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     with running(folder, *COPIES, CLIENT, file_system=request.param, disk_size=DISK_SIZE) as pool:
         pool.want(*COPIES, spares=(CLIENT,), grace=3600)
         pool.settled(*COPIES)
-        crew.install(pool.files(CLIENT) / "run/chaos-home")
+        workload.install(pool.files(CLIENT) / "run/chaos-home")
         yield pool
 
 
@@ -101,8 +101,8 @@ def perform(pool: Pool, folder: str, what: str, numbers: list[int]) -> list[Answ
 
 def await_old(pool: Pool) -> None:
     """Waits until all changes so far are too old for the comparison that follows a cut."""
-    old = time.time() + marking.MARGIN_SECONDS  # noqa: TID251
-    notes = [pool.files(node) / "data" / durable.NOTE for node in COPIES]
+    old = time.time() + dirty_marking.MARGIN_SECONDS  # noqa: TID251
+    notes = [pool.files(node) / "data" / checkpoint.NOTE for node in COPIES]
     wait_for("the disks are synced", lambda: all(json.loads(n.read_text())["until"] > old for n in notes))
 
 

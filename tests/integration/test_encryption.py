@@ -21,12 +21,12 @@ from gluster_sidecar.contract import (
     KEY,
     SINCE,
 )
-from gluster_sidecar.daemon.service import _CALL, _LAST_FRAGMENT
+from gluster_sidecar.daemon.liveness import _CALL, _LAST_FRAGMENT
 
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
+from tests.integration.observations import MOUNT, all_well
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, all_well
 from tests.integration.writer import writer
 from tests.simulation.pool import host
 
@@ -36,18 +36,18 @@ HELLO = (_LAST_FRAGMENT | len(_CALL)).to_bytes(4, "big") + _CALL
 KNOCK = """
 import contextlib, json, os, socket, ssl, sys
 from pathlib import Path
-from gluster_sidecar.world import certificates as made
-from gluster_sidecar.world.certificates import Pair
+from gluster_sidecar.tls import certificates as made
+from gluster_sidecar.tls.certificates import Pair
 
 where, hello, how, authority = json.load(sys.stdin)
 place = Path("/run/knock")
 place.mkdir(exist_ok=True)
 one = socket.create_connection(where, 20)
 if how != "plain":
-    signer = Pair(*authority) if how != "foreign" else made.new_authority("elsewhere", place)
+    signer = Pair(*authority) if how != "foreign" else made.new_authority("elsewhere")
     if how == "expired":
         made.CERTIFICATE_DAYS = -0.5
-    (place / "own").write_text("".join(made.new_certificate(signer, "stranger", place)))
+    (place / "own").write_text("".join(made.new_certificate(signer, "stranger")))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if how != "nameless":
@@ -85,9 +85,9 @@ cd /; export $(tr '\\0' '\\n' < /proc/$(cat /run/sidecar.pid)/environ | grep ^KU
 python3 -c '
 import os
 from pathlib import Path
-from gluster_sidecar.keys import NodeKeys
-from gluster_sidecar.settings import Settings
-from gluster_sidecar.world.kubernetes import Api
+from gluster_sidecar.tls.secrets import NodeKeys
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.kube.client import Api
 NodeKeys(Api.in_cluster(os.environ), Settings(), "node")(Path("{ENCRYPTION_FOLDER}"))'
 cat {ENCRYPTION_FOLDER}/ca.pem
 """

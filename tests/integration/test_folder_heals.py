@@ -7,9 +7,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 from gluster_sidecar.daemon.blame import COUNTERS, LACKS, blame
-from gluster_sidecar.daemon.evidence import DIRTY
-from gluster_sidecar.profiles import COMMON, DURABILITY
+from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import (
     await_peers,

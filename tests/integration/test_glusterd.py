@@ -9,8 +9,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, changes
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, changes
 
 pytestmark = [pytest.mark.lab]
 

@@ -1,6 +1,6 @@
 """A brick, a disk, glusterd or a heal daemon hangs instead of dying. Each test ends with a healthy pool.
 
-Issue 13, cases 3 and 4: nothing ended these hangs, and the pool was reported healthy.
+GlusterFS itself ends none of these hangs, and reports the pool as healthy.
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, all_well, fill, metrics, trouble, why
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, all_well, fill, metrics, trouble, why
 
 pytestmark = [pytest.mark.lab]
 

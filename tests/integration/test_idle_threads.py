@@ -8,7 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.profiles import COMMON
+from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, start_volume, workers
 from tests.integration.commands import wait_for

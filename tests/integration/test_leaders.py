@@ -7,12 +7,12 @@ from collections.abc import Iterator
 
 import pytest
 from gluster_sidecar.contract import LEASE_NAME
-from gluster_sidecar.lease import DURATION_SECONDS, RENEW_SECONDS
+from gluster_sidecar.controller.election import DURATION_SECONDS, RENEW_SECONDS
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
+from tests.integration.observations import MOUNT, all_well, bricks, fill, replaced
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, all_well, bricks, fill, replaced
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
@@ -85,7 +85,7 @@ def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no
 
 
 def test_a_copy_far_behind_is_healed_and_trusted_while_another_set_is_sick(pool: Pool) -> None:
-    """Issue 13, case 2: no copy was noted as in sync before every set was."""
+    """A copy is noted as in sync by the state of its own set alone."""
     all_well(pool)
     pool.shut_down(4)
     pool.announce(4, ready=False)

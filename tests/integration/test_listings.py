@@ -13,7 +13,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.profiles import COMMON
+from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import (
     await_bricks,

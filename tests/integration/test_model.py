@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from gluster_sidecar import actions as do
+from gluster_sidecar.planner import actions as do
 
 from tests.integration.bare import bare
-from tests.integration.twin import Twin
+from tests.integration.lockstep import Twin
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

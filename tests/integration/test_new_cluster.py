@@ -9,8 +9,8 @@ from gluster_sidecar.contract import BRICKS_ANNOTATION, HEALTH_PORT, MemberKey, 
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
+from tests.integration.observations import SUM, all_well, answers, fill, trouble
 from tests.integration.pool import Pool, guarded, running
-from tests.integration.seen import SUM, all_well, answers, fill, trouble
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -11,8 +11,8 @@ from gluster_sidecar.contract import MemberKey, member_name
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
 from tests.integration.machines import SIDECAR
+from tests.integration.observations import MOUNT, all_well, starts
 from tests.integration.pool import Pool, unstarted
-from tests.integration.seen import MOUNT, all_well, starts
 from tests.integration.writer import copy_of, writer
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

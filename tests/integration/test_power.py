@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.profiles import COMMON, DURABILITY
+from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 
 from tests.integration.bare import bare, become_peers, power_on, start_volume
 from tests.integration.commands import wait_for

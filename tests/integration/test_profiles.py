@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.profiles import COMMON, PROFILES
+from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 
 from bench import pool as bench
 from bench import staleness

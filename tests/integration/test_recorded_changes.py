@@ -15,8 +15,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.daemon import record
-from gluster_sidecar.world.entries import gfid_at
+from gluster_sidecar.daemon import change_log
+from gluster_sidecar.gluster.gfid import gfid_at
 
 from tests.integration.bare import bare, mount, power_on
 from tests.integration.commands import wait_for
@@ -72,11 +72,11 @@ def brick(pool: Pool) -> Path:
 
 def recorded(pool: Pool) -> set[str]:
     """Returns the GFIDs in the record. Raises IncompleteError unless it goes back to the brick's creation."""
-    return set(record.gfids_since(str(brick(pool)), record.REQUEST_SECONDS))
+    return set(change_log.gfids_since(str(brick(pool)), change_log.REQUEST_SECONDS))
 
 
 def empty_the_record(pool: Pool) -> None:
-    for minute in (brick(pool) / record.RECORD).glob("[0-9]*"):
+    for minute in (brick(pool) / change_log.RECORD).glob("[0-9]*"):
         shutil.rmtree(minute)
 
 
@@ -126,8 +126,8 @@ def test_a_minute_takes_more_names_than_a_file_takes_links(pool: Pool) -> None:
         (filler / str(number)).hardlink_to(full)
     empty_the_record(pool)
     for minute in range(now, now + 60):  # whenever the request comes, its minute's file is full
-        (brick(pool) / record.RECORD / str(minute)).mkdir()
-        (brick(pool) / record.RECORD / str(minute) / "0").hardlink_to(full)
+        (brick(pool) / change_log.RECORD / str(minute)).mkdir()
+        (brick(pool) / change_log.RECORD / str(minute) / "0").hardlink_to(full)
     assert full.stat().st_nlink == MOST_LINKS
     pool.shell(CLIENT, "chmod 600 /m/busy")
     assert gfid_at(str(brick(pool) / "busy")) in recorded(pool)
@@ -155,11 +155,11 @@ def test_a_full_disk_allows_a_deletion_and_the_record_admits_its_gap(pool: Pool)
     fill = "cat /dev/zero > file; number=0; while mkdir $number; do number=$((number + 1)); done"
     pool.shell(SERVER, f"mkdir /data/full && cd /data/full && {{ {fill}; }} 2>/dev/null")
     pool.shell(CLIENT, "rm /m/unwanted")
-    assert not os.path.exists(brick(pool) / record.COMPLETE)
+    assert not os.path.exists(brick(pool) / change_log.COMPLETE)
     pool.shell(SERVER, "rm -r /data/full")
     freed = brick(pool).parent.stat().st_ctime
     empty_the_record(pool)
     wait_for(
         "the brick sees the room", lambda: pool.shell(CLIENT, "touch /m/again && echo yes || true") != ""
     )
-    assert (brick(pool) / record.COMPLETE).stat().st_mtime >= freed
+    assert (brick(pool) / change_log.COMPLETE).stat().st_mtime >= freed

@@ -12,8 +12,8 @@ from gluster_sidecar.contract import MemberKey, member_name
 
 from lab import stock
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, all_well, await_copies, await_no_marks, starts
 from tests.integration.pool import Pool, parts, unstarted
-from tests.integration.seen import MOUNT, all_well, await_copies, await_no_marks, starts
 from tests.integration.writer import Writer, copy_of, writer
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]

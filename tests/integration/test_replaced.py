@@ -1,6 +1,6 @@
 """Two copies and a spare: a node is cut off, accepts writes alone, is replaced, and comes back.
 
-Issue 13, cases 17 and 18. Each test continues from the state that the previous one left.
+Each test continues from the state that the previous one left.
 """
 
 from __future__ import annotations
@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from gluster_sidecar.world.run_files import REPLACED_FILE
+from gluster_sidecar.system.run_files import REPLACED_FILE
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
+from tests.integration.observations import MOUNT, all_well, bricks, fill, state, trouble
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, all_well, bricks, fill, state, trouble
 
 pytestmark = [pytest.mark.lab]
 

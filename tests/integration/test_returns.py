@@ -15,8 +15,8 @@ import pytest
 from gluster_sidecar.daemon.blame import COUNTERS, DOUBT
 
 from tests.integration.bare import await_bricks, bare, become_peers, heal, start_volume
+from tests.integration.observations import blame
 from tests.integration.pool import Pool
-from tests.integration.seen import blame
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

@@ -1,6 +1,6 @@
 """Two of three copies lose power together before the third, which was down, has been healed.
 
-Issue 13, case 6: one name had different files on the copies, reads failed forever, and nothing reported it.
+One name must not end with different files on the copies, because its reads would fail for ever.
 `POWER_CUTS` sets the number of cuts.
 """
 
@@ -11,8 +11,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running
-from tests.integration.seen import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.writer import copy_of, writer
 from tests.simulation.pool import host
 

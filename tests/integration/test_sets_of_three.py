@@ -10,8 +10,7 @@ import pytest
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.copies import differences
-from tests.integration.pool import Pool, running
-from tests.integration.seen import (
+from tests.integration.observations import (
     MOUNT,
     all_well,
     bricks,
@@ -21,6 +20,7 @@ from tests.integration.seen import (
     take_as_right,
     trouble,
 )
+from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
 
@@ -92,7 +92,7 @@ def test_a_restarted_copy_is_ready_while_another_is_away(pool: Pool, unharmed: N
 
 
 def test_a_lost_disk_is_healed_after_the_other_copies_restart(pool: Pool, unharmed: None) -> None:
-    """Issue 13, case 1: "bricks 2 and 3 may lack writes" never cleared. They have quorum and blame only 1."""
+    """Bricks 2 and 3 can be relied on, because they have quorum and blame only 1."""
     all_well(pool)
     before = bricks(pool)[1][0]
     gone = (before, False)  # the default while the status does not list the brick
@@ -116,8 +116,8 @@ def test_a_lost_disk_is_healed_after_the_other_copies_restart(pool: Pool, unharm
 
 
 def test_the_majority_wins_if_all_copies_blame_each_other(pool: Pool, kind: str) -> None:
-    """Issue 13, case 6: node 1 was away while files were renamed, and before it was healed, the others lost
-    power in the middle of an operation. The files of that folder were EIO for ever."""
+    """Node 1 is away while files are renamed. Before it is healed, the others lose power in the middle of an
+    operation."""
     if kind == "arbiter":
         pytest.skip("a majority of which one has no data proves nothing: profiles.BY_MAJORITY")
     all_well(pool)
@@ -163,7 +163,7 @@ def test_corruption_on_one_disk_is_healed_from_the_majority(pool: Pool, kind: st
 
 
 def test_the_last_of_three_copies_is_taken_as_right_by_an_operator(pool: Pool, unharmed: None) -> None:
-    """Issue 13, case 18: the only way out was to bring a lost disk back."""
+    """Otherwise the only way out would be to bring a lost disk back."""
     all_well(pool)
     before = bricks(pool)
     for node in (2, 3):

@@ -6,13 +6,13 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
-from gluster_sidecar import parse
 from gluster_sidecar.contract import SETTLED_NAME, SettledKey, host_name
+from gluster_sidecar.gluster import xml
 from gluster_sidecar.model import Task, TaskState
 
 from tests.integration.commands import wait_for
+from tests.integration.observations import MOUNT, SUM, fill, spread_over
 from tests.integration.pool import running
-from tests.integration.seen import MOUNT, SUM, fill, spread_over
 
 pytestmark = pytest.mark.lab
 
@@ -41,7 +41,7 @@ def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path)
         wait_for("glusterd tells of the rebalance", answered)
         hosts = {host_name(node, "default") for node in NODES}
         asked = Task("1", TaskState.RUNNING)
-        result = parse.with_rebalance(asked, ET.fromstring(answers[-1]), hosts, host_name(1, "default"))
+        result = xml.with_rebalance(asked, ET.fromstring(answers[-1]), hosts, host_name(1, "default"))
         assert (result.state, result.failures) == (TaskState.DONE, 0)
 
 

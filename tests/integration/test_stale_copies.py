@@ -10,8 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 from gluster_sidecar.daemon.blame import COUNTERS
-from gluster_sidecar.profiles import COMMON, DURABILITY
 
 from tests.integration.bare import (
     await_peers,

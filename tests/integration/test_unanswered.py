@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract import MemberKey, member_name
-from gluster_sidecar.daemon.durable import NOTE
-from gluster_sidecar.world.run_files import LIFE_FILE, START_FILE
+from gluster_sidecar.daemon.checkpoint import NOTE
+from gluster_sidecar.system.run_files import LIFE_FILE, START_FILE
 
 from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for
+from tests.integration.observations import all_well, answers, await_copies, await_no_marks, starts
 from tests.integration.pool import Pool, running
-from tests.integration.seen import all_well, answers, await_copies, await_no_marks, starts
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
 

@@ -1,4 +1,5 @@
-"""Copies lose power and unsynced data while a client writes. The sidecars get them back in sync (law 12).
+"""Copies lose power and unsynced data while a client writes. The sidecars get them back in sync (invariant
+`unclean-is-not-in-sync`).
 
 `POWER_CUTS` sets the number of cuts on each file system.
 """
@@ -10,8 +11,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.integration.observations import all_well, await_copies, come_back, starts
 from tests.integration.pool import Pool, running
-from tests.integration.seen import all_well, await_copies, come_back, starts
 from tests.integration.writer import Tree, copy_of, writer
 from tests.simulation.pool import host
 
@@ -34,7 +35,8 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 
 
 def test_nothing_that_was_acknowledged_is_lost_and_nothing_deleted_comes_back(pool: Pool) -> None:
-    """This includes unsynced writes. Without `daemon.marking`, the copies differ but are reported healthy."""
+    """This includes unsynced writes. Without `daemon.dirty_marking`, the copies differ but are reported
+    healthy."""
     written = dict[int, Tree]()
     for number in range(1, CUTS + 1):
         lost = COPIES[number % 2]

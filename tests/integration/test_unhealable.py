@@ -1,4 +1,4 @@
-"""Sidecars report what they cannot repair: an unhealable file, a disk without inodes (issue 13, case 16)."""
+"""Sidecars report what they cannot repair: an unhealable file, a disk without inodes."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import pytest
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
+from tests.integration.observations import MOUNT, all_well, fill, trouble
 from tests.integration.pool import Pool, running
-from tests.integration.seen import MOUNT, all_well, fill, trouble
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

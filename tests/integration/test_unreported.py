@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from tests.integration.bare import await_bricks
+from tests.integration.observations import all_well, await_no_marks, come_back, starts
 from tests.integration.pool import running
-from tests.integration.seen import all_well, await_no_marks, come_back, starts
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
 

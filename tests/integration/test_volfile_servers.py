@@ -8,8 +8,8 @@ import pytest
 
 from tests.integration.bare import bare
 from tests.integration.commands import wait_for
+from tests.integration.observations import answers
 from tests.integration.pool import Pool
-from tests.integration.seen import answers
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]

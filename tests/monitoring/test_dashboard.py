@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from gluster_sidecar.metrics import METRICS
+from gluster_sidecar.contract.metrics import METRICS
 from grafana_foundation_sdk.cog.encoder import JSONEncoder
 from grafana_foundation_sdk.cog.plugins import register_default_plugins
 from grafana_foundation_sdk.models.dashboard import Dashboard

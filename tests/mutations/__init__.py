@@ -2,9 +2,9 @@
 
 from tests.mutations.bounds import BOUNDS
 from tests.mutations.clients import CLIENTS
-from tests.mutations.laws import LAWS
+from tests.mutations.invariants import INVARIANTS
 from tests.mutations.mistakes import MISTAKES
 from tests.mutations.power import POWER
 from tests.mutations.repairs import REPAIRS
 
-ALL = (*MISTAKES, *LAWS, *REPAIRS, *BOUNDS, *CLIENTS, *POWER)
+ALL = (*MISTAKES, *INVARIANTS, *REPAIRS, *BOUNDS, *CLIENTS, *POWER)

@@ -13,7 +13,7 @@ SIDECAR: Final = "sidecar/gluster_sidecar"
 @dataclass(frozen=True)
 class Mutant:
     row: str
-    """The row of `MISTAKES.md`, or the law that the mutant breaks."""
+    """The row of `MISTAKES.md`, or the invariant that the mutant breaks."""
     file: str
     was: str
     """The text to replace. It occurs exactly once in the file or package."""

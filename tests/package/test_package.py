@@ -9,13 +9,13 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.cli import image_context
+from gluster_sidecar.cli.commands import image_context
 
 from gluster_stack import __version__
 from lab.paths import CHECKOUT
 from tests.package import installing
 
-IMPORTS = "import gluster_stack.hosted as it; print(it.__file__)"
+IMPORTS = "import gluster_stack.component_provider as it; print(it.__file__)"
 
 
 def output(*command: str | Path, cwd: Path, **variables: str) -> bytes:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 
-from gluster_sidecar import actions as do
 from gluster_sidecar import planner
 from gluster_sidecar.contract import MemberState
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import (
     Blame,
     Brick,
@@ -25,7 +25,7 @@ from gluster_sidecar.model import (
     TaskState,
     Volume,
 )
-from gluster_sidecar.settings import Settings
+from gluster_sidecar.planner import actions as do
 from hypothesis import strategies as st
 
 from tests.sidecar.notes import noted

@@ -1,11 +1,11 @@
-"""The leader's notes without Kubernetes, as `Executor` writes them and `documents.notes` reads them."""
+"""The leader's notes without Kubernetes, as `Executor` writes them and `kube.parse.notes` reads them."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from gluster_sidecar import actions as do
 from gluster_sidecar.model import Notes
+from gluster_sidecar.planner import actions as do
 
 
 def noted(notes: Notes, step: do.Note) -> Notes:

@@ -11,7 +11,6 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from gluster_sidecar import report
-from gluster_sidecar.cli.objects import Objects
 from gluster_sidecar.contract import (
     KIND_LABEL,
     NODE_LABEL,
@@ -27,8 +26,9 @@ from gluster_sidecar.contract import (
     settled_mark,
 )
 from gluster_sidecar.model import Cluster, Notes, Own, Service
+from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.report.trouble import by_kind
-from gluster_sidecar.world.disk import Usage
+from gluster_sidecar.status.objects import Objects
 
 from tests.sidecar.world import NAMESPACE, World, brick, process
 

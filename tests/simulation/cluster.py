@@ -1,8 +1,8 @@
 """The pool of `pool.py` in a modelled Kubernetes (pods, documents, the lease), run by the real sidecar logic.
 
-Each cycle uses production code: `planner`, `report`, `memory`, `own_node`, `evidence` and `documents.member`
-run unchanged. A sidecar may die between any two steps, read stale objects, or time out on a command that
-still completes. A fault may hit a machine between an observation and the action based on it.
+Each cycle uses production code: `planner`, `report`, `memory`, `observe.local`, `pending_index` and
+`kube.parse.member` run unchanged. A sidecar may die between any two steps, read stale objects, or time out on
+a command that still completes. A fault may hit a machine between an observation and the action based on it.
 """
 
 from __future__ import annotations
@@ -10,12 +10,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from gluster_sidecar import actions as do
-from gluster_sidecar import documents, planner, report
+from gluster_sidecar import planner, report
 from gluster_sidecar.contract import MemberKey
+from gluster_sidecar.kube import parse
 from gluster_sidecar.model import Cluster, TaskState
+from gluster_sidecar.model.disk_usage import Usage
+from gluster_sidecar.planner import actions as do
 from gluster_sidecar.report import trouble
-from gluster_sidecar.world.disk import Usage
 
 from tests.sidecar.notes import noted
 from tests.simulation.looks import Looks
@@ -79,14 +80,19 @@ class SimulatedCluster(Looks):
             task = volume.removal if volume else None
             searched = "\n".join([task.id, *(["a file"] if pool and pool.left else [])]) if task else ""
             document.data |= report.own_member(
-                *(cluster, ready, self.pods, pending, node.place, usage),
+                cluster=cluster,
+                ready=ready,
+                known=self.pods,
+                pending=pending,
+                place=node.place,
+                usage=usage,
                 caught_up=bool(node.sidecar.own_node.caught_up),
                 left=left,
                 searched=searched if task and task.state is TaskState.DONE else "",
             )
         if planner.is_leader(cluster):
             self._led = cluster
-            said, _ = documents.notes(
+            said, _ = parse.notes(
                 {"data": report.status_document(cluster, planner.Decision(""), self.settings, ())}
             )
             peers, watch = said.peers or self.notes.peers, said.watch or self.notes.watch

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from gluster_sidecar.settings import Settings
+from gluster_sidecar.contract.settings import Settings
 
 from tests.simulation.cluster import SimulatedCluster
 from tests.simulation.node import Hung, Node, Sidecar, node_of

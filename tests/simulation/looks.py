@@ -7,16 +7,16 @@ from datetime import timedelta
 from typing import Final
 
 from gluster_sidecar import planner
-from gluster_sidecar.daemon import evidence
+from gluster_sidecar.gluster import pending_index
 from gluster_sidecar.model import Blame, Cluster, Own, Pool, Service, Task, TaskState, Volume
 from gluster_sidecar.planner.heal import entries_waiting
-from gluster_sidecar.planner.removal import with_found
+from gluster_sidecar.planner.shrink import with_found
 
 from tests.simulation.node import Hung
 from tests.simulation.objects import Objects, Told
 from tests.simulation.pool import NAMESPACE, Node, Shared, node_of
 
-ABANDONED: Final = timedelta(seconds=evidence.ABANDONED_SECONDS)
+ABANDONED: Final = timedelta(seconds=pending_index.ABANDONED_SECONDS)
 LATE: Final = timedelta(seconds=5)
 """How stale a sidecar's view of Kubernetes may be."""
 
@@ -96,9 +96,9 @@ class Looks(Objects):
                 if b != mine and self.gluster.blames(index, mine, b)
             }
             if any(self.gluster.now - since > ABANDONED for since in self.gluster.dirty(mine).values()):
-                blamed.add(evidence.ANYBODY)
+                blamed.add(pending_index.ANYBODY)
             scanned = float("-inf" if self.chance() < 0.1 else "inf")
-            told = evidence.Told(scanned, {path: (process, frozenset(blamed))})
+            told = pending_index.BlameReport(scanned, {path: (process, frozenset(blamed))})
         return node.sidecar.blames.of(cluster, told, lambda _: _volfile(volume))
 
     def _details(self, cluster: Cluster, shared: Shared, volume: Volume, there: set[int]) -> Volume:
@@ -136,7 +136,7 @@ def _judged(task: Task | None, failures: int) -> Task | None:
 
 
 def _volfile(volume: Volume | None) -> str:
-    """Returns the parts of a client's volume file that `evidence.clients` reads."""
+    """Returns the parts of a client's volume file that `blames.clients` reads."""
     return "".join(
         f"volume client-{number}\n option remote-host {brick.host}\n option remote-subvolume {brick.path}\n"
         "end-volume\n"

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from gluster_sidecar import documents, planner
+from gluster_sidecar import planner
 from gluster_sidecar.contract import (
     DRAIN_FINALIZER,
     KIND_LABEL,
@@ -16,8 +16,9 @@ from gluster_sidecar.contract import (
     format_nodes,
     member_name,
 )
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.kube import parse
 from gluster_sidecar.model import Guarded, Member, Notes, Plan, Pod
-from gluster_sidecar.settings import Settings
 
 from tests.simulation.pool import GlusterPool
 
@@ -49,7 +50,7 @@ class Document:
             meta["finalizers"] = [DRAIN_FINALIZER]
         if self.override:
             meta["annotations"] = {OVERRIDE_ANNOTATION: self.override}
-        found = documents.member({"metadata": meta, "data": self.data})
+        found = parse.member({"metadata": meta, "data": self.data})
         assert found is not None
         return found
 

@@ -27,9 +27,9 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from gluster_sidecar import actions as do
 from gluster_sidecar.contract import node_of_host
 from gluster_sidecar.model import Brick, Task, TaskState, Volume
+from gluster_sidecar.planner import actions as do
 
 from tests.simulation.machines import Machines
 from tests.simulation.node import NAMESPACE, Node, Shared, host, node_of

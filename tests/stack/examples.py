@@ -86,3 +86,9 @@ def strings(value: object) -> list[str]:
     if isinstance(value, list):
         return [s for item in value for s in strings(item)]
     return [value] if isinstance(value, str) else []
+
+
+def app_labels(cluster_name: str) -> dict[str, str]:
+    """Returns the labels that Kubernetes recommends, as every object has them."""
+    own = {"name": "gluster-stack", "instance": cluster_name, "managed-by": "pulumi"}
+    return {f"app.kubernetes.io/{key}": value for key, value in own.items()}

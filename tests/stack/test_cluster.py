@@ -11,7 +11,7 @@ import pytest
 from gluster_sidecar import contract
 
 from gluster_stack import GlusterCluster, GlusterClusterArgs
-from tests.stack.examples import NODES, template
+from tests.stack.examples import NODES, app_labels, template
 from tests.stack.recording import (
     BINDING,
     BUDGET,
@@ -44,6 +44,7 @@ def test_a_member_has_a_name_and_a_finalizer_but_no_wait_condition(four: Recordi
         assert metadata["finalizers"] == [contract.DRAIN_FINALIZER]
         assert "pulumi.com/waitFor" not in metadata["annotations"], "the plan comes after it, and names it"
         assert metadata["labels"] == {
+            **app_labels("glusterfs-cluster"),
             contract.KIND_LABEL: "member",
             contract.CLUSTER_LABEL: "glusterfs-cluster",
             contract.NODE_LABEL: str(n),
@@ -173,7 +174,7 @@ def test_the_sample_app_comes_last_and_is_an_ordinary_deployment(odd: Recording)
     assert {odd.one(MAP, "gluster-settled").urn, odd.one(CLAIM, "gluster").urn} <= app.depends_on
     assert {r.urn for r in odd.of(SLICE)} <= app.depends_on
     template = app.object["spec"]["template"]
-    assert app.object["spec"]["selector"]["matchLabels"] == template["metadata"]["labels"]
+    assert app.object["spec"]["selector"]["matchLabels"].items() < template["metadata"]["labels"].items()
     (only,) = template["spec"]["containers"]
     assert only["name"] == "app"
     assert "env" not in only

@@ -12,10 +12,10 @@ import pulumi
 import pytest
 
 from gluster_stack import deploy
-from gluster_stack.kubectl import Kubectl
+from gluster_stack.connection.kubectl import Kubectl
+from tests.stack.config.test_config import complaints
+from tests.stack.connection.test_kubectl import kubectl
 from tests.stack.recording import PROVIDER, arguments, record_main, run, settings
-from tests.stack.test_config import complaints
-from tests.stack.test_kubectl import kubectl
 
 CONTENT = "clusters: [{name: mine}]\n"
 

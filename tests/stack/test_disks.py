@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from gluster_stack import guard
-from gluster_stack.foundation import changed, kept
+from gluster_stack.admission import deletion
+from gluster_stack.config.immutable import changed, kept
 from tests.stack.examples import NODES, container, template
 from tests.stack.recording import (
     CLAIM,
@@ -68,11 +68,11 @@ def test_claims_are_protected_as_disks_are(four: Recording) -> None:
         labels = policy.object["spec"]["matchConstraints"]["objectSelector"]["matchLabels"]
         assert labels.items() <= claim.object["metadata"]["labels"].items()
     (condition,) = policy.object["spec"]["matchConditions"]
-    assert condition["expression"] == f"{guard.HOLDS_DATA} && {guard.NOT_LOST}"
+    assert condition["expression"] == f"{deletion.HOLDS_DATA} && {deletion.NOT_LOST}"
     (validation,) = policy.object["spec"]["validations"]
-    assert f"{guard.LOST_ANNOTATION}=yes" in validation["messageExpression"]
+    assert f"{deletion.LOST_ANNOTATION}=yes" in validation["messageExpression"]
     of_google = record().one(GUARD_POLICY, "gluster-guard")
-    assert of_google.object["spec"]["matchConditions"][0]["expression"] == guard.HOLDS_DATA
+    assert of_google.object["spec"]["matchConditions"][0]["expression"] == deletion.HOLDS_DATA
 
 
 def test_growth_and_bigger_disks_change_what_they_must() -> None:
@@ -132,7 +132,7 @@ def test_googles_package_is_imported_for_its_disks_alone() -> None:
     """The import takes a second, and users outside Google Cloud need not install the package."""
     program = """if True:
         import sys
-        import gluster_stack, gluster_stack.config, gluster_stack.checks as checks
+        import gluster_stack, gluster_stack.config.load, gluster_stack.config.validation as checks
         for words in ({"storage_class": "standard"}, {}):
             found = checks.problems(gluster_stack.GlusterClusterArgs(**words))
             print([problem.field for problem in found], "pulumi_gcp" in sys.modules)

@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.effort import examples
 from tests.stack.recording import CLUSTER, DISK, MAP, Recording, record
 
 sizes = st.integers(1, 7)
@@ -35,7 +36,7 @@ def without(request: Mapping[str, Any], *path: str) -> dict[str, Any]:
     return copy
 
 
-@settings(max_examples=40)
+@examples(8, 40)
 @given(sizes, sizes, kinds)
 def test_growth_only_adds_and_updates_the_plan(one: int, other: int, replication: int) -> None:
     before, after = of_sets(min(one, other), replication), of_sets(max(one, other), replication)
@@ -60,7 +61,7 @@ def plan_and_settled(found: Recording) -> set[str]:
     return {found.one(MAP, name).urn for name in ("gluster-plan", "gluster-settled")}
 
 
-@settings(max_examples=25)
+@examples(5, 25)
 @given(sizes, sizes, kinds)
 def test_what_growth_adds_belongs_to_the_new_nodes(one: int, other: int, replication: int) -> None:
     few, many = sorted((one, other))
@@ -94,7 +95,7 @@ def whole(sets: int, spare_count: int, zone_names: tuple[str, ...], arbiter: boo
     )
 
 
-@settings(max_examples=25)
+@examples(5, 25)
 @given(few_sizes, few_sizes, spares, spares, zones, st.booleans())
 def test_between_any_two_sizes_no_disk_and_no_controller_changes(
     one: int, other: int, few: int, many: int, names: tuple[str, ...], arbiter: bool
@@ -113,7 +114,7 @@ def test_between_any_two_sizes_no_disk_and_no_controller_changes(
         assert without(old, *role) == without(new, *role)
 
 
-@settings(max_examples=5)
+@examples(3, 5)
 @given(sizes, kinds)
 def test_the_same_settings_produce_the_same_resources(sets: int, replication: int) -> None:
     again = record(node_count=sets * replication, replication=replication)
@@ -121,7 +122,7 @@ def test_the_same_settings_produce_the_same_resources(sets: int, replication: in
     assert not changed(of_sets(sets, replication), again)
 
 
-@settings(max_examples=15)
+@examples(3, 15)
 @given(sizes, kinds)
 def test_names_in_kubernetes_and_at_google_are_unique(sets: int, replication: int) -> None:
     recording = of_sets(sets, replication)

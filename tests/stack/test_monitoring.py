@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gluster_sidecar.profiles import LATENCY
+from gluster_sidecar.contract.volume_options import LATENCY
 
 from gluster_stack import layout
 from gluster_stack.monitoring import rules

@@ -4,16 +4,17 @@ from __future__ import annotations
 
 import importlib.util
 import re
+from functools import cache
 from typing import Any
 
 import pytest
 from gluster_sidecar import contract
-from gluster_sidecar.settings import Identity, Settings
+from gluster_sidecar.contract.settings import Identity, Settings
 
-from gluster_stack.foundation import EARLIER, KEPT, changed, kept
-from gluster_stack.pod import environment
+from gluster_stack.config.immutable import EARLIER, KEPT, changed, kept
+from gluster_stack.resources.pod import environment
 from lab.standins.pulumi_gcp.fields import DISK as DISK_SCHEMA
-from tests.stack.examples import NODES, ODD, container, environ, strings, template
+from tests.stack.examples import NODES, ODD, app_labels, container, environ, strings, template
 from tests.stack.recording import (
     ATTACHMENT,
     CLAIM,
@@ -241,6 +242,7 @@ def test_selectors_find_their_own_pod_and_no_other(four: Recording) -> None:
 
 def test_pods_have_the_labels_of_the_original_and_those_of_the_contract(odd: Recording) -> None:
     assert template(odd, 2)["metadata"]["labels"] == {
+        **app_labels("files"),
         "name": "gluster-node-2",
         "role": "gluster",
         "environment": "prod",
@@ -277,6 +279,7 @@ def test_every_template_carries_the_shared_hash(four: Recording, odd: Recording)
 
 
 OF_DISKS = {"file_system", *(key for key in ODD if key.startswith("disk_"))}
+recorded_once = cache(record)
 
 
 @pytest.mark.parametrize("name", sorted(ODD.keys() - {"node_count", *OF_DISKS}))
@@ -284,7 +287,7 @@ def test_the_hash_covers_the_entire_template(name: str) -> None:
     """A pod with an old value must be seen to be outdated."""
     base: dict[str, Any] = {"node_count": 6, "replication": 3 if name == "arbiter" else 2}
     base |= {"namespace": "storage"} if name == "create_namespace" else {}
-    before, after = record(**base), record(**{**base, name: ODD[name]})
+    before, after = recorded_once(**base), record(**{**base, name: ODD[name]})
     marks, specs = [], []
     for recording in (before, after):
         found = template(recording, 1)

@@ -13,11 +13,11 @@ from pathlib import Path
 import pulumi
 import pytest
 import yaml
-from gluster_sidecar.metrics import METRICS
+from gluster_sidecar.contract.metrics import METRICS
 
 import gluster_stack
 from gluster_stack import ClusterReference, GlusterClaim, GlusterClaimArgs, GlusterCluster
-from gluster_stack.hosted import host
+from gluster_stack.component_provider import host
 from lab.releases import RELEASES
 from tests.releases import source
 from tests.stack import test_examples

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import yaml
 
+from tests.stack.config.test_config import load
 from tests.stack.recording import ROOT, settings
-from tests.stack.test_config import load
 
 
 def test_a_new_stack_has_three_copies_in_its_own_namespace() -> None:

@@ -109,7 +109,7 @@ func misfit(history []porcupine.Operation, info porcupine.LinearizationInfo) str
 			first = operation
 		}
 	}
-	return fmt.Sprintf("rival %d: %s", first.ClientId, model.DescribeOperation(first.Input, first.Output))
+	return fmt.Sprintf("contender %d: %s", first.ClientId, model.DescribeOperation(first.Input, first.Output))
 }
 
 var model = (&porcupine.NondeterministicModel{

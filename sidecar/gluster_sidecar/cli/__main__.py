@@ -13,25 +13,26 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar import __version__
-from gluster_sidecar.claims import Claim
 from gluster_sidecar.errors import SidecarError
+from gluster_sidecar.kube.access import Unavailable, source
+from gluster_sidecar.kube.parse.claims import Claim
 from gluster_sidecar.report import shown
-from gluster_sidecar.world.inventory import Question
+from gluster_sidecar.status import what_if
+from gluster_sidecar.status.json_output import document
+from gluster_sidecar.status.overview import status
+from gluster_sidecar.status.reader import Reader, observations
+from gluster_sidecar.status.render import screen
+from gluster_sidecar.status.snapshot import machine_names
+from gluster_sidecar.status.summary import place
+from gluster_sidecar.status.users import User, claims_called, of_path, who, with_client_pods
+from gluster_sidecar.status.view import EXIT, View
+from gluster_sidecar.tools.inventory import Question
 
-from . import abandon, image_context, planned, split_brain, take, version
-from .alike import Repair
 from .arguments import parser
-from .bundle import Bundle, observed
-from .export import document
-from .picture import machine_names
-from .reader import Reader, observations
-from .screen import screen
-from .source import Unavailable, source
-from .status import status
-from .verdict import place
-from .view import EXIT, View
-from .where import client_pods, path_of, sets_with
-from .who import User, claims_called, of_path, who, with_client_pods
+from .commands import abandon, image_context, split_brain, take_as_right, version
+from .commands.bundle import Bundle, observed
+from .commands.locate import client_pods, path_of, sets_with
+from .commands.scrub_repair import Repair
 
 UNKNOWN = 2
 """The exit code for an unknown result, and for invalid arguments."""
@@ -70,7 +71,7 @@ def _explain(options: argparse.Namespace) -> int:
     view, (found, settings) = status(reader.read()), reader.observed()
     what = " ".join(options.what)
     try:
-        nodes = planned.named(view, what)
+        nodes = what_if.named(view, what)
     except Unavailable as error:
         try:
             known, using = _users(reader)
@@ -79,8 +80,8 @@ def _explain(options: argparse.Namespace) -> int:
         if not claims_called(known, what):
             raise Unavailable(f"{error}, and no claim is") from error
         _tell(*who(view, known, using, what))
-        nodes = planned.unwell_nodes(view)
-    _tell(*planned.explain(found[-1], settings, view, nodes))
+        nodes = what_if.unwell_nodes(view)
+    _tell(*what_if.explain(found[-1], settings, view, nodes))
     return 0
 
 
@@ -89,19 +90,19 @@ def _can_i(options: argparse.Namespace) -> int:
     objects = reader.read()
     view = status(objects)
     machines = () if options.verb == "remove" else machine_names(objects)
-    if other := planned.without_node(view, machines, options.what):
+    if other := what_if.without_node(view, machines, options.what):
         answer = other
-    elif not (nodes := planned.named(view, options.what)):
+    elif not (nodes := what_if.named(view, options.what)):
         raise Unavailable("name a machine or a node")
     elif options.verb == "drain":
-        answer = planned.may_drain(view, nodes)
+        answer = what_if.may_drain(view, nodes)
     else:
         found, settings = reader.observed()
         cluster = found[-1].cluster
         lose = options.verb == "lose"
-        answer = planned.may_lose(cluster, nodes) if lose else planned.may_remove(cluster, settings, nodes)
-    if not planned.is_followed(view):
-        answer = planned.Answer(None, ("no sidecar leads, so what is known may be old.", *answer.why))
+        answer = what_if.may_lose(cluster, nodes) if lose else what_if.may_remove(cluster, settings, nodes)
+    if not what_if.is_followed(view):
+        answer = what_if.Answer(None, ("no sidecar leads, so what is known may be old.", *answer.why))
     word, code = {True: ("YES", 0), False: ("NO", 1), None: ("NOT KNOWN", UNKNOWN)}[answer.may]
     _tell(f"{word}: {answer.why[0]}", *answer.why[1:])
     return code
@@ -145,7 +146,7 @@ def _split_brain(options: argparse.Namespace) -> int:
         if not options.keep:
             _tell(*split_brain.shown(entry), how)
             return 1
-        for line in split_brain.settle(reader.source, view, entry, planned.named(view, options.keep)):
+        for line in split_brain.settle(reader.source, view, entry, what_if.named(view, options.keep)):
             _tell(line)  # print at once: copying a large file takes long
         return 0
     if options.keep:
@@ -167,7 +168,7 @@ def _scrub(options: argparse.Namespace) -> int:
     question = Question(
         f"/{path_of(options.what)}", not options.keep, contents=not options.quick, rate=options.rate
     )
-    kept = planned.named(view, options.keep) if options.keep else None
+    kept = what_if.named(view, options.keep) if options.keep else None
     repair = Repair(reader.source, view, heals=options.heal, keeps=kept)
     for line in repair.run(question, _at):
         _tell(line)  # print at once: a scrub takes hours
@@ -184,14 +185,14 @@ def _at(path: str) -> None:
 def _take(options: argparse.Namespace) -> int:
     reader = _reader(options)
     objects = reader.read()
-    nodes = planned.named(status(objects), options.node)
+    nodes = what_if.named(status(objects), options.node)
     if len(nodes) != 1:
         raise Unavailable("name one node")
-    chosen = take.choice(objects, *nodes)
-    _tell(*take.price(chosen))
+    chosen = take_as_right.choice(objects, *nodes)
+    _tell(*take_as_right.price(chosen))
     if not (options.yes or _agrees(f"Take the copy of node {chosen.node} as right?")):
         return 1
-    take.declare(reader, chosen)
+    take_as_right.declare(reader, chosen)
     print("Done. The leader now recreates what was lost: kubectl gluster status -w")
     return 0
 
@@ -221,7 +222,7 @@ def _agrees(question: str) -> bool:
 
 
 def _page(options: argparse.Namespace) -> int:
-    from gluster_sidecar.page.command import run  # a server, which no other command needs
+    from .commands.page import run  # a server, which no other command needs
 
     run(_reader(options), options.port, browser=not options.no_browser)
     return 0
@@ -236,7 +237,7 @@ def _bundle(options: argparse.Namespace) -> int:
 
 
 def _replay(options: argparse.Namespace) -> int:
-    replayed = list(planned.replay(*observations(observed(options.bundle))))
+    replayed = list(what_if.replay(*observations(observed(options.bundle))))
     for was, now in replayed:
         _tell(was, *([f"  NOW {now}"] if now else []))
     differ = sum(bool(now) for _, now in replayed)

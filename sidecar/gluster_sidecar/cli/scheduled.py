@@ -14,14 +14,14 @@ from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.report.events import Events
-from gluster_sidecar.world.inventory import Question
-from gluster_sidecar.world.outbox import Outbox
+from gluster_sidecar.kube.access import InPod
+from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.events import Events
+from gluster_sidecar.status.overview import status
+from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.tools.inventory import Question
 
-from .alike import Repair
-from .reader import Reader
-from .source import InPod
-from .status import status
+from .commands.scrub_repair import Repair
 
 POST_SECONDS: Final = 60.0
 

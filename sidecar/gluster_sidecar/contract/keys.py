@@ -203,8 +203,8 @@ class StatusKey(StrEnum):
     """The id of the last rebalance seen before that request."""
     IN_SYNC = "whole"
     """Bricks that are known to have every write: their set was seen with nothing to heal, and they were up in
-    every observation since. The state of an unlisted brick is unknown (law 4). A long list is shortened to
-    `gluster-[1-998,1000].DOMAIN:PATH`, as in `balanced` and `rebalanceBricks`."""
+    every observation since. The state of an unlisted brick is unknown (invariant `unknown-is-not-healthy`). A
+    long list is shortened to `gluster-[1-998,1000].DOMAIN:PATH`, as in `balanced` and `rebalanceBricks`."""
     UNPROVEN = "unproven"
     """Replacement bricks, listed from before the `replace-brick` command until it is known to have succeeded.
     A command that fails halfway leaves an empty brick in the volume that nothing marks as empty. Its set then
@@ -232,7 +232,7 @@ class StatusKey(StrEnum):
     SPLIT_BRAIN = "splitBrain"
     """The number of entries in split-brain, where no copy is known to be right; empty if unknown."""
     PACE = "pace"
-    """How fast copies heal and the volume fills (see `pace.text`); empty if unknown."""
+    """How fast copies heal and the volume fills (see `report.rates.text`); empty if unknown."""
     TOLD = "told"
     """The state last announced in Events on the volume's claims: `well`, `degraded`, `full`, `read-only` or
     `unavailable`."""

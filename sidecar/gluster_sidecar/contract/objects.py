@@ -46,7 +46,7 @@ BRICKS_ANNOTATION: Final = f"{DOMAIN}/bricks"
 """On a node's controller and claim, written by the leader: the paths of the bricks on the node's disk that
 may hold data of the volume, separated by spaces. The leader sets it before creating a brick, and clears it
 once the disk is proven to hold no needed data. While it is set, the stack's admission policy
-(`gluster_stack/guard.py`) makes the API server refuse every request to delete the object."""
+(`gluster_stack/admission/deletion.py`) makes the API server refuse every request to delete the object."""
 
 SCRUBBED_ANNOTATION: Final = f"{DOMAIN}/scrubbed"
 """On the status object, written by a scrub: when the last complete scrub began that found no

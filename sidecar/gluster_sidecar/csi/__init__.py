@@ -3,15 +3,14 @@
 Every machine runs two separate pods, because the main complaint about earlier drivers was that mounts died
 with the driver.
 
-- The *plugin* (`plugin`, `node`, `serve`) speaks gRPC with the kubelet and mounts nothing. It may be
-  restarted, upgraded or crash at any time.
-- The *holder* (`hold`, `holder`, `clients`, `client`, `targets`, `show`, `layers`, `mounts`, `record`,
-  `names`) is the parent of the FUSE processes and makes every mount. It gets no rolling updates: an operator
-  deletes its pod at a convenient time.
+- The `plugin` speaks gRPC with the kubelet and mounts nothing. It may be restarted, upgraded or crash at any
+  time.
+- The `holder` is the parent of the FUSE processes and makes every mount. It gets no rolling updates: an
+  operator deletes its pod at a convenient time.
 
-They talk over a socket (`link`). `options`, `request` and `errors` are pure.
+They talk over a socket (`rpc`).
 
 A volume may hang, and a process with a request in flight on it cannot be killed. So the holder itself never
-accesses a mount. Child processes do (`show`, `world.filesystem`), one at a time per client. `patience` keeps
-the waiting calls from using up the plugin's workers.
+accesses a mount. Child processes do (`holder.bind_mount`, `system.filesystem`), one at a time per client.
+`call_limits` keeps the waiting calls from using up the plugin's workers.
 """

@@ -23,21 +23,22 @@ from gluster_sidecar.contract import (
     NODE_LABEL,
     driver_folder,
 )
-from gluster_sidecar.encryption import Encryption
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError, SettingsError
-from gluster_sidecar.keys import ClientKeys
-from gluster_sidecar.settings import Settings
-from gluster_sidecar.world.kubernetes import Api
-from gluster_sidecar.world.mirror import Mirror
-from gluster_sidecar.world.outbox import USERS_SECONDS, Outbox
-from gluster_sidecar.world.threads import keep_on
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
+from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.system.threads import keep_on
+from gluster_sidecar.tls.secrets import ClientKeys
+from gluster_sidecar.tls.stage import Encryption
 
-from . import leftovers, link, mounts, pod_filter
-from .errors import Code, Refusal
-from .holder import Holder
-from .names import Names
-from .record import Record
-from .told import Told
+from . import leftovers, rpc
+from .holder import mounts, pod_filter
+from .holder.hosts_file import Names
+from .holder.pod_events import Told
+from .holder.service import Holder
+from .target_store import Record
 
 log = logging.getLogger("gluster_sidecar.csi.hold")
 
@@ -110,7 +111,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
     """Serves the plugin until `stop`. Then lets the pods stop first, in case the machine is shutting down."""
     holder.start()
-    server = link.Server(folder / link.SOCKET, holder.methods())
+    server = rpc.Server(folder / rpc.SOCKET, holder.methods())
     threading.Thread(target=server.serve_forever, name="link", daemon=True).start()
     while not stop.wait(TEND_SECONDS):
         holder.tend()

@@ -12,8 +12,8 @@ import time
 from pathlib import Path
 from typing import Final
 
-from . import link
-from .record import Record
+from . import rpc
+from .target_store import Record
 
 RECORD: Final = "published.json"
 CSI_SOCKET: Final = "csi.sock"
@@ -37,7 +37,7 @@ def after_plugin(folder: Path, registration: Path) -> None:
     """Call it when the plugin's sockets are closed. A holder of an earlier release removes nothing itself."""
     registration.unlink(missing_ok=True)
     (folder / CSI_SOCKET).unlink(missing_ok=True)
-    _empty(folder, other=link.SOCKET)
+    _empty(folder, other=rpc.SOCKET)
 
 
 def _empty(folder: Path, other: str) -> bool:
@@ -45,7 +45,7 @@ def _empty(folder: Path, other: str) -> bool:
     end = time.monotonic() + OTHER_POD_SECONDS
     while _is_unused(folder):
         if not _answers(folder / other):
-            for name in (link.SOCKET, CSI_SOCKET, RECORD):
+            for name in (rpc.SOCKET, CSI_SOCKET, RECORD):
                 (folder / name).unlink(missing_ok=True)
             return True
         if time.monotonic() > end:

@@ -1,9 +1,9 @@
 """`python3 -m gluster_sidecar.daemon`: starts glusterd on the node's disk and keeps it running.
 
 Runs under a reaping init (tini): glusterd does not reap, and a killed brick that stays a zombie looks alive
-to it (facts/gluster). glusterd's state and the brick are on the same disk. Before glusterd may write
+to it. glusterd's state and the brick are on the same disk. Before glusterd may write
 anything, the daemon checks that:
-- the disk is a separate mount (law 6: a missing mount is a stop, not an empty brick);
+- the disk is a separate mount (invariant `right-disk-only`: a missing mount is a stop, not an empty brick);
 - the disk belongs to this node, according to a file written on first use.
 `glusterd_files` repairs state that keeps glusterd from starting.
 """
@@ -21,14 +21,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar import access_rules
 from gluster_sidecar.codec import encode
+from gluster_sidecar.contract.settings import MACHINES, Identity, Settings
 from gluster_sidecar.errors import SettingsError, SidecarError
-from gluster_sidecar.knocks import Door
-from gluster_sidecar.settings import MACHINES, Identity, Settings
-from gluster_sidecar.world import latency, logs
-from gluster_sidecar.world.packet_filter import PacketFilter, machines_rules
-from gluster_sidecar.world.run_files import (
+from gluster_sidecar.firewall import rules
+from gluster_sidecar.firewall.exposure import Door
+from gluster_sidecar.firewall.nftables import PacketFilter, machines_rules
+from gluster_sidecar.system import latency, logs
+from gluster_sidecar.system.run_files import (
     BRICK_LATENCY_FILE,
     DISK_LATENCY_FILE,
     OPERATION_LATENCY_FILES,
@@ -39,21 +39,22 @@ from gluster_sidecar.world.run_files import (
     YIELD,
     put,
 )
-from gluster_sidecar.world.threads import keep_on
+from gluster_sidecar.system.threads import keep_on
 
-from . import evidence, healers, record, service
-from .closed import Closed
+from . import change_log, liveness, shd_watchdog
+from .blame_reporter import BlameReporter
+from .checkpoint import Durable, life
+from .crash_cleanup import blamed_bricks, remove_half_made
+from .dirty_marking import Marker
 from .disk_probe import DiskProbe
-from .durable import Durable, life
 from .glusterd import Running, configuration, end_bricks, supervise
 from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
-from .left_by_cut import blamed_bricks, remove_half_made
-from .marking import Marker
 from .own_disk import check_disk, place_state
 from .profile import Profile
+from .rebalance_failures import Unmoved, log_of
 from .stranded import Stranded
-from .unmoved import Unmoved, log_of
+from .tls_required import Closed
 
 CONFIGURATION: Final = Path("/etc/glusterfs/glusterd.vol")
 PROBE: Final = "gluster-health"
@@ -76,7 +77,7 @@ def main() -> int:
         renew_volume_files(state)
         durable, own_host = Durable(disk, life()), settings.host(identity.node)
         if not durable.kept_a_record():  # after a rollback, the record has a gap that it does not show
-            record.distrust(disk)
+            change_log.distrust(disk)
         if unclean := durable.unclean():
             latest = durable.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
@@ -103,8 +104,8 @@ def main() -> int:
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     marker.brick_may_run = True
-    table = access_rules.table_name(settings.namespace)
-    networks = access_rules.parse(settings.client_networks)
+    table = rules.table_name(settings.namespace)
+    networks = rules.parse(settings.client_networks)
     gate = PacketFilter(table, partial(machines_rules, table, networks))
     door = Door(networks)
     if settings.access == MACHINES:
@@ -124,9 +125,9 @@ def main() -> int:
 
     running = Running()
     probe = DiskProbe(disk / PROBE, took=partial(latency.record, Path(DISK_LATENCY_FILE)))
-    teller = evidence.Teller(lambda: service.running_bricks(service.parts()))
-    progress = healers.Progress(lambda: teller.oldest)
-    watcher = service.Watcher(
+    teller = BlameReporter(lambda: liveness.running_bricks(liveness.parts()))
+    progress = shd_watchdog.Progress(lambda: teller.oldest)
+    watcher = liveness.Watcher(
         running.parts,
         probe,
         exposed=lambda: gate.wrong or door.wrong(),
@@ -144,7 +145,7 @@ def main() -> int:
     left = Unmoved(log_of(settings.volume_name))
     keep_on("what did not move", left.run, stop, lambda: None)
     keep_on("what a power cut cannot undo", durable.run, stop, lambda: None)
-    keep_on("the record of changes", partial(record.keep_trimmed, disk), stop, lambda: None)
+    keep_on("the record of changes", partial(change_log.keep_trimmed, disk), stop, lambda: None)
     keep_on("the brick's profile", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
     logs.keep_bounded(stop)
     supervise(
@@ -156,7 +157,7 @@ def main() -> int:
         watcher.distrust_if_stale,
         lambda: progress.stuck,
     )
-    if end_bricks(service.parts()):
+    if end_bricks(liveness.parts()):
         gate.open()  # nothing listens any more, and the pod may never return to this machine
         durable.end()
     return 0

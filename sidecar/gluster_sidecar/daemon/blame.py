@@ -6,7 +6,8 @@ therefore runs this in the `glusterd` container of a node that has the good copy
     python3 -m gluster_sidecar.daemon.blame VOLUME BRICK PATH OPERATION OTHER_BRICK...
 
 OPERATION is `contents`, `attributes` or `names` (the names in a folder). It prints `Done` as JSON.
-`daemon.evidence` describes the marks; GlusterFS's guide to resolving split-brain also sets them by hand.
+`gluster.pending_index` describes the marks; GlusterFS's guide to resolving split-brain also sets them by
+hand.
 """
 
 from __future__ import annotations
@@ -18,16 +19,16 @@ import sys
 import uuid
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from operator import or_
 from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.codec import encode
+from gluster_sidecar.contract.tools import Done
 from gluster_sidecar.errors import ActionError, SidecarError
-from gluster_sidecar.world.entries import GFID, MARK
+from gluster_sidecar.gluster.gfid import GFID, MARK
+from gluster_sidecar.gluster.pending_index import INDEX
 
-from .evidence import INDEX
 from .glusterd_files import clients
 from .own_disk import STATE
 
@@ -38,12 +39,6 @@ Counters = tuple[int, int, int]
 DOUBT: Final = 1 << 29
 """The bit of a counter that stands for a doubt (patches/afr-doubts.patch)."""
 LACKS: Final[dict[str, Counters]] = {"contents": (1, 1, 0), "attributes": (0, 1, 0), "names": (1, 0, 1)}
-
-
-@dataclass(frozen=True, slots=True)
-class Done:
-    error: str = ""
-    """The reason for a failure; empty on success."""
 
 
 def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:

@@ -17,7 +17,7 @@ from typing import Final
 
 from gluster_sidecar.contract import BRICK_PORT_FIRST, DATA_CONTAINER, KNOCK_PORT
 
-from . import healers, service
+from . import liveness, shd_watchdog
 from .own_disk import STATE
 
 log = logging.getLogger(__name__)
@@ -70,14 +70,14 @@ class Running:
 
     child: subprocess.Popen[bytes] | None = None
 
-    def parts(self) -> list[service.Part]:
+    def parts(self) -> list[liveness.Part]:
         """Returns glusterd and the processes that it started."""
-        found, child = service.parts(), self.child
+        found, child = liveness.parts(), self.child
         if child is not None and child.poll() is None:
             with contextlib.suppress(OSError):
                 boot = Path("/proc/sys/kernel/random/boot_id").read_text()[:8]
-                process = service.process_of(child.pid, boot)
-                found.append(service.Part(service.Kind.GLUSTERD, child.pid, process, GLUSTERD_SOCKET))
+                process = liveness.process_of(child.pid, boot)
+                found.append(liveness.Part(liveness.Kind.GLUSTERD, child.pid, process, GLUSTERD_SOCKET))
         return found
 
 
@@ -92,11 +92,11 @@ def end(child: subprocess.Popen[bytes]) -> None:
         child.wait()
 
 
-def end_bricks(parts: Iterable[service.Part]) -> bool:
+def end_bricks(parts: Iterable[liveness.Part]) -> bool:
     """Sends SIGTERM to all bricks, after glusterd has exited. Returns whether all exited in time."""
     handles = []
     for part in parts:
-        if part.kind is service.Kind.BRICK:
+        if part.kind is liveness.Kind.BRICK:
             with contextlib.suppress(OSError):
                 handles.append(os.pidfd_open(part.pid))
                 signal.pidfd_send_signal(handles[-1], signal.SIGTERM)
@@ -126,7 +126,7 @@ def supervise(
     in_vain = 0
     while not stop.is_set():
         mend(in_vain > 0)
-        healers.end_useless(stuck())
+        shd_watchdog.end_useless(stuck())
         note_ended(restart_file)
         child, began = subprocess.Popen(["glusterd", "-N", "--log-level=INFO", "-l", "-"]), time.monotonic()
         running.child = child

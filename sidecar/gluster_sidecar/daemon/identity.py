@@ -27,7 +27,8 @@ def has_identity(state: Path) -> bool:
 
 def await_start(state: Path, start_file: Path, stop: threading.Event, seconds: float = NAMES_SECONDS) -> None:
     """Waits for the sidecar's start file until `seconds` have passed or `stop` is set. With a blank
-    disk there is no timeout: only the sidecar knows whether the node must get its old UUID back (law 2)."""
+    disk there is no timeout: only the sidecar knows whether the node must get its old UUID back (invariant
+    `blank-never-leads`)."""
     waited = 0.0
     while not start_file.exists() and not stop.is_set():
         if has_identity(state) and waited >= seconds:

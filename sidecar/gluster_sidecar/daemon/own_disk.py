@@ -1,4 +1,5 @@
-"""The node's disk: whether glusterd may start on it (law 6), and glusterd's state there."""
+"""The node's disk: whether glusterd may start on it (invariant `right-disk-only`), and glusterd's state
+there."""
 
 from __future__ import annotations
 
@@ -9,8 +10,8 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.world import programs
-from gluster_sidecar.world.disk import mount_type, writable
+from gluster_sidecar.system import processes
+from gluster_sidecar.system.disk import mount_type, writable
 
 STATE: Final = Path("/var/lib/glusterd")
 """Where glusterd and its helpers expect their state. Some of them have this path hard-coded."""
@@ -53,7 +54,7 @@ def sync(disk: Path) -> None:
 
     Syncs the whole file system, because an fsync of each file takes seconds on a new disk.
     """
-    answer = programs.run(["sync", "--file-system", str(disk)], SYNC_SECONDS)
+    answer = processes.run(["sync", "--file-system", str(disk)], SYNC_SECONDS)
     if answer.status != 0:
         raise DiskError(f"{disk} does not keep what is written: {answer.errors.strip()}")
 

@@ -1,4 +1,5 @@
-"""Passes the latencies from GlusterFS's own profile to the sidecar, if the volume has `profiles.LATENCY`.
+"""Passes the latencies from GlusterFS's own profile to the sidecar, if the volume has
+`volume_options.LATENCY`.
 
 The brick writes its profile to the data disk. A scrape must not read it there, because the disk may hang.
 """
@@ -13,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.world import latency
+from gluster_sidecar.system import latency
 
 READ_SECONDS: Final = 5.0
 _MEAN: Final = re.compile(r'\.inter\.fop\.(\w+)\.latency_ave_usec": (\d+\.\d+),')

@@ -17,11 +17,10 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.contract import LEFT_NAMES, format_left
-from gluster_sidecar.world import disk
-from gluster_sidecar.world.entries import MARK, path_of
-from gluster_sidecar.world.run_files import STRANDED_FILE, put
-
-from .evidence import INDEX, MOST_ENTRIES, attributes, scan
+from gluster_sidecar.gluster.gfid import MARK, path_of
+from gluster_sidecar.gluster.pending_index import INDEX, MOST_ENTRIES, attributes, scan
+from gluster_sidecar.system import disk
+from gluster_sidecar.system.run_files import STRANDED_FILE, put
 
 log = logging.getLogger(__name__)
 

@@ -2,7 +2,7 @@
 
 Rules have no other memory. Whatever must survive a cycle is a field here, which `observe` fills from
 Kubernetes or glusterd. For a value that can be counted or read, `None` means "unknown". That is never the
-same as zero, absent or healthy (law 4).
+same as zero, absent or healthy (invariant `unknown-is-not-healthy`).
 """
 
 from __future__ import annotations

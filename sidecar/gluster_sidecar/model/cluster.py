@@ -148,8 +148,8 @@ class Cluster:
         """The nodes that could lead, in order of precedence: server1, server2, serverX...
 
         The order prefers:
-        1. Nodes in a pool, even if they are healing and not Ready. Law 2: a node without state must not lead
-           nodes with state, or two pools form that never merge.
+        1. Nodes in a pool, even if they are healing and not Ready. Invariant `blank-never-leads`: a node
+           without state must not lead nodes with state, or two pools form that never merge.
         2. Nodes whose sidecar is Ready, because a dead machine's pod stays `Running` (mistake 7).
         3. Nodes that stay, because glusterd cannot detach itself.
         4. Nodes with a brick.

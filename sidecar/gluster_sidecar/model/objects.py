@@ -182,7 +182,7 @@ class Plan:
 
     @property
     def is_read(self) -> bool:
-        """False for the placeholder of an unreadable plan (`documents.as_it_is`)."""
+        """False for the placeholder of an unreadable plan (`kube.parse.as_it_is`)."""
         return bool(self.mark)
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from datetime import datetime
 from enum import StrEnum
 
@@ -107,7 +108,7 @@ class Own:
     asks_to_start: bool = False
     """Whether the daemon has reported how the machine stopped and awaits permission to start glusterd."""
     unclean: Unclean | None = None
-    """The power cut, if there was one and it is still open (`planner.unclean.open_cut`)."""
+    """The power cut, if there was one and it is still open (`planner.crash_recovery.open_cut`)."""
     unclean_since: datetime | None = None
     """When this sidecar first saw `unclean`."""
     encryption: Stage | None = None
@@ -136,9 +137,10 @@ class Own:
     watch: str = ""
     """The id of this leader's current uninterrupted series of observations; empty outside of one."""
     resting: Mapping[str, datetime] = field(default_factory=dict)
-    """Steps (`tries.trial`) in backoff, and when to retry each."""
+    """Steps (`planner.backoff.trial`) in backoff, and when to retry each."""
     clients_late_since: datetime | None = None
-    """Since when some clients may be unaware of new bricks (`spread.late_clients`); None if none are."""
+    """Since when some clients may be unaware of new bricks (`planner.rebalance.late_clients`); None if none
+    are."""
     heals_wait_since: datetime | None = None
     """Since when the heal backlog has not shrunk; None if no backlog is known."""
     away_seen: Mapping[int, datetime] = field(default_factory=dict)
@@ -147,3 +149,15 @@ class Own:
     """By brick folder that does not run: how many of its entries blame another copy, and the first few. None
     until the daemon has reported it."""
     pace: Pace = Pace()
+
+
+def format_service(service: Service) -> str:
+    return json.dumps({**asdict(service), "silent": sorted(service.silent)})
+
+
+def parse_service(text: str) -> Service:
+    """Returns an empty `Service` if the daemon has not reported yet."""
+    if not text:
+        return Service()
+    told = json.loads(text)
+    return Service(**{**told, "silent": frozenset(told["silent"]), "ended": tuple(told["ended"])})

@@ -4,14 +4,13 @@ The page displays a `View` of `gluster_sidecar.cli` and evaluates nothing itself
 The script in the browser only refreshes the document and helps to search it.
 
 ===========  ==============================================================================
-`board`      holds the state that the reader threads write and the server threads read
-`samples`    keeps figures per minute for the charts; `past` adds the leader's history
-`journal`    lists Events and changes of leader, copies and level
-`document`   renders the page: `drawing` the sets, `curves` the charts, `lists` the rest
-`markup`     builds HTML as a tree
+`state`      holds the state that the reader threads write and the server threads read
+`samples`    keeps figures per minute for the charts; `history` adds the leader's history
+`timeline`   lists Events and changes of leader, copies and level
+`document`   renders the page: `drawing` the sets, `charts` the charts, `lists` the rest
+`html`       builds HTML as a tree
 `server`     serves HTTP; knows nothing of Kubernetes
 `serving`    watches the cluster and updates a board, on an operator's machine or in a pod
-`command`    opens the page of a pod, or serves its own, on an operator's machine
 `__main__`   is the entry point of the pod
 ===========  ==============================================================================
 """

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import signal
 
-from gluster_sidecar.cli.reader import Reader
-from gluster_sidecar.cli.source import InPod
 from gluster_sidecar.contract import PAGE_PORT
+from gluster_sidecar.kube.access import InPod
+from gluster_sidecar.status.reader import Reader
 
 from .serving import serve
 

@@ -8,16 +8,17 @@ from datetime import tzinfo
 from typing import Final
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.cli.screen import WORDS, forecast_words, progress_words, room_words, unplanned
-from gluster_sidecar.cli.view import CopyState, Happened, Level, Room, View
 from gluster_sidecar.contract.amounts import count
-from gluster_sidecar.world.disk import is_full
+from gluster_sidecar.model.disk_usage import is_full
+from gluster_sidecar.report.replicas import CopyState
+from gluster_sidecar.status.render import WORDS, forecast_words, progress_words, room_words, unplanned
+from gluster_sidecar.status.view import Happened, Level, Room, View
 
 from . import lists
-from .curves import curves
+from .charts import curves
 from .drawing import MOST_IN_SYNC, drawing, mark, symbols
+from .html import Child, html, items, moment, prose, tag
 from .lists import Use
-from .markup import Child, html, items, moment, prose, tag
 from .samples import Sample, figures
 
 _MARKS: Final = {

@@ -10,12 +10,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.cli.screen import copy_words, state_words
-from gluster_sidecar.cli.view import Copy, CopyState, Set
 from gluster_sidecar.contract.amounts import count, size
-from gluster_sidecar.world.disk import is_full
+from gluster_sidecar.model.disk_usage import is_full
+from gluster_sidecar.report.replicas import CopyState
+from gluster_sidecar.status.render import copy_words, state_words
+from gluster_sidecar.status.view import Copy, Set
 
-from .markup import tag
+from .html import tag
 
 MOST_IN_SYNC: Final = 12
 """Up to this many sets, each gets a card. Above it, only out-of-sync sets do."""

@@ -9,14 +9,14 @@ from itertools import groupby
 from typing import Final
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.claims import Claim
-from gluster_sidecar.cli.clients import promised_to, promised_words
-from gluster_sidecar.cli.screen import copy_words
-from gluster_sidecar.cli.view import Happened, Idle, Set, Volume
-from gluster_sidecar.cli.who import User
+from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.status.clients import promised_to, promised_words
+from gluster_sidecar.status.render import copy_words
+from gluster_sidecar.status.users import User
+from gluster_sidecar.status.view import Happened, Idle, Set, Volume
 
 from .drawing import mark
-from .markup import moment, prose, tag
+from .html import moment, prose, tag
 
 MOST_RECENT: Final = 12
 """The number of events shown initially. Older ones are collapsed."""

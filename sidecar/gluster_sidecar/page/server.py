@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler
 from typing import Final
 
-from gluster_sidecar.world.bounded_server import BoundedServer
+from gluster_sidecar.system.http_server import BoundedServer
 
 MOST_CALLERS: Final = 16
 HEALTH: Final = "healthz"

@@ -7,15 +7,15 @@ import threading
 from collections.abc import Callable
 from typing import Final
 
-from gluster_sidecar.cli.reader import Reader
-from gluster_sidecar.cli.status import happened, status
 from gluster_sidecar.errors import NONSENSE, SidecarError
+from gluster_sidecar.status.overview import happened, status
+from gluster_sidecar.status.reader import Reader
 
-from .board import Board
 from .document import Shown
+from .history import remembered
 from .lists import Use
-from .past import remembered
 from .server import server
+from .state import Board
 
 USE_SECONDS: Final = 60.0
 """The interval for reading claims and their pods. Each namespace with a claim costs a request."""

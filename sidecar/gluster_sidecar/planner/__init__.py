@@ -7,30 +7,30 @@ assume that earlier ones had nothing to do. The exceptions are a wait that affec
 contains only steps that are safe given the observation. Whatever depends on their result waits for the next
 observation.
 
-Rule order and gates enforce the laws (design.md, section 5):
-1. `stand_by` is first: only server1 with the Lease gets past it.
-2. `await_glusterd` stops a node whose glusterd is blank while others remember a volume; `create_volume` uses
-   no disk that has held a brick.
-3. `gates.why_unsafe` and `why_unsafe_to_replace` are checked before every step that could cost a copy.
-4. `None` never satisfies a gate, and a brick that is not in `Notes.in_sync` is not known to be in sync.
+Rule order and safety checks enforce these invariants (docs/invariants.md):
+- `one-leader`: `stand_by` is first, and only server1 with the Lease gets past it.
+- `blank-never-leads`: `await_glusterd` stops a node whose glusterd is blank while others remember a volume,
+  and `create_volume` uses no disk that has held a brick.
+- `evidence-first`: `safety.why_unsafe` and `why_unsafe_to_replace` precede every step that could cost a copy.
+- `unknown-is-not-healthy`: `None` passes no check, and a brick that is not in `Notes.in_sync` is not known to
+  be in sync.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
 
 from . import guard
 from .configuration import adopt_peer_config
 from .encryption import encrypt
 from .engine import Decision, Rule, first, is_leader
-from .growth import create_volume, expand, set_options, start_volume
+from .expand import create_volume, expand, set_options, start_volume
 from .heal import launch_heal
 from .health import needs_heals, note_health
-from .op_version import raise_op_version
-from .own import (
+from .local_rules import (
     dissolve,
     probe_forgotten_peers,
     rejoin_pool,
@@ -38,6 +38,7 @@ from .own import (
     revive_bricks,
     stop_hung_brick,
 )
+from .op_version import raise_op_version
 from .pool import (
     await_glusterd,
     await_starts,
@@ -47,10 +48,10 @@ from .pool import (
     keep_members,
     stand_by,
 )
-from .removal import drain, release, watch_removal
+from .rebalance import rebalance, watch_rebalance
 from .replacement import move_off, replace_away, replace_lost
-from .roll import roll
-from .spread import rebalance, watch_rebalance
+from .rollout import roll
+from .shrink import drain, release, watch_removal
 
 __all__ = ["OWN_RULES", "RULES", "Decision", "is_leader", "needs_heals", "plan", "plan_own"]
 

@@ -11,13 +11,13 @@ from collections.abc import Iterator
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.actions import RestartGlusterd, Step
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
 
+from .actions import RestartGlusterd, Step
 from .engine import rests
-from .look import holders_of_bricks, is_well, pool_of, the_nodes
-from .own import may_restart
+from .local_rules import may_restart
+from .queries import holders_of_bricks, is_well, pool_of, the_nodes
 
 TIE_AFTER: Final = timedelta(minutes=3)
 """How long a tie between two configurations lasts before this node gives way to the leader. A leader that

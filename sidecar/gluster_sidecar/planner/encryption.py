@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gluster_sidecar.actions import NoteEncryption, Step, Wait
 from gluster_sidecar.contract import Stage
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
 
-from .look import is_gone, pool_of, the_nodes
+from .actions import NoteEncryption, Step, Wait
+from .queries import is_gone, pool_of, the_nodes
 
 _ORDER: Final = (None, *Stage)
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from gluster_sidecar.actions import Step, Wait
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
-from gluster_sidecar.tries import trial
-from gluster_sidecar.wording import words
+
+from .actions import Step, Wait
+from .backoff import trial
+from .describe import words
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +58,7 @@ def first(rules: tuple[Rule, ...], cluster: Cluster, settings: Settings) -> Deci
 
 
 def is_leader(cluster: Cluster) -> bool:
-    """Law 1: this sidecar is server1 and holds the Lease."""
+    """Whether this sidecar is server1 and holds the Lease (invariant `one-leader`)."""
     return cluster.holds_lease and cluster.server1 == cluster.me
 
 

@@ -11,13 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from gluster_sidecar.actions import FreeVolume, HoldData, LiftFinalizer, NoteReplaced, ReleaseData, Step, Wait
 from gluster_sidecar.contract import node_of_host
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
 
+from .actions import FreeVolume, HoldData, LiftFinalizer, NoteReplaced, ReleaseData, Step, Wait
 from .engine import rests, retry
-from .look import is_ready
+from .queries import is_ready
 
 
 def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.actions import LaunchHeal, Step, Wait
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.settings import Settings
 
+from .actions import LaunchHeal, Step, Wait
 from .engine import rests
-from .gates import blames
-from .look import volume_of
+from .queries import volume_of
+from .safety import blames
 
 PATIENCE: Final = timedelta(seconds=10)
 """How long the heal backlog may fail to shrink before a heal is launched. Entries of writes in progress come

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 
-from gluster_sidecar.actions import NoteHealth, Step
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.settings import Settings
 
+from .actions import NoteHealth, Step
 from .encryption import renewing
 from .engine import is_leader
-from .look import is_ready, not_up, pool_of, said_lost, volume_of
+from .queries import is_ready, not_up, pool_of, said_lost, volume_of
 
 
 def needs_heals(cluster: Cluster) -> bool:
@@ -99,7 +99,8 @@ def _has_caught_up(cluster: Cluster, brick: Brick) -> bool:
 
 
 def _blames_others(cluster: Cluster, brick: Brick) -> bool:
-    """Whether the brick last blamed another of its set, or its node could not tell (law 4)."""
+    """Whether the brick last blamed another of its set, or its node could not tell (invariant
+    `unknown-is-not-healthy`)."""
     member = cluster.holder(brick)
     return member is None or member.heals != 0
 

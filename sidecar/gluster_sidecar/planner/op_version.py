@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gluster_sidecar.actions import RaiseOpVersion, Step, Wait
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster, Plan
-from gluster_sidecar.settings import Settings
 
+from .actions import RaiseOpVersion, Step, Wait
 from .engine import rests
-from .gates import why_unsafe
-from .look import is_ready, is_well, pool_of, the_nodes, volume_of
+from .queries import is_ready, is_well, pool_of, the_nodes, volume_of
+from .safety import why_unsafe
 
 
 def raise_op_version(cluster: Cluster, settings: Settings) -> Iterator[Step]:

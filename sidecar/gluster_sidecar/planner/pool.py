@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gluster_sidecar.actions import ForgetMember, GrantStart, HoldMember, ProbePeer, RemakeMember, Step, Wait
 from gluster_sidecar.contract import MemberState
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.settings import Settings
 
+from .actions import ForgetMember, GrantStart, HoldMember, ProbePeer, RemakeMember, Step, Wait
 from .configuration import has_older
 from .encryption import understands
 from .engine import is_leader, rests, retry
-from .look import in_a_pool, nodes_starting, pool_of, remember_a_volume, the_nodes, volume_of
+from .queries import in_a_pool, nodes_starting, pool_of, remember_a_volume, the_nodes, volume_of
 
 MOST_PROBES: Final = 16
 """A probe takes a second or more, and the leader neither observes nor reports while it probes."""

@@ -1,4 +1,4 @@
-"""Ranks two copies of a replica set after one or both have lost power (law 12).
+"""Ranks two copies of a replica set after one or both have lost power (invariant `unclean-is-not-in-sync`).
 
 A copy that misses a synced change is blamed by a mark that survives the cut, and GlusterFS follows such a
 mark whatever the ranking says (patches/afr-doubts.patch). So each pair of copies is ranked by itself. The
@@ -17,7 +17,7 @@ def of_running(cluster: Cluster, me: Member, cut: Unclean, copies: int) -> Marke
         return Marked.BEHIND
     if me.brick not in cut.blames:
         return Marked.RIGHT
-    # If two of three copies doubted each other, the third could not be replaced (`gates`).
+    # If two of three copies doubted each other, the third could not be replaced (`safety`).
     if copies > 2 or (cluster.own.was_cut and not me.caught_up):
         return Marked.BEHIND
     # A brick that blames another syncs each name (patches/posix-synced-marks.patch): it lost contents only.

@@ -7,24 +7,16 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.actions import (
-    NoteBalanced,
-    NoteReplaced,
-    NoteUnproven,
-    ReplaceBrick,
-    SpendOverride,
-    Step,
-    Wait,
-)
 from gluster_sidecar.contract import MemberState
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.settings import Settings
 
 from . import guard
+from .actions import NoteBalanced, NoteReplaced, NoteUnproven, ReplaceBrick, SpendOverride, Step, Wait
+from .capacity import why_no_room
 from .engine import rests, retry
-from .gates import is_taken_as_right, why_unsafe, why_unsafe_to_replace
-from .look import away_since, each_brick, is_well, pool_of, volume_of
-from .room import why_no_room
+from .queries import away_since, each_brick, is_well, pool_of, volume_of
+from .safety import is_taken_as_right, why_unsafe, why_unsafe_to_replace
 from .sets import bricks_on, leaving_sets, waiting_nodes
 
 MOST_REPLACED: Final = 20

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from gluster_sidecar.contract import removal
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.settings import Settings
 
 from . import guard
-from .look import is_well, pool_of
+from .queries import is_well, pool_of
 
 
 def waiting_nodes(cluster: Cluster, volume: Volume | None) -> list[int]:

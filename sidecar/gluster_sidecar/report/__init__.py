@@ -1,7 +1,6 @@
 """Reports on an observation: the data of our ConfigMaps, the addresses for clients, and readiness.
 
-Everything exported here is pure. `writer`, `events` and `observed` write to Kubernetes, and `announcer`
-announces changes.
+Pure: `controller.publish` writes the results to Kubernetes.
 """
 
 from __future__ import annotations

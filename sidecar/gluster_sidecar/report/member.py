@@ -7,12 +7,12 @@ from typing import Final
 
 from gluster_sidecar.contract import MemberKey, MemberState, format_left, format_marked
 from gluster_sidecar.contract.lists import format_ranges
-from gluster_sidecar.documents import format_blames, format_unclean
+from gluster_sidecar.kube.parse import format_blames, format_unclean
 from gluster_sidecar.model import Brick, Cluster, Pool
-from gluster_sidecar.planner.own import start_asked
+from gluster_sidecar.model.disk_usage import Usage
+from gluster_sidecar.planner.crash_recovery import marked
+from gluster_sidecar.planner.local_rules import start_asked
 from gluster_sidecar.planner.replaced import stranded
-from gluster_sidecar.planner.unclean import marked
-from gluster_sidecar.world.disk import Usage
 
 from .ready import Readiness, own_brick
 
@@ -44,7 +44,8 @@ def own_member(
     """Returns the data of this node's member object. For `ran`, `left` and `searched`, see `disk.ran`,
     `Member.left` and `MemberKey.SEARCHED`.
 
-    While glusterd does not answer, its last reported values stay: unknown is not "gone" (law 4).
+    While glusterd does not answer, its last reported values stay: unknown is not "gone" (invariant
+    `unknown-is-not-healthy`).
     """
     pool, brick = cluster.pool, own_brick(cluster)
     said = {

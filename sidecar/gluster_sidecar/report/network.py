@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.planner.look import is_well
+from gluster_sidecar.planner.queries import is_well
 
 MOST_ENDPOINTS: Final = 100
 """As many as Kubernetes puts into one EndpointSlice by default. It refuses one with more than 1,000."""

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from gluster_sidecar.contract import Stage
 from gluster_sidecar.model import Brick, Cluster
 from gluster_sidecar.planner.configuration import has_older
+from gluster_sidecar.planner.crash_recovery import awaited
 from gluster_sidecar.planner.encryption import own_stage
-from gluster_sidecar.planner.look import in_a_pool, the_nodes
-from gluster_sidecar.planner.unclean import awaited
+from gluster_sidecar.planner.queries import in_a_pool, the_nodes
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,9 +27,9 @@ def own_brick(cluster: Cluster) -> Brick | None:
 def readiness(cluster: Cluster, behind: int | None) -> Readiness:
     """Decides whether this node is Ready, so that a machine is taken away only if another copy is in sync.
 
-    `behind` is the number of entries that its brick lacks. None means unknown, which is not Ready either (law
-    4). Clients are still sent to the node (`endpoints`). Nothing here depends on nodes that have no brick
-    yet, or a first `pulumi up` would deadlock.
+    `behind` is the number of entries that its brick lacks. None means unknown, which is not Ready either
+    (invariant `unknown-is-not-healthy`). Clients are still sent to the node (`endpoints`). Nothing here
+    depends on nodes that have no brick yet, or a first `pulumi up` would deadlock.
 
     The exception is a used disk in a new Kubernetes cluster. Copies report on each other through their member
     objects, and `up` creates those only for ready pods. No claim for clients exists at that time.

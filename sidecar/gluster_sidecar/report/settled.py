@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Final
 
-from gluster_sidecar.actions import SetOption
 from gluster_sidecar.contract import MemberKey, SettledKey, format_nodes
 from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.model import Cluster, Plan
 from gluster_sidecar.planner import Decision, guard
+from gluster_sidecar.planner.actions import SetOption
+from gluster_sidecar.planner.backoff import trial
 from gluster_sidecar.planner.encryption import is_changing
-from gluster_sidecar.planner.gates import in_sync
-from gluster_sidecar.planner.growth import taken_back
-from gluster_sidecar.planner.removal import to_search
-from gluster_sidecar.tries import trial
+from gluster_sidecar.planner.expand import taken_back
+from gluster_sidecar.planner.safety import in_sync
+from gluster_sidecar.planner.shrink import to_search
 
 MOST_REASONS: Final = 16_000
 """Bytes."""

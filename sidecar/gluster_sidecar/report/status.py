@@ -6,14 +6,14 @@ import json
 from collections.abc import Iterable
 from typing import Final
 
-from gluster_sidecar import pace
 from gluster_sidecar.contract import StatusKey, format_nodes, node_of_host
 from gluster_sidecar.contract.lists import clipped, format_brick_lines
+from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster, Volume
 from gluster_sidecar.planner import Decision
-from gluster_sidecar.planner.look import remember_a_volume
-from gluster_sidecar.settings import Settings
+from gluster_sidecar.planner.queries import remember_a_volume
 
+from . import rates
 from .trouble import Trouble
 
 MOST_DOING: Final = 4_000
@@ -46,14 +46,14 @@ def status_document(
         str(StatusKey.DOING): clipped(doing, MOST_DOING),
         str(StatusKey.TROUBLE): clipped("\n".join(trouble.words for trouble in troubles), MOST_TROUBLE),
         str(StatusKey.SPLIT_BRAIN): _split_brain(volume),
-        str(StatusKey.PACE): pace.text(cluster.own.pace),
+        str(StatusKey.PACE): rates.text(cluster.own.pace),
         **({str(StatusKey.WATCH): cluster.own.watch} if cluster.own.watch else {}),
         **_peers(cluster),
     }
 
 
 def shape(volume: Volume | None) -> str:
-    """As `StatusKey.SHAPE`; `cli.picture` reads it.
+    """As `StatusKey.SHAPE`; `status.snapshot` reads it.
 
     >>> shape(Volume("data", started=True, replica=2, bricks=()))
     '{"arbiter": false, "name": "data", "rebalance": "", "removal": "", "replica": 2, "started": true}'

@@ -11,11 +11,11 @@ from gluster_sidecar.contract import CLIENT, OVERRIDE_ANNOTATION, PLAN_NAME, Mem
 from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.planner import look
+from gluster_sidecar.model.disk_usage import is_full
+from gluster_sidecar.planner import queries
 from gluster_sidecar.planner.encryption import is_changing, still_plain
-from gluster_sidecar.planner.gates import copy_in_doubt, gives_nothing_back, is_taken_as_right
 from gluster_sidecar.planner.replacement import is_overdue, lacks_room
-from gluster_sidecar.world.disk import is_full
+from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
 
 from .member import shown
 
@@ -95,8 +95,8 @@ def _rejected(cluster: Cluster) -> Iterator[str]:
     peers = cluster.pool.peers.values() if cluster.pool else ()
     if rejected := sorted(peer.host for peer in peers if peer.connected and peer.rejected):
         yield (
-            f"glusterd rejects {look.the_nodes(rejected)}, whose state of the pool differs: see `gluster peer"
-            " status` and the log of glusterd there"
+            f"glusterd rejects {queries.the_nodes(rejected)}, whose state of the pool differs: see"
+            " `gluster peer status` and the log of glusterd there"
         )
 
 
@@ -146,7 +146,7 @@ def unmended(cluster: Cluster, volume: Volume) -> list[tuple[Brick, ...]]:
     since = cluster.own.heals_wait_since
     if since is None or cluster.at - since < UNMENDED:
         return []
-    return [one for one in volume.sets if not look.not_up(one) and volume.heals_of(one)]
+    return [one for one in volume.sets if not queries.not_up(one) and volume.heals_of(one)]
 
 
 def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
@@ -161,7 +161,7 @@ def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             by_name.setdefault(name, []).append(node)
     for name, nodes in list(by_name.items())[:NAMED]:
         yield (
-            f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by {look.the_nodes(nodes)}:"
+            f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by {queries.the_nodes(nodes)}:"
             " a large file takes long, else the reason is in glustershd.log there; see"
             f" `gluster volume heal {volume.name} info`"
         )
@@ -181,11 +181,11 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
         if doubted and holder and not is_taken_as_right(cluster, doubted):
             what = ", ".join(
                 f"node {brick.node} lost its disk"
-                if look.said_lost(cluster, brick)
+                if queries.said_lost(cluster, brick)
                 else f"the brick on node {brick.node} is only partly in the volume"
                 for brick in gone
             )
-            back = "bring the disk back, or " if any(look.said_lost(cluster, b) for b in gone) else ""
+            back = "bring the disk back, or " if any(queries.said_lost(cluster, b) for b in gone) else ""
             yield (
                 f"{what}, and nobody can tell whether the only copy that is left, {doubted.id}, has every"
                 f" write: {back}take that copy as right: kubectl gluster take-as-right {holder.node}"
@@ -198,7 +198,7 @@ def _no_copy_left(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
         if all(gives_nothing_back(cluster, brick) for brick in copies):
             yield (
                 f"set {number} has no copy of its files left: bring back a disk of"
-                f" {look.the_nodes(brick.host for brick in copies)}, or a snapshot of it"
+                f" {queries.the_nodes(brick.host for brick in copies)}, or a snapshot of it"
                 " (docs/how-to/snapshots.md)"
             )
 

@@ -7,5 +7,5 @@ Debian's python3-protobuf 3.21 understands; newer runtimes do too:
 
     python -m grpc_tools.protoc -I. --python_out=. --pyi_out=. csi.proto pluginregistration.proto
 
-Service stubs are not made: `serve` needs a table of the methods instead.
+Service stubs are not made: `plugin.grpc_server` needs a table of the methods instead.
 """

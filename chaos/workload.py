@@ -1,0 +1,184 @@
+"""The clients: pods that change files through the claim and log what was acknowledged. The logs are on the
+machines and outlive the pods. Each machine has a writer with its own folder, and a contender in a shared one.
+One machine has the cleanup client, which deletes the contenders' old files."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from enum import StrEnum
+from pathlib import Path
+from typing import Any
+
+from chaos import journal
+from chaos.scan import Tree, parse
+from lab.cluster import Lab
+from lab.errors import LabError
+from lab.images import PRODUCT
+from lab.waiting import wait_for
+
+PROGRAM = ("__init__", "choose", "cleanup", "contender", "contents", "files", "scan", "sequences", "writer")
+"""The modules that run in the pods."""
+CLAIM = "glusterfs-cluster"
+VOLUME = "/mnt/volume"
+ANSWER_SECONDS = 60
+HOME = "var/lib/chaos"
+"""The folder on each machine that holds the program and the logs."""
+TAIL = 100_000
+"""The number of bytes at the end of a log that are searched for the last answer."""
+
+
+def install(home: Path) -> None:
+    """Puts the writers' program into a folder."""
+    shutil.rmtree(home, ignore_errors=True)
+    (home / "chaos").mkdir(parents=True)
+    for name in PROGRAM:
+        shutil.copy(Path(__file__).with_name(f"{name}.py"), home / "chaos")
+
+
+class Kind(StrEnum):
+    """The program of a client."""
+
+    WRITER = "writer"
+    CONTENDER = "contender"
+    CLEANUP = "cleanup"
+
+
+@dataclass(frozen=True)
+class Client:
+    lab: Lab
+    machine: int
+    run: str
+    """Names the run's folder in the volume."""
+    kind: Kind
+
+    @property
+    def name(self) -> str:
+        return f"chaos-{self.kind}-{self.machine}"
+
+    @property
+    def folder(self) -> str:
+        return f"{VOLUME}/{self.run}/{self.name if self.kind is Kind.WRITER else 'shared'}"
+
+    @property
+    def _log(self) -> Path:
+        return self.lab.paths.node(self.machine) / HOME / f"{self.kind}.log"
+
+    def log(self) -> str:
+        """Returns the log, which is empty if the program never started."""
+        return self._log.read_text() if self._log.exists() else ""
+
+    def answered(self) -> float:
+        """Returns the time of the last answered operation."""
+        text = self._log.read_bytes()[-TAIL:].decode(errors="replace") if self._log.exists() else ""
+        return max((at for line in journal.lines(text) for at in journal.answered(line)), default=0.0)
+
+    def start(self, seed: str) -> None:
+        command = ["python3", "-B", "-m", f"chaos.{self.kind}", self.folder, f"/{HOME}/{self.kind}.log", seed]
+        _apply(self.lab, self.name, self.machine, command)
+
+
+def _apply(lab: Lab, name: str, machine: int, command: Sequence[str]) -> None:
+    container = {
+        "name": "app",
+        "image": PRODUCT,
+        "imagePullPolicy": "IfNotPresent",
+        "command": command,
+        "workingDir": f"/{HOME}",
+        "volumeMounts": [
+            {"name": "files", "mountPath": VOLUME, "mountPropagation": "HostToContainer"},
+            {"name": "home", "mountPath": f"/{HOME}"},
+        ],
+    }
+    spec: dict[str, Any] = {
+        "nodeName": f"kn{machine}",
+        "containers": [container],
+        "volumes": [
+            {"name": "files", "persistentVolumeClaim": {"claimName": CLAIM}},
+            {"name": "home", "hostPath": {"path": f"/{HOME}"}},
+        ],
+        "tolerations": [{"operator": "Exists"}],  # the pod resumes when its machine is back
+        "terminationGracePeriodSeconds": 30,
+    }
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+    lab.kubectl("apply", "-f", "-", stdin=json.dumps(pod))
+
+
+@dataclass(frozen=True)
+class Found:
+    """The volume after a run. A tree is None if nothing was read."""
+
+    writers: Sequence[Tree | None]
+    shared: Tree | None = None
+    doubled: tuple[str, ...] = ()
+    """The names that the top folder lists twice. The sample app opens its file there with O_CREAT, which no
+    writer does with a file that exists."""
+
+
+@dataclass(frozen=True)
+class Workload:
+    lab: Lab
+    writers: tuple[Client, ...]
+    contenders: tuple[Client, ...]
+    cleanup: Client
+
+    @property
+    def all(self) -> tuple[Client, ...]:
+        """The clients that work without a break, which the cleanup client does not."""
+        return *self.writers, *self.contenders
+
+    def hung(self, since: float) -> list[str]:
+        """Returns the clients that got no answer after `since`, waiting up to `ANSWER_SECONDS`."""
+
+        def silent() -> list[str]:
+            return [client.name for client in self.all if client.answered() < since]
+
+        with suppress(LabError):
+            wait_for("all clients have answers", lambda: not silent(), ANSWER_SECONDS)
+        return silent()
+
+    def stop(self) -> None:
+        """Stops the clients. Each finishes its current operation first."""
+        names = [client.name for client in (*self.all, self.cleanup)]
+        self.lab.kubectl("delete", "pod", *names, "--ignore-not-found", "--timeout=120s")
+
+    def found(self) -> Found:
+        """Reads the volume from a new pod that wrote nothing."""
+        name = "chaos-reader"
+        _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"])
+        try:
+            self.lab.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=120s")
+            scan = ("exec", name, "--", "python3", "-B", "-m", "chaos.scan")
+            folders = [client.folder for client in (*self.writers, self.contenders[0])]
+            *writers, shared = (parse(json.loads(self.lab.kubectl(*scan, folder))) for folder in folders)
+            top = Counter(self.lab.kubectl("exec", name, "--", "ls", "-A", VOLUME).splitlines())
+            return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1))
+        finally:
+            self.lab.kubectl("delete", "pod", name, "--grace-period=1", "--timeout=120s")
+
+
+@contextmanager
+def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
+    """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there."""
+
+    def clients(kind: Kind) -> tuple[Client, ...]:
+        return tuple(Client(lab, machine, run, kind) for machine in machines)
+
+    workload = Workload(lab, clients(Kind.WRITER), clients(Kind.CONTENDER), clients(Kind.CLEANUP)[0])
+    names = [f"kn{machine}" for machine in machines]
+    lab.kubectl("cordon", *names)
+    try:
+        for machine in machines:
+            install(lab.paths.node(machine) / HOME)
+        for client in (*workload.all, workload.cleanup):
+            client.start(f"{run}-{client.machine}")
+        wait_for("all clients are at work", lambda: all(client.answered() for client in workload.all), 120)
+        yield workload
+    finally:
+        with suppress(LabError):  # a hung client does not stop
+            workload.stop()
+        lab.kubectl("uncordon", *names)

@@ -1,0 +1,1 @@
+"""Admission policies: what the API server refuses to people and to the sidecars."""

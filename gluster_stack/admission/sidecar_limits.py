@@ -1,0 +1,133 @@
+"""Admission policies for what RBAC cannot express.
+
+A Role limits verbs and names, but no labels or fields, and the names of pods are not known beforehand. With
+the Role alone, a stolen token of the sidecars could delete any pod of the namespace, or put its own program
+into the privileged template of a node.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pulumi
+from gluster_sidecar.contract import CLUSTER_LABEL, GUARDED, NODE_LABEL, controller_name, pod_label_name
+from pulumi_kubernetes.admissionregistration import v1 as admission
+
+from gluster_stack import layout
+from gluster_stack.admission import identity
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources import rbac
+from gluster_stack.resources.admission_policy import (
+    METADATA,
+    declare_policy,
+    only_in,
+    require,
+    rule,
+    unchanged,
+)
+
+OWN: Final = "the sidecars change only objects of their own storage cluster"
+MAPS: Final = "the sidecars change only members and the reports of the leader"
+REPORT: Final = "a sidecar writes only the report of its own node"
+LEASE: Final = "a sidecar takes only the lease of the leader, and only for itself"
+NODES: Final = "the sidecars delete only the pods of nodes"
+GUARDS: Final = "the sidecars change only the annotations of controllers and claims"
+RELEASED: Final = "the sidecars only free a released volume for the same claim"
+IMPOSTOR: Final = "only a node's controller may give a pod the labels of that node"
+CONTROLLERS: Final = [
+    "system:serviceaccount:kube-system:replication-controller",
+    "system:kube-controller-manager",
+]
+"""The users that create a controller's pods, with and without `--use-service-account-credentials`."""
+
+
+def declare_reach(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    """Declares both policies and their bindings."""
+    labels = layout.cluster_labels(args.cluster_name)
+    return (
+        *declare_policy(
+            f"{name}-reach", layout.reach_policy(args.namespace), labels, _of_sidecars(args), opts
+        ),
+        *declare_policy(
+            f"{name}-pods", layout.pods_policy(args.namespace), labels, _of_node_pods(args), opts
+        ),
+    )
+
+
+def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    account = f"system:serviceaccount:{args.namespace}:{rbac.NAME}"
+    before, after = (_own(which, args.cluster_name) for which in ("oldObject", "object"))
+    own = f"(request.operation == 'CREATE' || {before}) && (request.operation == 'DELETE' || {after})"
+    same_volume = unchanged(
+        *METADATA,
+        "spec.?claimRef.?name",
+        "spec.?claimRef.?namespace",
+        "spec.?mountOptions",
+        "spec.?persistentVolumeReclaimPolicy",
+    )
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[
+                rule(["configmaps"], ["CREATE", "UPDATE", "DELETE"]),
+                rule(["pods"], ["DELETE"]),
+                rule([*GUARDED], ["UPDATE"]),
+                rule(["persistentvolumes"], ["UPDATE"], "Cluster"),
+                rule(["leases"], ["CREATE", "UPDATE"], group="coordination.k8s.io"),
+            ],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+        ),
+        match_conditions=[
+            admission.MatchConditionArgs(
+                name="by-a-sidecar", expression=f"request.userInfo.username == '{account}'"
+            )
+        ],
+        validations=[
+            require(["configmaps", "pods"], own, OWN),
+            require(["configmaps"], identity.writable_map(), MAPS),
+            require(["configmaps"], identity.own_report(), REPORT),
+            require(["leases"], identity.own_lease(), LEASE),
+            require(["pods"], f"'{NODE_LABEL}' in oldObject.metadata.labels", NODES),
+            require([*GUARDED], unchanged("spec", *METADATA), GUARDS),
+            require(
+                ["persistentvolumes"], f"oldObject.status.phase == 'Released' && {same_volume}", RELEASED
+            ),
+        ],
+    )
+
+
+def _of_node_pods(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    """Sidecars and clients find a node by the labels of its pod. Another pod with the same labels would
+    receive the node's traffic."""
+    label = f"metadata.?labels[?'{NODE_LABEL}']"
+    name = "metadata.?labels[?'name']"  # controllers and Services select by this one
+    names = f"^{pod_label_name(0).removesuffix('0')}[0-9]+$"
+    labelled = f"object.{label}.hasValue() || object.{name}.orValue('').matches('{names}')"
+    prefix = controller_name(0).removesuffix("0")
+    by_its_controller = (
+        f"request.userInfo.username in {CONTROLLERS}"
+        f" && object.metadata.?generateName.orValue('') == '{prefix}' + object.{label}.orValue('') + '-'"
+    )
+    allowed = f"request.operation == 'CREATE' ? {by_its_controller} : {unchanged(label, name)}"
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[rule(["pods", "pods/status"], ["CREATE", "UPDATE"])],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+        ),
+        match_conditions=[admission.MatchConditionArgs(name="labelled-as-a-node", expression=labelled)],
+        # Some small distributions run their controllers as an administrator.
+        validations=[
+            require(["pods"], f"'system:masters' in request.userInfo.groups || ({allowed})", IMPOSTOR)
+        ],
+    )
+
+
+def _own(which: str, cluster_name: str) -> str:
+    """Whether that object has the cluster's label, in CEL."""
+    labels, key = f"{which}.metadata.labels", f"'{CLUSTER_LABEL}'"
+    return f"(has({labels}) && {key} in {labels} && {labels}[{key}] == '{cluster_name}')"

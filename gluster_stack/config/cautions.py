@@ -1,0 +1,43 @@
+"""Warnings about settings that are allowed, but have a risk that is easy to miss."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gluster_sidecar.contract import ENCRYPTED
+from gluster_sidecar.contract.settings import MACHINES
+
+from gluster_stack.args import GlusterClusterArgs
+
+TWO_COPIES: Final = (
+    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
+    " you have to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
+    " nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy shall hold"
+    " names and attributes only. A volume keeps its kind, so choose before the first `pulumi up`."
+)
+OUTSIDE_CLIENTS: Final = (
+    "encryption is tls, and clientNetworks is set: clients outside of the cluster have no certificate, and"
+    " are refused. If you have such clients, run `pulumi config set encryption none`."
+)
+UNFILTERED_PODS: Final = (
+    "architectures is set: machines of another architecture do not filter their pods. If you have some, and"
+    " your pod network hides pods behind the address of their machine, these pods can read and change all"
+    " files. `pulumi config set encryption tls` keeps them out."
+)
+SHARED_NAMESPACE: Final = (
+    "namespace is default: whoever may create pods there can read and change all files. A cluster keeps its"
+    " namespace, so before the first `pulumi up` run `pulumi config set namespace gluster` and `pulumi config"
+    " set createNamespace true`."
+)
+
+
+def cautions(args: GlusterClusterArgs) -> Iterator[str]:
+    if args.replication == 2:
+        yield TWO_COPIES
+    if args.encryption == ENCRYPTED and args.client_networks:
+        yield OUTSIDE_CLIENTS
+    if args.encryption != ENCRYPTED and args.access == MACHINES and args.architectures:
+        yield UNFILTERED_PODS
+    if args.namespace == "default":
+        yield SHARED_NAMESPACE

@@ -1,0 +1,101 @@
+"""Refuses a change to the immutable settings of a storage cluster before any resource is touched.
+
+A Pulumi program cannot see the settings of its last run. So the first `up` writes them to a ConfigMap, and
+later runs ignore changes to its data. They get the original values back, even in a preview. The other
+resources depend on the comparison, so nothing is created, changed or deleted if it fails. The disks also
+ignore such changes, in case the ConfigMap is lost.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any, Final
+
+import pulumi
+from gluster_sidecar.contract import CLUSTER_DOMAIN
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.values.problems import Problem, Say, refuse
+
+NAME: Final = "gluster-foundation"
+KEPT: Final[Mapping[str, str]] = {
+    "project": "the disks would be replaced by empty ones",
+    "zones": "disks would be replaced by empty ones",
+    "replication": "a volume keeps the number of its copies",
+    "arbiter": "a volume keeps its kind",
+    "environment": "the pods would be lost to their controllers",
+    "namespace": "all nodes would be recreated",
+    "create_namespace": "a namespace is deleted with all that is in it",
+    "cluster_name": "it is written on every disk",
+    "volume_name": "a second, empty volume would be asked for",
+    "brick_name": "bricks are known by their paths",
+    "cluster_domain": "bricks are known by their hosts' names",
+    "storage_class": "the disks would be replaced by empty ones",
+    "disk_prefix": "the disks would be replaced by empty ones",
+    "file_system": "a disk keeps the one it was first mounted with",
+}
+"""The immutable fields, each with the reason."""
+
+EARLIER: Final[Mapping[str, str]] = {
+    "storage_class": "",
+    "cluster_domain": CLUSTER_DOMAIN,
+    "create_namespace": "false",
+}
+"""The implied values of fields that earlier releases did not record."""
+
+
+def kept(args: GlusterClusterArgs) -> dict[str, Any]:
+    """Returns the fields of `KEPT` as strings. The project may be an Output."""
+    values: dict[str, Any] = {name: getattr(args, name) for name in KEPT}
+    values["zones"] = list(args.zones if args.storage_class else args.zone_names())
+    if args.storage_class:
+        values["project"] = ""  # regardless of how Google's provider is configured
+    return {
+        key: value if isinstance(value, str | pulumi.Output) else json.dumps(value)
+        for key, value in values.items()
+    }
+
+
+def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem]:
+    """Returns a problem for each immutable field that changed. A field that an earlier release did not record
+    may have any value, unless it is in `EARLIER`."""
+    if before:
+        before = {**EARLIER, **before}
+    found = []
+    different = [name for name, text in kept(args).items() if before.get(name, text) != text]
+    # Where the disks come from decides what the other fields mean.
+    for name in ["storage_class"] if "storage_class" in different else different:
+        old: Any = before[name] if isinstance(getattr(args, name), str) else json.loads(before[name])
+        # A single zone has its own setting.
+        field = "zone" if name == "zones" and not args.zones and not args.storage_class else name
+        mend = old[0] if field == "zone" else old
+        why = f"the cluster was made with {json.dumps(mend)} and keeps it ({KEPT[name]}); a new value"
+        found.append(
+            Problem(field, getattr(args, field), f"{why} takes a cluster of its own beside it", mend)
+        )
+    return found
+
+
+def declare_foundation(
+    name: str, args: GlusterClusterArgs, title: str, say: Say, opts: pulumi.ResourceOptions
+) -> pulumi.Output[pulumi.Resource]:
+    """Returns a dependency that fails if an immutable setting has changed."""
+    first = core.ConfigMap(
+        f"{name}-foundation",
+        metadata=meta.ObjectMetaArgs(
+            name=NAME, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
+        ),
+        data=kept(args),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data", "metadata"])),
+    )
+
+    def compare(before: Mapping[str, str] | None, project: str) -> pulumi.Resource:
+        refuse(title, changed(before or {}, replace(args, project=project)), say)
+        return first
+
+    return pulumi.Output.all(first.data, args.project).apply(lambda known: compare(*known))

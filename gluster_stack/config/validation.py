@@ -1,0 +1,158 @@
+"""Validates the settings of a storage cluster before anything is declared.
+
+The sidecar's own parsers check the values that it also reads, so both sides reject the same values.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import fields
+from typing import Any, Final
+
+from gluster_sidecar import contract
+from gluster_sidecar.contract.quantity import quantity
+from gluster_sidecar.contract.settings import Settings
+
+from gluster_stack import disks, layout
+from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs, default
+from gluster_stack.values import spelling, validators
+from gluster_stack.values.outputs import is_late, known_part
+from gluster_stack.values.problems import Problem
+from gluster_stack.values.validators import Check, between, each, like
+
+LONGEST_SOCKET: Final = 107
+"""The maximum length of a Unix socket's path on Linux."""
+MONITORING: Final = spelling.CHOICES["monitoring"]
+_EVERYWHERE = re.compile("default|kube-.*")
+"""Namespaces that Kubernetes creates or reserves."""
+LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Input[" in str(item.type))
+"""Fields that accept Outputs, in place of a string or of items in a list or mapping."""
+
+
+def problems(args: GlusterClusterArgs) -> list[Problem]:
+    """Returns all problems in field order. Skips Outputs, which `problem` checks once they are known."""
+    found: list[Problem] = []
+    for item in fields(args):
+        value = getattr(args, item.name)
+        if item.name in LATE and is_late(value):
+            if isinstance(default(item.name), str):
+                continue
+            value = known_part(value)
+        found += problem(args, item.name, value)
+    wrong = {problem.field for problem in found}
+    together = [*_together(args, wrong), *disks.way(args).together(args, wrong)]
+    found += [problem for problem in together if problem.field not in wrong]
+    order = [item.name for item in fields(args)]
+    return sorted(found, key=lambda problem: order.index(problem.field))
+
+
+def problem(args: GlusterClusterArgs, name: str, value: object) -> list[Problem]:
+    """Checks `value` in isolation as the field `name` of `args`. Returns at most one problem."""
+    why = _why(args, name, value)
+    return [Problem(name, value, why, meant(args, name, value))] if why else []
+
+
+def meant(args: GlusterClusterArgs, name: str, value: object) -> object:
+    """Returns the valid value that an invalid one probably meant, or else the default or an example."""
+    valid = (guess for guess in spelling.guesses(name, value) if not _why(args, name, guess))
+    return next(valid, EXAMPLES.get(name, default(name)))
+
+
+def _why(args: GlusterClusterArgs, name: str, value: object) -> str | None:
+    own = disks.way(args).CHECKS.get(name) or _OWN.get(name)
+    kind, words = _kind(name)
+    if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
+        return f"must be {words}"
+    return _by_sidecar(name, value) or (own(value) if own else None)
+
+
+def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
+    """Finds invalid combinations of fields. Skips those with a field that is already invalid."""
+    if not wrong & {"node_count", "replication"} and args.node_count % args.replication:
+        why = f"must be a multiple of replication ({args.replication}): nodes join and leave in whole sets"
+        yield Problem("node_count", args.node_count, why, layout.next_full(args.node_count, args.replication))
+    if not wrong & {"node_count", "spare_count"} and args.node_count + args.spare_count > MAX_NODES:
+        why = f"makes more than {MAX_NODES} nodes with nodeCount ({args.node_count})"
+        yield Problem("spare_count", args.spare_count, why, max(0, MAX_NODES - args.node_count))
+    if not wrong & {"arbiter", "replication"} and args.arbiter and args.replication != 3:
+        why = f"needs replication 3, which is {args.replication}: it is the third of three copies"
+        yield Problem("arbiter", args.arbiter, why, False)
+    if args.create_namespace and "namespace" not in wrong and _EVERYWHERE.fullmatch(args.namespace):
+        why = f"needs a name of its own in namespace, because every cluster has {args.namespace}"
+        yield Problem("create_namespace", args.create_namespace, why, False)
+    if not wrong & {"kubelet_folder", "namespace"}:
+        socket = contract.registration_socket(args.namespace, args.kubelet_folder)
+        if len(socket) > LONGEST_SOCKET:
+            why = f"makes the path {len(socket)} characters long, and that of a socket has {LONGEST_SOCKET}"
+            yield Problem("kubelet_folder", args.kubelet_folder, why, default("kubelet_folder"))
+    for part in ("glusterd", "sidecar"):
+        names = (f"{part}_requests", f"{part}_limits")
+        if not wrong & {*names}:
+            yield from _above_limit(*names, *(getattr(args, name) for name in names))
+
+
+def _above_limit(
+    name: str, limits_name: str, requests: Mapping[str, Any], limits: Mapping[str, Any]
+) -> Iterator[Problem]:
+    for resource in sorted(requests.keys() & limits.keys()):
+        asked, most = quantity(str(requests[resource])), quantity(str(limits[resource]))
+        if asked is not None and most is not None and asked > most:
+            why = f"gives {resource} {limits[resource]}, less than the {requests[resource]} requested"
+            yield Problem(limits_name, limits, why, {**limits, resource: requests[resource]})
+            return
+
+
+def _kind(name: str) -> tuple[type | tuple[type, ...], str]:
+    known = default(name)
+    if isinstance(known, Mapping):
+        return Mapping, "an object of texts"
+    if isinstance(known, tuple):
+        return (list, tuple), "a list"
+    kind = str if known is None else type(known)
+    return kind, validators.WORD[kind]
+
+
+def _by_sidecar(name: str, value: object) -> str | None:
+    """Why the sidecar would not start with this value; None if it would, or does not read it."""
+    for item in fields(Settings):
+        if item.name == name:
+            try:
+                item.metadata["read"](_as_variable(value))
+            except ValueError as error:
+                return str(error)
+    return None
+
+
+def _as_variable(value: object) -> str:
+    if isinstance(value, list | tuple):
+        return ",".join(map(str, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+_OWN: Final[Mapping[str, Check]] = {
+    **{name: validators.one_of(choices) for name, choices in spelling.CHOICES.items()},
+    "storage_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a StorageClass"),
+    "node_count": between(2, MAX_NODES),
+    "spare_count": between(0, MAX_NODES),
+    "grace_seconds": between(60, 604_800),
+    "environment": like(validators.LABEL_VALUE.pattern.removesuffix("?"), "the value of a label"),
+    "cluster_name": validators.cluster_name,
+    "brick_name": validators.brick_name,
+    "certificate_authority": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a Secret"),
+    "volume_options": validators.volume_options,
+    "snapshot_days": between(1, 3650),
+    "scrub_schedule": like(r"|@(dai|week|month)ly|([\w*/,-]+ ){4}[\w*/,-]+", "a schedule such as 0 2 * * 6"),
+    "scrub_rate": between(1, 10_000),
+    "image": like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image"),
+    "image_pull_secrets": each(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?", "name of a Secret"),
+    "architectures": each(r"[a-z0-9]+", "value of the label kubernetes.io/arch, such as amd64"),
+    "tolerations": validators.tolerations,
+    "priority_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a priority class"),
+    "glusterd_requests": validators.amounts,
+    "glusterd_limits": validators.amounts,
+    "sidecar_requests": validators.amounts,
+    "sidecar_limits": validators.amounts,
+    **dict.fromkeys(("node_selector", "client_node_selector", "monitoring_labels"), validators.selector),
+    "runbook_url": like(r"(https?://[^\s{}?#]+)?", "the http or https address of a folder"),
+}

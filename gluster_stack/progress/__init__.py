@@ -1,0 +1,1 @@
+"""What `pulumi preview` and a waiting `pulumi up` tell the operator."""

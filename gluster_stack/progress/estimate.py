@@ -1,0 +1,120 @@
+"""What a growth or shrink costs: how much data moves, about how long, and whether there is room. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar import contract
+from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey, removal
+from gluster_sidecar.contract.amounts import about, size
+from gluster_sidecar.contract.lists import brick_lines
+from gluster_sidecar.contract.removal import Disk
+
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.connection import Object
+
+MEGABYTES_A_SECOND: Final = 50
+"""The assumed speed of data migration, as in `membership.DRAIN_MINUTES`. No sidecar measures it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Cost:
+    text: str
+    possible: bool = True
+    """False if `up` would wait for room."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reported:
+    """The state that the sidecars report in their ConfigMaps."""
+
+    sets: Sequence[Sequence[int | None]]
+    """Nodes of each replica set; None for a host that is not ours."""
+    disks: Mapping[int, Disk]
+    """The disk usage of each member."""
+    planned: frozenset[int] | None
+    """Nodes that the last `up` asked for; None before the first."""
+
+    def disks_of(self, one: Sequence[int | None]) -> list[Disk]:
+        return [self.disks.get(node or 0, Disk(None, None)) for node in one]
+
+    def leaving_sets(self, args: GlusterClusterArgs) -> set[int]:
+        """Returns the indices of the sets that an `up` with `args` removes."""
+        nodes = args.nodes()
+        leaving = self.disks.keys() - {node.number for node in nodes}
+        return removal.leaving_sets(self.sets, sum(not node.spare for node in nodes), leaving)
+
+
+def reported(maps: Sequence[Object]) -> Reported:
+    """Parses the ConfigMaps. Raises ValueError or one of `kubectl.NONSENSE` if they are malformed."""
+    sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
+    for item in maps:
+        data = item.get("data") or {}
+        match item["metadata"]["labels"][KIND_LABEL]:
+            case Kind.STATUS:
+                for number, brick, _ in map(
+                    contract.parse_brick, brick_lines(data.get(StatusKey.BRICKS, ""))
+                ):
+                    sets.setdefault(number, []).append(contract.node_of_host(brick.partition(":")[0]))
+            case Kind.PLAN:
+                planned = contract.parse_nodes(data[PlanKey.NODES])
+            case Kind.MEMBER:
+                used, free = (int(data.get(key) or -1) for key in (MemberKey.USED, MemberKey.FREE))
+                disks[int(data[MemberKey.NODE])] = Disk(*(None if n < 0 else n for n in (used, free)))
+    return Reported([*sets.values()], disks, planned)
+
+
+def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
+    """Returns the cost of an `up` with `args`, or None if it moves no data."""
+    nodes = args.nodes()
+    wanted = {node.number for node in nodes if not node.spare}
+    if not now.sets:
+        if now.planned in (None, wanted):
+            return None
+        return Cost("How much data moves is not known: the sidecars do not report the volume's bricks.")
+    added = -(-len(wanted) // len(now.sets[0])) - len(now.sets)
+    if added > 0:
+        return _of_growth(now, wanted, added, args.disk_size_gb << 30)
+    going = now.leaving_sets(args)
+    return _of_shrink(now, going) if going else None
+
+
+def _of_growth(now: Reported, wanted: set[int], added: int, disk: int) -> Cost:
+    """As the volume spreads its files evenly, the new sets get their share of each old one."""
+    held = [removal.held(now.disks_of(one)) for one in now.sets]
+    new = contract.format_nodes(wanted - {node for one in now.sets for node in one if node})
+    if None in held:
+        return Cost(f"How much data moves to new nodes {new} {_UNKNOWN}.")
+    whole = sum(one or 0 for one in held)
+    share = whole * added // (len(now.sets) + added)
+    return Cost(
+        f"About {size(share)} of {size(whole)} will move to new nodes {new}: {_time(share)}."
+        f" Their disks add {size(added * disk)} of room. `up` does not wait for the move."
+    )
+
+
+def _of_shrink(now: Reported, going: set[int]) -> Cost:
+    sets = [(i in going, now.disks_of(one)) for i, one in enumerate(now.sets)]
+    found = removal.weigh([one for goes, one in sets if goes], [one for goes, one in sets if not goes])
+    nodes = contract.format_nodes(node for i in going for node in now.sets[i] if node)
+    if found is None:
+        return Cost(f"How much data moves off leaving nodes {nodes}, and whether there is room, {_UNKNOWN}.")
+    if found.too_much:
+        return Cost(
+            f"There is no room for the data of leaving nodes {nodes}: {found.too_much}. `up` would wait for"
+            " room and delete nothing. Keep nodeCount, delete files, or raise diskSizeGb (not counted here).",
+            possible=False,
+        )
+    return Cost(
+        f"{size(found.needed)} will move off leaving nodes {nodes}: {_time(found.needed)}."
+        f" The other nodes have room for {size(int(found.room))}. `up` waits for the move."
+    )
+
+
+_UNKNOWN: Final = "is not known: a node has yet to report how full its disk is"
+
+
+def _time(moved: int) -> str:
+    return f"{about(moved / (MEGABYTES_A_SECOND * 10**6))} at {MEGABYTES_A_SECOND} MB/s"

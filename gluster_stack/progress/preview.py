@@ -1,0 +1,38 @@
+"""Shows in a preview what growing or shrinking costs, based on the sidecars' reports."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pulumi
+from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL
+
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.cluster import GlusterCluster
+from gluster_stack.connection.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.progress.estimate import Cost, cost, reported
+
+
+def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | None = None) -> None:
+    """Logs the cost. `context` is the Kubernetes provider's. A failed read does not fail the preview."""
+    if not pulumi.runtime.is_dry_run():
+        return
+
+    def say(found: Cost | None) -> None:
+        if found:
+            (pulumi.log.info if found.possible else pulumi.log.warn)(found.text, cluster)
+
+    # Pulumi waits for all outputs before it ends the program, which continues in the meantime.
+    found: pulumi.Output[Cost | None] = pulumi.Output.from_input(asyncio.to_thread(_find, args, context))
+    found.apply(say)
+
+
+def _find(args: GlusterClusterArgs, context: str | None) -> Cost | None:
+    query = {"labelSelector": f"{CLUSTER_LABEL}={args.cluster_name},{KIND_LABEL}"}
+    try:
+        maps = Kubectl.find(context).items(f"/api/v1/namespaces/{args.namespace}/configmaps", query)
+        return cost(reported(maps), args)
+    except (Unreadable, ValueError, *NONSENSE) as error:
+        return Cost(
+            f"How much data a change of nodeCount moves, and whether there is room, is not known: {error}"
+        )

@@ -1,0 +1,1 @@
+"""The Kubernetes objects of a storage cluster, one subject a module."""

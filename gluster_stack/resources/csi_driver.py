@@ -1,0 +1,260 @@
+"""The CSI driver on every machine, which lets any pod mount the volume through a claim.
+
+There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts and rolls
+automatically. The holder of the FUSE processes is replaced on a machine only when its pod is deleted.
+A third DaemonSet filters the traffic of pods. It rolls automatically too, so that no old rules stay in force.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import PurePosixPath
+from typing import Final
+
+import pulumi
+from gluster_sidecar import contract
+from gluster_sidecar.contract.settings import MACHINES
+from pulumi_kubernetes.apps import v1 as apps
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+from pulumi_kubernetes.storage import v1 as storage
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources import tls_secrets
+from gluster_stack.resources.pod import (
+    WRITTEN,
+    empty_mounts,
+    empty_volumes,
+    environment,
+    from_field,
+    pull_secrets,
+    unconfined,
+)
+from gluster_stack.resources.rbac import grant
+from gluster_stack.resources.scheduling import STAYS_TO_THE_END, mounting, priority_class
+
+PLUGIN: Final = "gluster-csi"
+HOLDER: Final = contract.CLIENT
+FILTER: Final = contract.FILTER
+PLUGIN_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.plugin")
+HOLDER_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.hold")
+_PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder")
+_HOLDER_READS: Final = (
+    *("pod_labels", "cluster_name", "namespace", "cluster_domain", "kubelet_folder"),
+    *("access", "client_networks"),
+)
+"""The settings that each DaemonSet needs. Any other would cause needless rollouts."""
+_FILTER_RULES: Final = (
+    ("", "events", ("create",)),
+    ("apps", "daemonsets", ("get",)),  # whether its pod ends for good
+)
+_HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
+
+RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+    ("", "pods", ("list", "watch")),  # the members' addresses, to resolve names without cluster DNS
+    ("discovery.k8s.io", "endpointslices", ("list", "watch")),  # ... and which of them serve the volume
+)
+"""The holder's permissions: API group, resource, verbs. The plugin has no service account."""
+
+
+def declare_driver(
+    name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    """Declares what must exist while any pod uses a claim. `after`: what the pods need."""
+    labels = layout.cluster_labels(args.cluster_name)
+    driver = storage.CSIDriver(
+        f"{name}-driver",
+        metadata=meta.ObjectMetaArgs(name=contract.driver_name(args.namespace), labels=labels),
+        spec=storage.CSIDriverSpecArgs(
+            attach_required=False,
+            pod_info_on_mount=True,  # for Events on the pod
+            volume_lifecycle_modes=["Persistent"],
+            # The kubelet would change every file of a shared volume at each pod start. Instead, the driver
+            # assigns the pod's folder to the group (VOLUME_MOUNT_GROUP).
+            fs_group_policy="None",
+            # The SELinux policy gives all files of a FUSE file system one label (fusefs_t).
+            se_linux_mount=False,
+        ),
+        opts=opts,
+    )
+    needs = [driver, *after, *grant(f"{name}-client", HOLDER, RULES, args, opts)]
+    pods = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
+    declared = (driver, _declare_holder(name, args, pods), _declare_plugin(name, args, pods))
+    if args.access == MACHINES:
+        return (*declared, _declare_filter(name, args, pods))
+    return declared
+
+
+def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
+    container = core.ContainerArgs(
+        name=contract.CLIENT_CONTAINER,
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=[*HOLDER_COMMAND, contract.NO_FILTER],
+        # In the host's PID namespace tini is not PID 1, so it reaps only as a subreaper.
+        env=[
+            *environment(args.settings(), _HOLDER_READS),
+            core.EnvVarArgs(name="TINI_SUBREAPER", value="true"),
+        ],
+        # Kubernetes gives /dev/fuse and Bidirectional mounts to privileged containers only.
+        security_context=core.SecurityContextArgs(privileged=True, read_only_root_filesystem=True),
+        volume_mounts=[
+            core.VolumeMountArgs(
+                name="kubelet", mount_path=args.kubelet_folder, mount_propagation="Bidirectional"
+            ),
+            *empty_mounts(_HOLDER_WRITES),
+            tls_secrets.mount(),
+        ],
+        # No memory limit and no liveness probe: killing the holder stops the I/O of every pod here.
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "50m", "memory": "128Mi"}),
+    )
+    spec = core.PodSpecArgs(
+        service_account_name=HOLDER,
+        # Bricks are on the host network, and a client must survive failures of the pod network.
+        host_network=True,
+        # A client reads the caller's groups from /proc, so it must see the pods' processes.
+        host_pid=True,
+        dns_policy="ClusterFirstWithHostNet",
+        priority_class_name=priority_class(args),
+        enable_service_links=False,
+        termination_grace_period_seconds=30,
+        tolerations=[core.TolerationArgs(operator="Exists")],
+        node_selector=dict(args.client_node_selector) or None,
+        affinity=core.AffinityArgs(node_affinity=mounting(args)),
+        image_pull_secrets=pull_secrets(args),
+        containers=[container],
+        volumes=[
+            _folder("kubelet", args.kubelet_folder, "Directory"),
+            tls_secrets.volume(),
+            *empty_volumes(_HOLDER_WRITES),
+        ],
+    )
+    strategy = apps.DaemonSetUpdateStrategyArgs(type="OnDelete")
+    return _daemon_set(f"{name}-client", HOLDER, args, spec, strategy, opts)
+
+
+def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
+    folder = contract.driver_folder(args.namespace, args.kubelet_folder)
+    registry = str(PurePosixPath(contract.registration_socket(args.namespace, args.kubelet_folder)).parent)
+    machine = from_field(contract.MACHINE_VARIABLE, "spec.nodeName")
+    # With encryption, a pod that reaches the ports is refused there.
+    knocks = args.access == MACHINES and not tls_secrets.is_wanted(args)
+    container = core.ContainerArgs(
+        name="plugin",
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if knocks else [])],
+        env=[*environment(args.settings(), _PLUGIN_READS), machine],
+        # Runs as root, because root owns the socket folders. It mounts nothing.
+        security_context=_confined(se_linux=unconfined()),
+        volume_mounts=[
+            core.VolumeMountArgs(name="driver", mount_path=folder),
+            core.VolumeMountArgs(name="registry", mount_path=registry),
+        ],
+        liveness_probe=_probe("/healthz", period=20, failures=3),
+        readiness_probe=_probe("/readyz", period=5, failures=1),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "64Mi"}),
+    )
+    spec = core.PodSpecArgs(
+        automount_service_account_token=False,
+        priority_class_name=priority_class(args),
+        enable_service_links=False,
+        termination_grace_period_seconds=10,
+        tolerations=[core.TolerationArgs(operator="Exists")],
+        node_selector=dict(args.client_node_selector) or None,
+        affinity=core.AffinityArgs(node_affinity=mounting(args)),
+        image_pull_secrets=pull_secrets(args),
+        containers=[container],
+        volumes=[
+            _folder("driver", folder, "DirectoryOrCreate"),
+            _folder("registry", registry, "Directory"),
+        ],
+    )
+    return _daemon_set(f"{name}-csi", PLUGIN, args, spec, _rolling(), opts)
+
+
+def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
+    container = core.ContainerArgs(
+        name="filter",
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=[*HOLDER_COMMAND, contract.FILTER_ONLY],
+        env=environment(args.settings(), _HOLDER_READS),
+        security_context=_confined("NET_ADMIN"),
+        volume_mounts=empty_mounts([contract.RUN_DIRECTORY]),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "48Mi"}),
+    )
+    spec = core.PodSpecArgs(
+        service_account_name=FILTER,
+        host_network=True,
+        priority_class_name=priority_class(args),
+        enable_service_links=False,
+        tolerations=[core.TolerationArgs(operator="Exists")],
+        affinity=core.AffinityArgs(node_affinity=mounting(args)),
+        image_pull_secrets=pull_secrets(args),
+        containers=[container],
+        volumes=empty_volumes([contract.RUN_DIRECTORY]),
+    )
+    # The holder's account would let these machines read the clients' key.
+    rights = grant(f"{name}-filter", FILTER, (*RULES, *_FILTER_RULES), args, opts, {"daemonsets": FILTER})
+    after = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*rights]))
+    return _daemon_set(f"{name}-filter", FILTER, args, spec, _rolling(), after)
+
+
+def _confined(
+    *capabilities: str, se_linux: core.SELinuxOptionsArgs | None = None
+) -> core.SecurityContextArgs:
+    return core.SecurityContextArgs(
+        allow_privilege_escalation=False,
+        read_only_root_filesystem=True,
+        capabilities=core.CapabilitiesArgs(drop=["ALL"], add=[*capabilities] or None),
+        se_linux_options=se_linux,
+        seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
+    )
+
+
+def _rolling() -> apps.DaemonSetUpdateStrategyArgs:
+    rolling = apps.RollingUpdateDaemonSetArgs(max_unavailable="25%")
+    return apps.DaemonSetUpdateStrategyArgs(type="RollingUpdate", rolling_update=rolling)
+
+
+def _daemon_set(
+    resource: str,
+    name: str,
+    args: GlusterClusterArgs,
+    spec: core.PodSpecArgs,
+    strategy: apps.DaemonSetUpdateStrategyArgs,
+    opts: pulumi.ResourceOptions,
+) -> apps.DaemonSet:
+    labels = layout.workload_labels(args.cluster_name, name)
+    # Pulumi would wait for every machine, so one that is down or cannot run the image would fail each `up`.
+    # It would also wait for a rollout of the holder, which never starts.
+    annotations = {"pulumi.com/skipAwait": "true"}
+    return apps.DaemonSet(
+        resource,
+        metadata=meta.ObjectMetaArgs(
+            name=name, namespace=args.namespace, labels=labels, annotations=annotations
+        ),
+        spec=apps.DaemonSetSpecArgs(
+            selector=meta.LabelSelectorArgs(match_labels=layout.workload_selector(args.cluster_name, name)),
+            update_strategy=strategy,
+            template=core.PodTemplateSpecArgs(
+                metadata=meta.ObjectMetaArgs(labels=labels, annotations=STAYS_TO_THE_END), spec=spec
+            ),
+        ),
+        opts=opts,
+    )
+
+
+def _folder(name: str, path: str, kind: str) -> core.VolumeArgs:
+    return core.VolumeArgs(name=name, host_path=core.HostPathVolumeSourceArgs(path=path, type=kind))
+
+
+def _probe(path: str, *, period: int, failures: int) -> core.ProbeArgs:
+    return core.ProbeArgs(
+        http_get=core.HTTPGetActionArgs(path=path, port=contract.PLUGIN_HEALTH_PORT),
+        period_seconds=period,
+        timeout_seconds=5,
+        failure_threshold=failures,
+    )

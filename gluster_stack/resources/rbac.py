@@ -1,0 +1,269 @@
+"""The sidecars' RBAC permissions. Each verb has a reason, and almost none applies outside their namespace."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from types import MappingProxyType
+from typing import Final
+
+import pulumi
+from gluster_sidecar.contract import CLIENT, LEASE_NAME, endpoint_slice_name
+from gluster_sidecar.contract.settings import MACHINES
+from pulumi_kubernetes.coordination import v1 as coordination
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+from pulumi_kubernetes.rbac import v1 as rbac
+
+from gluster_stack import layout
+from gluster_stack.args import ClusterReference, GlusterClusterArgs
+from gluster_stack.values.outputs import when_known
+
+NAME: Final = "gluster-sidecar"
+"""The name of the ServiceAccount, the Role and the RoleBinding."""
+
+RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+    (
+        "",
+        "pods",
+        (
+            "list",  # ages and addresses, for the order of seniority and the hosts file
+            "watch",  # ... without polling
+            "delete",  # so that the controller replaces a pod with an outdated template
+        ),
+    ),
+    (
+        "",
+        "replicationcontrollers",
+        (
+            "list",  # which template a node's pod should have, and what its disk may hold
+            "watch",  # ... without polling
+        ),
+    ),
+    (
+        "",
+        "persistentvolumeclaims",
+        (
+            "list",  # what a node's disk may hold
+            "watch",  # ... without polling
+        ),
+    ),
+    (
+        "",
+        "configmaps",
+        (
+            "list",  # members, plan and status
+            "watch",  # ... without polling
+            "get",  # the plan before a finalizer is removed, and the notes before one is written
+            "patch",  # a node's report, `settled`, the finalizer
+            "create",  # a missing member, deleted by hand or by an interrupted destroy
+            "delete",  # ... if it is not wanted, so that it disappears once its node is drained
+        ),
+    ),
+    (
+        "coordination.k8s.io",
+        "leases",
+        (
+            "get",  # which sidecar is the leader
+            "update",  # to take, renew and release it as a compare-and-swap
+            "create",  # in case it was deleted
+        ),
+    ),
+    (
+        "discovery.k8s.io",
+        "endpointslices",
+        (
+            "get",  # whether the clients' addresses are right
+            "patch",  # to correct them
+        ),
+    ),
+    (
+        "",
+        "endpoints",
+        (
+            "get",  # the same for kube-dns
+            "patch",
+        ),
+    ),
+    (
+        "",
+        "events",
+        (
+            "create",  # to report actions, refusals and waits where operators look (invariant `say-why`)
+        ),
+    ),
+)
+"""API group, resource, verbs."""
+
+_UNNAMED: Final = ("list", "watch", "create")
+"""Verbs that RBAC cannot restrict by object name, at least not together with a label selector."""
+
+
+def only(cluster_name: str) -> dict[str, str]:
+    """Returns, by resource, the name of the only object that the sidecars may change."""
+    return {
+        "leases": LEASE_NAME,
+        "endpointslices": endpoint_slice_name(cluster_name),
+        "endpoints": cluster_name,
+    }
+
+
+def named(
+    rules: Sequence[tuple[str, str, tuple[str, ...]]], names: Mapping[str, str]
+) -> Iterator[tuple[str, str, tuple[str, ...], str]]:
+    """API group, resource, verbs, and the name of the object that they are limited to, if any."""
+    for group, resource, verbs in rules:
+        free = tuple(verb for verb in verbs if resource not in names or verb in _UNNAMED)
+        if free:
+            yield group, resource, free, ""
+        if bound := tuple(verb for verb in verbs if verb not in free):
+            yield group, resource, bound, names[resource]
+
+
+def declare_access(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    """Declares what must exist before the first sidecar starts and until the last one stops."""
+    granted = grant(f"{name}-sidecar", NAME, RULES, args, opts, only(args.cluster_name))
+    # Machines decide who may connect to glusterd and the bricks; volumes, which claims get Events.
+    users, machines = layout.users_role(args.namespace), layout.machines_role(args.namespace)
+    reads = [*let_see(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
+    if args.access == MACHINES:
+        reads += let_see(f"{name}-machines", {"nodes": ("list", "watch")}, machines, NAME, args, opts)
+    return (*granted, *reads, _declare_events_role(name, args, opts), _declare_lease(name, args, opts))
+
+
+def let_see(
+    name: str,
+    verbs: Mapping[str, Sequence[str]],
+    role_name: str,
+    account_name: str,
+    args: GlusterClusterArgs,
+    opts: pulumi.ResourceOptions,
+) -> tuple[pulumi.Resource, ...]:
+    """Lets an account read cluster-scoped resources. `verbs` maps each resource to its verbs."""
+    rules = [
+        rbac.PolicyRuleArgs(api_groups=[""], resources=[what], verbs=[*may]) for what, may in verbs.items()
+    ]
+    labels = layout.cluster_labels(args.cluster_name)
+    return allow_everywhere(name, role_name, account_name, args.namespace, rules, labels, opts)
+
+
+def allow_everywhere(
+    name: str,
+    role_name: pulumi.Input[str],
+    account_name: str,
+    namespace: pulumi.Input[str],
+    rules: Sequence[rbac.PolicyRuleArgs],
+    labels: pulumi.Input[Mapping[str, str]],
+    opts: pulumi.ResourceOptions,
+) -> tuple[pulumi.Resource, ...]:
+    """Declares a ClusterRole and binds it to an account of `namespace`."""
+    metadata = meta.ObjectMetaArgs(name=role_name, labels=labels)
+    role = rbac.ClusterRole(name, metadata=metadata, rules=rules, opts=opts)
+    binding = rbac.ClusterRoleBinding(
+        name,
+        metadata=metadata,
+        role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="ClusterRole", name=role_name),
+        subjects=[rbac.SubjectArgs(kind="ServiceAccount", name=account_name, namespace=namespace)],
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[role])),
+    )
+    return role, binding
+
+
+def _declare_events_role(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> rbac.ClusterRole:
+    """Grants nothing by itself: `let_tell` binds it in the namespaces of claims."""
+    role_name = layout.events_role(args.namespace)
+    return rbac.ClusterRole(
+        f"{name}-events",
+        metadata=meta.ObjectMetaArgs(name=role_name, labels=layout.cluster_labels(args.cluster_name)),
+        rules=[rbac.PolicyRuleArgs(api_groups=[""], resources=["events"], verbs=["create"])],
+        opts=opts,
+    )
+
+
+def let_tell(
+    name: str,
+    claim: pulumi.Input[str],
+    namespace: pulumi.Input[str],
+    cluster: ClusterReference,
+    opts: pulumi.ResourceOptions,
+) -> rbac.RoleBinding:
+    """Lets sidecars and holders create Events in a claim's namespace, on the claim and on its pods."""
+    role = when_known(layout.events_role, cluster.namespace)
+    return rbac.RoleBinding(
+        f"{name}-events",
+        # One binding per claim, because claims in a namespace are created and deleted independently.
+        metadata=meta.ObjectMetaArgs(
+            name=when_known("{}-{}".format, role, claim),
+            namespace=namespace,
+            labels=when_known(layout.cluster_labels, cluster.cluster_name),
+        ),
+        role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="ClusterRole", name=role),
+        subjects=[
+            rbac.SubjectArgs(kind="ServiceAccount", name=account, namespace=cluster.namespace)
+            for account in (NAME, CLIENT)
+        ],
+        opts=opts,
+    )
+
+
+def grant(
+    name: str,
+    account_name: str,
+    rules: Sequence[tuple[str, str, tuple[str, ...]]],
+    args: GlusterClusterArgs,
+    opts: pulumi.ResourceOptions,
+    names: Mapping[str, str] = MappingProxyType({}),
+) -> tuple[pulumi.Resource, ...]:
+    """Declares a ServiceAccount with the permissions `rules` (API group, resource, verbs) in the namespace.
+
+    All three objects are called `name` in Pulumi and `account_name` in Kubernetes. For `names`, see `named`.
+    """
+    labels = layout.cluster_labels(args.cluster_name)
+    metadata = meta.ObjectMetaArgs(name=account_name, namespace=args.namespace, labels=labels)
+    account = core.ServiceAccount(name, metadata=metadata, opts=opts)
+    allowed = [
+        rbac.PolicyRuleArgs(
+            api_groups=[group],
+            resources=[resource],
+            verbs=list(verbs),
+            resource_names=[only_one] if only_one else None,
+        )
+        for group, resource, verbs, only_one in named(rules, names)
+    ]
+    return account, *allow(name, account_name, account_name, allowed, args, opts, [account])
+
+
+def allow(
+    name: str,
+    role_name: str,
+    account_name: str,
+    rules: Sequence[rbac.PolicyRuleArgs],
+    args: GlusterClusterArgs,
+    opts: pulumi.ResourceOptions,
+    after: Sequence[pulumi.Resource] = (),
+) -> tuple[pulumi.Resource, ...]:
+    """Declares a Role and binds it to an account. The binding depends on `after`."""
+    labels = layout.cluster_labels(args.cluster_name)
+    metadata = meta.ObjectMetaArgs(name=role_name, namespace=args.namespace, labels=labels)
+    role = rbac.Role(name, metadata=metadata, rules=rules, opts=opts)
+    binding = rbac.RoleBinding(
+        name,
+        metadata=metadata,
+        role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="Role", name=role_name),
+        subjects=[rbac.SubjectArgs(kind="ServiceAccount", name=account_name, namespace=args.namespace)],
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, role])),
+    )
+    return role, binding
+
+
+def _declare_lease(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> coordination.Lease:
+    """Declares the leader's Lease, so that a destroy deletes it."""
+    return coordination.Lease(
+        f"{name}-actor",
+        # No labels: a sidecar renews the Lease by replacing it, which would remove them.
+        metadata=meta.ObjectMetaArgs(name=LEASE_NAME, namespace=args.namespace),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["spec"])),
+    )

@@ -1,0 +1,102 @@
+"""A sample application that uses the volume and serves as a template."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import pulumi
+from pulumi_kubernetes.apps import v1 as apps
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.pod import gluster_pods, pull_secrets
+from gluster_stack.resources.scheduling import fitting
+
+NAME: Final = "gluster-sample-app"
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.sample_app")
+MOUNT_POINT: Final = "/mnt/glusterfs"
+_VOLUME: Final = "files"
+
+
+def declare_sample_app(
+    name: str,
+    args: GlusterClusterArgs,
+    claim: str,
+    after: Sequence[pulumi.Resource],
+    opts: pulumi.ResourceOptions,
+) -> apps.Deployment:
+    """Declares an ordinary, unprivileged Deployment that needs no settings and mounts `claim`."""
+    app = core.ContainerArgs(
+        name="app",
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=list(COMMAND),
+        security_context=core.SecurityContextArgs(
+            allow_privilege_escalation=False,
+            read_only_root_filesystem=True,
+            seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
+            # The volume's top folder may belong to another user.
+            capabilities=core.CapabilitiesArgs(drop=["ALL"], add=["DAC_OVERRIDE"]),
+        ),
+        volume_mounts=[
+            core.VolumeMountArgs(
+                name=_VOLUME,
+                mount_path=MOUNT_POINT,
+                # If the client on this machine dies, the new client's mount reaches this container too.
+                mount_propagation="HostToContainer",
+            ),
+            core.VolumeMountArgs(name="tmp", mount_path="/tmp"),
+        ],
+        readiness_probe=_check(period=5, failures=1),
+        # Covers what mount propagation cannot fix: a restarted container gets the current mount.
+        liveness_probe=_check(period=10, failures=3),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "20m", "memory": "32Mi"}),
+    )
+    source = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=claim)
+    spec = core.PodSpecArgs(
+        containers=[app],
+        volumes=[
+            core.VolumeArgs(name=_VOLUME, persistent_volume_claim=source),
+            core.VolumeArgs(name="tmp", empty_dir=core.EmptyDirVolumeSourceArgs()),
+        ],
+        automount_service_account_token=False,
+        enable_service_links=False,
+        termination_grace_period_seconds=30,
+        affinity=_affinity(args),
+        image_pull_secrets=pull_secrets(args),
+    )
+    labels = layout.cluster_labels(args.cluster_name)
+    own = layout.workload_labels(args.cluster_name, NAME)
+    return apps.Deployment(
+        f"{name}-sample-app",
+        metadata=meta.ObjectMetaArgs(name=NAME, namespace=args.namespace, labels=labels),
+        spec=apps.DeploymentSpecArgs(
+            replicas=1,
+            selector=meta.LabelSelectorArgs(match_labels=layout.workload_selector(args.cluster_name, NAME)),
+            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=spec),
+        ),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after])),
+    )
+
+
+def _check(*, period: int, failures: int) -> core.ProbeArgs:
+    return core.ProbeArgs(
+        exec_=core.ExecActionArgs(command=[*COMMAND, "--check"]),
+        period_seconds=period,
+        timeout_seconds=40,
+        failure_threshold=failures,
+    )
+
+
+def _affinity(args: GlusterClusterArgs) -> core.AffinityArgs:
+    """Prefers machines without a brick. It is no requirement: in a small cluster every machine has one."""
+    term = core.WeightedPodAffinityTermArgs(weight=100, pod_affinity_term=gluster_pods())
+    return core.AffinityArgs(
+        node_affinity=fitting(args),
+        pod_anti_affinity=core.PodAntiAffinityArgs(
+            preferred_during_scheduling_ignored_during_execution=[term]
+        ),
+    )

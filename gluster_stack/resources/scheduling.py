@@ -1,0 +1,149 @@
+"""Where pods may run, and the disruption budget, priority and policy that protect the nodes' pods."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+import pulumi
+from pulumi_kubernetes.admissionregistration import v1 as admission
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+from pulumi_kubernetes.policy import v1 as policy
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.admission_policy import declare_policy, only_in, rule
+from gluster_stack.values.outputs import when_known
+
+BUDGET_NAME: Final = "gluster"
+QUOTA_NAME: Final = "gluster-critical-pods"
+CRITICAL: Final = "system-node-critical"
+"""The only class that also protects from the kernel: the kubelet gives its containers the OOM score -997.
+The other way to that score is a memory limit, which would kill a busy brick or client."""
+MOST_CRITICAL_PODS: Final = "100k"
+"""More than any cluster needs: the quota must exist, but shall not limit."""
+
+KEEPS_MACHINE: Final = {
+    "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+    "karpenter.sh/do-not-disrupt": "true",
+}
+"""A node requests little CPU, so an autoscaler would remove its machine as idle and take a copy offline."""
+STAYS_TO_THE_END: Final = {"cluster-autoscaler.kubernetes.io/enable-ds-eviction": "false"}
+"""The autoscaler would evict the driver together with the pods that still write through it."""
+
+NOT_PREEMPTED: Final = "a node's pod is not preempted while the sidecars roll out another priority class"
+
+ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
+OS_KEY: Final = "kubernetes.io/os"
+ZONE_KEY: Final = "topology.kubernetes.io/zone"
+NO_MACHINES: Final = {"type": "virtual-kubelet", "eks.amazonaws.com/compute-type": "fargate"}
+"""Labels of virtual Kubernetes nodes, which cannot mount anything."""
+
+
+def priority_class(args: GlusterClusterArgs) -> pulumi.Input[str]:
+    """Returns the class of the nodes and the driver. Pods that use the volume fail without them."""
+    return args.priority_class or CRITICAL
+
+
+def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs | None:
+    """Selects the machines that can run the image, in `zone` if given. Returns None if no restriction is
+    needed: Google keeps pods off its Arm and Windows machines with taints."""
+    wanted = {ARCHITECTURE_KEY: [*args.architectures], ZONE_KEY: [zone] if zone else []}
+    if args.storage_class or args.architectures:
+        wanted[OS_KEY] = ["linux"]
+    return _only(_expressions("In", wanted))
+
+
+def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
+    """Selects the machines that can mount the volume. Meant for pods that tolerate all taints."""
+    wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}
+    unwanted = {key: [value] for key, value in NO_MACHINES.items()}
+    return _only([*_expressions("In", wanted), *_expressions("NotIn", unwanted)])
+
+
+def _expressions(
+    operator: str, values: Mapping[str, Sequence[pulumi.Input[str]]]
+) -> list[core.NodeSelectorRequirementArgs]:
+    return [
+        core.NodeSelectorRequirementArgs(key=key, operator=operator, values=allowed)
+        for key, allowed in sorted(values.items())
+        if allowed
+    ]
+
+
+def _only(wanted: list[core.NodeSelectorRequirementArgs]) -> core.NodeAffinityArgs | None:
+    if not wanted:
+        return None
+    terms = [core.NodeSelectorTermArgs(match_expressions=wanted)]
+    return core.NodeAffinityArgs(
+        required_during_scheduling_ignored_during_execution=core.NodeSelectorArgs(node_selector_terms=terms)
+    )
+
+
+def declare_scheduling(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    """Declares the budget, the policy and the quota, which must exist before a node's pod is created."""
+    labels = layout.cluster_labels(args.cluster_name)
+    budget = policy.PodDisruptionBudget(
+        f"{name}-budget",
+        metadata=meta.ObjectMetaArgs(name=BUDGET_NAME, namespace=args.namespace, labels=labels),
+        spec=policy.PodDisruptionBudgetSpecArgs(
+            # A pod is Ready when its brick is in sync. So draining machines one by one waits for the heals in
+            # between and never takes a second copy down.
+            max_unavailable=1,
+            selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
+        ),
+        opts=opts,
+    )
+    preemption = layout.preemption_policy(args.namespace)
+    guards = (budget, *declare_policy(f"{name}-preemption", preemption, labels, _no_preemption(args), opts))
+    if args.priority_class:
+        return guards
+    # GKE admits critical pods outside of kube-system only if a quota covers them.
+    critical = core.ScopedResourceSelectorRequirementArgs(
+        scope_name="PriorityClass", operator="In", values=[CRITICAL]
+    )
+    quota = core.ResourceQuota(
+        f"{name}-quota",
+        metadata=meta.ObjectMetaArgs(name=QUOTA_NAME, namespace=args.namespace, labels=labels),
+        spec=core.ResourceQuotaSpecArgs(
+            hard={"pods": MOST_CRITICAL_PODS},
+            scope_selector=core.ScopeSelectorArgs(match_expressions=[critical]),
+        ),
+        opts=opts,
+    )
+    return *guards, quota
+
+
+def _no_preemption(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    """Keeps a node's new pod from preempting the other nodes while a roll raises their priority.
+
+    A controller creates the new pod while the old one still has the machine. If no other machine is free, the
+    scheduler takes that of a node with the lower priority, even against the budget. It marks its victim
+    before it deletes it, and gives up if that is refused. Its user's name differs among clusters.
+    """
+    marked = (
+        "object.status.?conditions.orValue([]).exists(one, one.type == 'DisruptionTarget'"
+        " && one.?reason.orValue('') == 'PreemptionByScheduler')"
+    )
+    outdated = when_known("object.spec.?priorityClassName.orValue('') != '{}'".format, priority_class(args))
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[rule(["pods/status"], ["UPDATE"])],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+            object_selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
+        ),
+        match_conditions=[admission.MatchConditionArgs(name="of-another-class", expression=outdated)],
+        validations=[
+            admission.ValidationArgs(
+                # The kubelet still reports on a pod that was preempted before this policy existed.
+                expression=f"!{marked} || {marked.replace('object', 'oldObject')}",
+                message=NOT_PREEMPTED,
+                reason="Forbidden",
+            )
+        ],
+    )

@@ -1,0 +1,142 @@
+"""The CronJob that compares the copies on a schedule.
+
+Only the privileged container of a node can read the attributes of GlusterFS, and `exec` into it means root on
+the machine. RBAC cannot limit the command, so an admission policy allows just the read-only inventory of a
+brick. The permissions depend on the policy: Pulumi creates them after it and deletes them before it.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Sequence
+from typing import Final
+
+import pulumi
+from gluster_sidecar import contract
+from gluster_sidecar.contract.scrub import BRICK_FOLDER, IDLE, SCRUB
+from gluster_sidecar.contract.tools import INVENTORY, module_command
+from pulumi_kubernetes.admissionregistration import v1 as admission
+from pulumi_kubernetes.batch import v1 as batch
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.admission_policy import (
+    METADATA,
+    declare_policy,
+    only_in,
+    require,
+    rule,
+    unchanged,
+)
+from gluster_stack.resources.pod import environment, pull_secrets, unprivileged
+from gluster_stack.resources.rbac import grant
+from gluster_stack.resources.scheduling import fitting
+
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.cli.scheduled")
+LATE_SECONDS: Final = 3600
+"""A run that cannot start within this time is skipped, so that it does not move into busy hours."""
+LISTS: Final = "the scrub only lists the bricks of nodes"
+RECORDS: Final = "the scrub only records its result"
+
+RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+    ("", "configmaps", ("list", "patch")),  # the sets and their copies; the result
+    ("", "pods", ("list",)),  # the pod of each copy
+    ("", "pods/exec", ("get", "create")),  # a WebSocket needs `get`, and newer API servers check both
+    ("", "events", ("create",)),  # the result
+)
+"""API group, resource, verbs."""
+
+
+def declare_scrub(
+    name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
+) -> batch.CronJob:
+    """Declares the CronJob, its permissions, and the policy that limits them."""
+    name, labels = f"{name}-scrub", layout.cluster_labels(args.cluster_name)
+    policy = declare_policy(name, layout.scrub_policy(args.namespace), labels, _limits(args), opts)
+    limited = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *policy]))
+    granted = grant(name, SCRUB, RULES, args, limited, {"configmaps": contract.STATUS_NAME})
+    own = meta.ObjectMetaArgs(labels=layout.workload_labels(args.cluster_name, SCRUB))
+    # A retry would read the whole volume again.
+    job = batch.JobSpecArgs(backoff_limit=0, template=core.PodTemplateSpecArgs(metadata=own, spec=_pod(args)))
+    return batch.CronJob(
+        name,
+        metadata=meta.ObjectMetaArgs(name=SCRUB, namespace=args.namespace, labels=labels),
+        spec=batch.CronJobSpecArgs(
+            schedule=args.scrub_schedule,
+            time_zone="Etc/UTC",
+            concurrency_policy="Forbid",
+            starting_deadline_seconds=LATE_SECONDS,
+            successful_jobs_history_limit=1,
+            failed_jobs_history_limit=3,
+            job_template=batch.JobTemplateSpecArgs(metadata=own, spec=job),
+        ),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*granted])),
+    )
+
+
+def _pod(args: GlusterClusterArgs) -> core.PodSpecArgs:
+    container = core.ContainerArgs(
+        name="scrub",
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=[*COMMAND, str(args.scrub_rate)],
+        env=environment(args.settings(), ("namespace",)),
+        security_context=unprivileged(),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "50m", "memory": "128Mi"}),
+    )
+    return core.PodSpecArgs(
+        service_account_name=SCRUB,
+        restart_policy="Never",
+        enable_service_links=False,
+        affinity=core.AffinityArgs(node_affinity=fitting(args)),
+        image_pull_secrets=pull_secrets(args),
+        containers=[container],
+    )
+
+
+def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
+    by_the_scrub = f"request.userInfo.username == 'system:serviceaccount:{args.namespace}:{SCRUB}'"
+    return admission.ValidatingAdmissionPolicySpecArgs(
+        failure_policy="Fail",
+        match_constraints=admission.MatchResourcesArgs(
+            resource_rules=[rule(["pods/exec"], ["CONNECT"]), rule(["configmaps"], ["UPDATE"])],
+            match_policy="Equivalent",
+            namespace_selector=only_in(args.namespace),
+        ),
+        match_conditions=[admission.MatchConditionArgs(name="by-the-scrub", expression=by_the_scrub)],
+        validations=[
+            require(["pods"], _lists_a_brick(args.settings().disk), LISTS),
+            require(["configmaps"], _records_a_result(), RECORDS),
+        ],
+    )
+
+
+def _lists_a_brick(disk: str) -> str:
+    """Fixes every word of the command except the number of the brick and the question.
+
+    `dyn` keeps the API server from warning that a ConfigMap lacks these fields.
+    """
+    words = module_command(INVENTORY, *IDLE)
+    conditions = (
+        f"request.name.matches('^{contract.controller_name(0).removesuffix('0')}[0-9]+-[a-z0-9]+$')",
+        f"dyn(object).container == '{contract.DATA_CONTAINER}'",
+        "!dyn(object).?stdin.orValue(false) && !dyn(object).?tty.orValue(false)",
+        f"size(dyn(object).command) == {len(words) + 2}",
+        *(f"dyn(object).command[{i}] == {json.dumps(word)}" for i, word in enumerate(words)),
+        f"dyn(object).command[{len(words)}].matches(r'^{re.escape(disk)}/{BRICK_FOLDER}$')",
+    )
+    return " && ".join(conditions)
+
+
+def _records_a_result() -> str:
+    """Protects the rest of the status object: the leader's notes there decide which copies it trusts."""
+    own = [contract.SCRUBBED_ANNOTATION, contract.DIFFERENCES_ANNOTATION]
+    same = unchanged("metadata.?annotations[?key]")
+    others = (
+        f"{which}.metadata.?annotations.orValue({{}}).all(key, key in {own} || {same})"
+        for which in ("object", "oldObject")
+    )
+    return " && ".join((unchanged("?data", "?binaryData", "?immutable", *METADATA), *others))

@@ -1,0 +1,96 @@
+"""The status page in the cluster, for `kubectl gluster page`.
+
+The page answers only connections from inside its pod, such as those of `kubectl port-forward`. So Kubernetes
+RBAC decides who may read it. The Service gives it a name to forward to, and other pods get only /healthz.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import pulumi
+from gluster_sidecar import contract
+from pulumi_kubernetes.apps import v1 as apps
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.pod import environment, pull_secrets, unprivileged
+from gluster_stack.resources.rbac import grant, let_see
+from gluster_stack.resources.scheduling import fitting
+
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.page")
+
+RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+    ("", "configmaps", ("get", "list", "watch")),  # what the sidecars report
+    ("", "pods", ("list", "watch")),  # where they run, and which pods use claims of this namespace
+    ("", "events", ("list",)),  # what happened
+    ("coordination.k8s.io", "leases", ("get",)),  # which sidecar is the leader
+)
+"""API group, resource, verbs. The page only reads."""
+
+
+def declare_page(
+    name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
+) -> apps.Deployment:
+    """Declares one pod that reads the cluster's state and keeps the graphs of the last hours."""
+    granted = grant(f"{name}-page", contract.PAGE, RULES, args, opts)
+    seen = let_see(
+        f"{name}-page",
+        {"nodes": ("list",), "persistentvolumes": ("list",)},
+        role_name=layout.page_role(args.namespace),
+        account_name=contract.PAGE,
+        args=args,
+        opts=opts,
+    )
+    container = core.ContainerArgs(
+        name="page",
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=list(COMMAND),
+        env=environment(args.settings(), ("namespace",)),
+        security_context=unprivileged(),
+        readiness_probe=_probe(period=5, failures=1),
+        liveness_probe=_probe(period=60, failures=5),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "64Mi"}),
+    )
+    spec = core.PodSpecArgs(
+        service_account_name=contract.PAGE,
+        enable_service_links=False,
+        affinity=core.AffinityArgs(node_affinity=fitting(args)),
+        image_pull_secrets=pull_secrets(args),
+        containers=[container],
+    )
+    labels = layout.cluster_labels(args.cluster_name)
+    own = layout.workload_labels(args.cluster_name, contract.PAGE)
+    selector = layout.workload_selector(args.cluster_name, contract.PAGE)
+    metadata = meta.ObjectMetaArgs(name=contract.PAGE, namespace=args.namespace, labels=labels)
+    deployment = apps.Deployment(
+        f"{name}-page",
+        metadata=metadata,
+        spec=apps.DeploymentSpecArgs(
+            replicas=1,
+            selector=meta.LabelSelectorArgs(match_labels=selector),
+            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=spec),
+        ),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *granted, *seen])),
+    )
+    port = core.ServicePortArgs(name="http", port=contract.PAGE_PORT, target_port=contract.PAGE_PORT)
+    core.Service(
+        f"{name}-page",
+        metadata=metadata,
+        spec=core.ServiceSpecArgs(type="ClusterIP", selector=selector, ports=[port]),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[deployment])),
+    )
+    return deployment
+
+
+def _probe(*, period: int, failures: int) -> core.ProbeArgs:
+    return core.ProbeArgs(
+        http_get=core.HTTPGetActionArgs(path="/healthz", port=contract.PAGE_PORT),
+        period_seconds=period,
+        timeout_seconds=5,
+        failure_threshold=failures,
+    )

@@ -1,0 +1,63 @@
+"""Secrets for the keys of encrypted connections, declared empty: the sidecars fill them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pulumi
+from gluster_sidecar.contract import AUTHORITY, CLIENT, CLIENT_CERTIFICATE, ENCRYPTED, ENCRYPTION_FOLDER
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+from pulumi_kubernetes.rbac import v1 as rbac
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.rbac import NAME as SIDECARS
+from gluster_stack.resources.rbac import allow
+
+_VOLUME: Final = "keys"
+
+
+def is_wanted(args: GlusterClusterArgs) -> bool:
+    return args.encryption == ENCRYPTED
+
+
+def declare_keys(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    """Declares the empty Secrets and the permissions to fill and read them, if encryption is on."""
+    if not is_wanted(args):
+        return ()
+    own = [CLIENT_CERTIFICATE, *([] if args.certificate_authority else [AUTHORITY])]
+    labels = layout.cluster_labels(args.cluster_name)
+    declared = [
+        core.Secret(
+            f"{name}-{secret.removeprefix('gluster-')}",
+            metadata=meta.ObjectMetaArgs(name=secret, namespace=args.namespace, labels=labels),
+            opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data"])),
+        )
+        for secret in own
+    ]
+    signs = [_may("get", args.certificate_authority or AUTHORITY, CLIENT_CERTIFICATE), _may("patch", *own)]
+    reads = [_may("get", CLIENT_CERTIFICATE)]
+    return (
+        *declared,
+        *allow(f"{name}-keys", "gluster-keys", SIDECARS, signs, args, opts),
+        *allow(f"{name}-client-keys", "gluster-client-keys", CLIENT, reads, args, opts),
+    )
+
+
+def _may(verb: str, *secrets: str) -> rbac.PolicyRuleArgs:
+    return rbac.PolicyRuleArgs(
+        api_groups=[""], resources=["secrets"], verbs=[verb], resource_names=[*secrets]
+    )
+
+
+def volume() -> core.VolumeArgs:
+    """Returns the in-memory volume that keeps the clients' key across container restarts. It exists without
+    encryption too, because a pod with clients is not replaced when encryption is turned on."""
+    return core.VolumeArgs(name=_VOLUME, empty_dir=core.EmptyDirVolumeSourceArgs(medium="Memory"))
+
+
+def mount() -> core.VolumeMountArgs:
+    return core.VolumeMountArgs(name=_VOLUME, mount_path=ENCRYPTION_FOLDER)

@@ -1,0 +1,1 @@
+"""Single values of settings: how they are typed, checked and awaited."""

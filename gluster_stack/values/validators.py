@@ -1,0 +1,143 @@
+"""Checks of single values. Each returns why a value is invalid, in words that follow the setting's name."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Final
+
+from gluster_sidecar import contract
+from gluster_sidecar.contract.quantity import quantity
+
+from gluster_stack.values import spelling
+from gluster_stack.values.outputs import is_late
+
+_SYSTEM_FOLDER = re.compile("bin|boot|dev|etc|lib(32|64|x32)?|proc|root|run|sbin|sys|tmp|usr|var")
+_LABEL_KEY = re.compile(
+    r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
+)
+LABEL_VALUE = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?")
+_OPTION = re.compile(r"[a-z][a-z0-9_-]*(\.[a-z][a-z0-9_-]*)+")
+_OPTION_VALUE = re.compile(r"[!-~]([ -~]*[!-~])?")
+WORD: Final = {str: "a text", int: "a whole number", bool: "true or false"}
+_RESOURCES: Final = ("cpu", "memory", "ephemeral-storage")
+_TOLERATION: Final[Mapping[str, tuple[str, ...] | type]] = {
+    "key": str,
+    "operator": spelling.TOLERATION_CHOICES["operator"],
+    "value": str,
+    "effect": spelling.TOLERATION_CHOICES["effect"],
+    "tolerationSeconds": int,
+}
+
+Check = Callable[[Any], str | None]
+"""Returns why a value is invalid, or None if it is valid."""
+
+
+def shown(value: object) -> str:
+    """A value on one line, shortened."""
+    if is_late(value):
+        return "an Output"
+    try:
+        text = json.dumps(dict(value) if isinstance(value, Mapping) else value)
+    except (TypeError, ValueError):
+        text = json.dumps(repr(value))
+    return text if len(text) <= 60 else text[:56] + ' ..."'
+
+
+def between(least: int, most: int) -> Check:
+    return lambda value: None if least <= value <= most else f"must be from {least} to {most}"
+
+
+def like(pattern: str, what: str) -> Check:
+    compiled = re.compile(pattern)
+    return lambda value: None if compiled.fullmatch(value) else f"must be {what}"
+
+
+def one_of(choices: Sequence[str]) -> Check:
+    return lambda value: None if value in choices else f"must be {' or '.join(choices)}"
+
+
+def each(pattern: str, what: str) -> Check:
+    def check(value: Any) -> str | None:
+        for item in value:
+            if not (isinstance(item, str) and re.fullmatch(pattern, item)):
+                return f"has {shown(item)}, which is no {what}"
+        return None
+
+    return check
+
+
+def cluster_name(value: Any) -> str | None:
+    if not value[0].isalpha():
+        return "must begin with a letter, because it is the name of a Service"
+    if value == contract.PAGE:
+        return "is the name of the status page's Service"
+    return "is what a node's own Service is called" if re.fullmatch(r"gluster-[0-9]+", value) else None
+
+
+def brick_name(value: Any) -> str | None:
+    taken = _SYSTEM_FOLDER.fullmatch(value)
+    return f"cannot be: the disk would be mounted over the image's own /{value}" if taken else None
+
+
+def volume_options(value: Any) -> str | None:
+    for key, option in value.items():
+        if not (isinstance(key, str) and _OPTION.fullmatch(key)):
+            return f"has {shown(key)}, which is no volume option such as network.ping-timeout"
+        if not (isinstance(option, str | int | float) and _OPTION_VALUE.fullmatch(str(option))):
+            return f"has {shown(option)}, which is no value of an option"
+    return None
+
+
+def selector(value: Any) -> str | None:
+    for key, label in value.items():
+        if not (isinstance(key, str) and _LABEL_KEY.fullmatch(key)):
+            return f"has {shown(key)}, which is no label's key"
+        if not (isinstance(label, str) and LABEL_VALUE.fullmatch(label)):
+            return f"has {shown(label)}, which is no label's value"
+    return None
+
+
+def tolerations(value: Any) -> str | None:
+    for item in value:
+        if not isinstance(item, Mapping) or not item.keys() <= _TOLERATION.keys():
+            return f"has {shown(item)}: a toleration is of {', '.join(_TOLERATION)}"
+        for key, given in item.items():
+            allowed = _TOLERATION[key]
+            if isinstance(allowed, tuple) and given not in allowed:
+                return f"has the {key} {shown(given)}: it is one of {', '.join(allowed)}"
+            if isinstance(allowed, type) and (not isinstance(given, allowed) or isinstance(given, bool)):
+                return f"has the {key} {shown(given)}, which must be {WORD[allowed]}"
+        if why := _toleration(item):
+            return f"has {shown(item)}: {why}"
+    return None
+
+
+def _toleration(item: Mapping[str, Any]) -> str | None:
+    """Returns why the API server would reject the toleration, or None."""
+    exists, key = item.get("operator") == "Exists", item.get("key", "")
+    if exists and item.get("value"):
+        return "with the operator Exists there is no value"
+    if not exists and not key:
+        return "without a key the operator must be Exists"
+    if key and not _LABEL_KEY.fullmatch(key):
+        return f"{shown(key)} is no taint's key"
+    if not LABEL_VALUE.fullmatch(item.get("value", "")):
+        return f"{shown(item['value'])} is no taint's value"
+    if "tolerationSeconds" in item and item.get("effect") != "NoExecute":
+        return "tolerationSeconds goes with the effect NoExecute"
+    return None
+
+
+def amounts(value: Any) -> str | None:
+    for key, amount in value.items():
+        if key not in _RESOURCES:
+            return f"has {shown(key)}, which is none of {', '.join(_RESOURCES)}"
+        number = quantity(str(amount)) if isinstance(amount, str | int | float) else None
+        if number is None or isinstance(amount, bool) or number < 0:
+            return f"has {shown(amount)}, which is no quantity such as 500m or 1Gi"
+        if not spelling.is_plausible(key, number):
+            unit = "processors" if key == "cpu" else "bytes"
+            return f"has the {key} {shown(amount)}, which means {number.normalize():,f} {unit}"
+    return None

@@ -1,0 +1,1 @@
+"""The subcommands of `kubectl gluster` that do more than show the status."""

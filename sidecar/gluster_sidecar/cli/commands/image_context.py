@@ -1,0 +1,38 @@
+"""`kubectl gluster image-context`: the files that the image is built from, as a tar archive."""
+
+from __future__ import annotations
+
+import io
+import tarfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import BinaryIO, Final
+
+from gluster_sidecar.kube.access import Unavailable
+
+PACKAGE: Final = Path(__file__).resolve().parents[2]
+PACKED: Final = PACKAGE / "build_context"
+"""Where a wheel has the files that a checkout has beside the package (pyproject.toml)."""
+BESIDE: Final = ("Dockerfile", "image/*.py", "patches/*.patch")
+
+
+def write(output: BinaryIO) -> None:
+    """Writes the same bytes for the same release, wherever it is installed. Raises Unavailable or OSError."""
+    files = sorted(_files())
+    with tarfile.open(fileobj=output, mode="w|") as archive:
+        for name, file in files:
+            content, entry = file.read_bytes(), tarfile.TarInfo(name)
+            entry.size = len(content)
+            archive.addfile(entry, io.BytesIO(content))
+
+
+def _files() -> Iterator[tuple[str, Path]]:
+    root = PACKED if PACKED.is_dir() else PACKAGE.parent
+    if not (root / "Dockerfile").exists():
+        raise Unavailable("this installation lacks the Dockerfile: install the repository's root with pip")
+    for pattern in BESIDE:
+        yield from ((file.relative_to(root).as_posix(), file) for file in root.glob(pattern))
+    for file in PACKAGE.rglob("*"):
+        name = file.relative_to(PACKAGE.parent)
+        if file.is_file() and "__pycache__" not in name.parts and PACKED not in file.parents:
+            yield name.as_posix(), file

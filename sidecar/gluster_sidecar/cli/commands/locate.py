@@ -1,0 +1,88 @@
+"""Finds the sets that hold a file or folder, by querying a client that has the volume mounted.
+
+Every machine has a pod that runs the FUSE processes for its other pods (`csi.hold`). There GlusterFS reports
+the bricks of an entry in a virtual extended attribute. A process that accesses the mount of a hung client
+never exits. So the query takes the same lock as every other access there, and at most one process gets stuck.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Collection
+from typing import Final
+
+from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
+from gluster_sidecar.contract.tools import TOGETHER
+from gluster_sidecar.kube.access import Source, Unavailable
+
+ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
+MOST_PODS: Final = 3
+"""The maximum number of client pods to search for a mount of the volume."""
+_IN_TURN: Final = ("flock", "--timeout=2")
+_IN_TIME: Final = ("timeout", "--signal=KILL", "5")
+_ASK: Final = ("getfattr", "--no-dereference", "--absolute-names", "--only-values", f"--name={ATTRIBUTE}")
+
+
+def path_of(what: str) -> str:
+    """Normalizes a path in the volume: no leading slash, and empty for the root. Raises Unavailable.
+
+    >>> path_of("/teams//a/x/"), path_of("/")
+    ('teams/a/x', '')
+    """
+    if ".." in what.split("/"):
+        raise Unavailable(f"{what}: a path of the volume has no `..`")
+    return posixpath.normpath(f"/{what}").strip("/")
+
+
+def sets_of(said: str) -> tuple[int, ...]:
+    """Parses `ATTRIBUTE` into set numbers as `status` shows them. Returns none for any other text.
+
+    >>> sets_of("(<DISTRIBUTE:data-dht> (<REPLICATE:data-replicate-1> <POSIX(/data/brick):m3:/data/x>))")
+    (2,)
+    >>> sets_of("x: No such file or directory")
+    ()
+    """
+    return tuple(sorted({1 + int(number) for number in re.findall(r"<REPLICATE:\S+-replicate-(\d+)>", said)}))
+
+
+def mount_of(volume: str, mounts: str) -> str:
+    """Finds a client's mount point of the volume in the text of /proc/self/mounts; empty if there is none.
+
+    >>> mount_of("data", "10.0.0.1:/data /run/gluster-clients/0a1b fuse.glusterfs rw 0 0")
+    '/run/gluster-clients/0a1b'
+    """
+    for source, place, kind, *_ in (line.split() for line in mounts.splitlines()):
+        ours = kind == "fuse.glusterfs" and place.startswith(f"{CLIENT_FOLDER}/")
+        if ours and source.endswith(f":/{volume}"):
+            return place
+    return ""
+
+
+def sets_with(source: Source, volume: str, path: str, machines: Collection[str]) -> tuple[int, ...]:
+    """Returns the sets that hold the entry. `machines` run pods that use the volume. Raises Unavailable."""
+    pods = sorted(pod for machine, pod in client_pods(source).items() if machine in machines)
+    for pod in pods[:MOST_PODS]:
+        mounts = source.execute(pod, CLIENT_CONTAINER, ("cat", "/proc/self/mounts"))
+        if place := mount_of(volume, mounts):
+            command = (*TOGETHER, *_IN_TURN, f"{place}.turn", *_IN_TIME, *_ASK, "--", f"{place}/{path}")
+            said = source.execute(pod, CLIENT_CONTAINER, command)
+            if sets := sets_of(said.replace(f"/{path}>", ">")):  # a file name could mimic the syntax
+                return sets
+            why = said.strip().splitlines()[-1:] or [f"volume {volume} does not answer there"]
+            raise Unavailable(f"pod {pod}: {why[0].removeprefix('getfattr: ').removeprefix(place)}")
+    raise Unavailable("no pod uses the volume now, so no client has it mounted")
+
+
+def client_pods(source: Source) -> dict[str, str]:
+    """Returns the name of the running client pod of each machine. Raises Unavailable."""
+    found, query = dict[str, str](), {"labelSelector": f"name={CLIENT}"}
+    for item in source.get(f"/api/v1/namespaces/{source.namespace}/pods", query).get("items") or ():
+        match item:
+            case {
+                "metadata": {"name": str(name)},
+                "spec": {"nodeName": str(machine)},
+                "status": {"phase": "Running"},
+            }:
+                found[machine] = name
+    return found

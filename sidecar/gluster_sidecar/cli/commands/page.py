@@ -1,0 +1,69 @@
+"""`kubectl gluster page`: opens the page that a pod serves, or serves it locally with the operator's
+permissions."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import secrets
+import sys
+import time
+import webbrowser
+from typing import Final
+
+from gluster_sidecar.contract import PAGE, PAGE_PORT
+from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.page.serving import serve
+from gluster_sidecar.status.reader import Reader
+
+AGAIN_SECONDS: Final = 2.0
+"""The delay before port forwarding is retried after the pod has gone."""
+
+
+def run(reader: Reader, port: int, *, browser: bool) -> None:
+    """Runs until Ctrl-C. Raises OSError if the port is taken, and Unavailable."""
+    key = secrets.token_urlsafe(16)
+
+    def opened(port: int) -> None:
+        _tell(f"http://127.0.0.1:{port}/{key}/", "Who knows this address can", browser=browser)
+
+    with contextlib.suppress(KeyboardInterrupt):
+        if _is_deployed(reader.source):
+            _forward(reader.source, port, browser=browser)
+        else:
+            serve(reader, ("127.0.0.1", port), key, opened)
+
+
+def _is_deployed(source: Source) -> bool:
+    """Whether a pod of the cluster serves the page. False if that cannot be read."""
+    try:
+        found = source.get(f"/apis/apps/v1/namespaces/{source.namespace}/deployments/{PAGE}", {})
+    except Unavailable:
+        return False
+    return bool((found.get("status") or {}).get("readyReplicas"))
+
+
+def _forward(source: Source, port: int, *, browser: bool) -> None:
+    """Forwards a local port to the page's pod. The address stays the same when the pod is replaced."""
+    told = False
+    while True:
+        try:
+            for listens in source.forward(f"deployment/{PAGE}", port, PAGE_PORT):
+                port = listens
+                if not told:
+                    _tell(f"http://127.0.0.1:{port}/", "Whoever uses this machine can", browser=browser)
+                told = True
+        except Unavailable:
+            if not told:
+                raise
+        time.sleep(AGAIN_SECONDS)
+
+
+def _tell(address: str, readers: str, *, browser: bool) -> None:
+    print(f"The page is at {address}\n{readers} read it from this machine. Ctrl-C ends it.", flush=True)
+    # Without a display, Python would start a text browser in this terminal.
+    has_screen = (
+        sys.platform in ("darwin", "win32") or {"DISPLAY", "WAYLAND_DISPLAY", "BROWSER"} & os.environ.keys()
+    )
+    if browser and has_screen:
+        webbrowser.open(address)

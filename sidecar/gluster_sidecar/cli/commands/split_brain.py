@@ -1,0 +1,242 @@
+"""Shows the versions of entries in split-brain, where GlusterFS cannot choose a copy, and keeps one version.
+
+GlusterFS overwrites the other versions, so each is first backed up on its own node's disk (`tools.versions`).
+"""
+
+from __future__ import annotations
+
+import re
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Final
+
+from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
+from gluster_sidecar.contract import DATA_CONTAINER
+from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.tools import VERSIONS
+from gluster_sidecar.gluster.xml import split_brain_entries
+from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.status.summary import place
+from gluster_sidecar.status.view import Copy, Set, View
+from gluster_sidecar.tools.versions import COPY_SECONDS, Answer, Version
+
+from .locate import path_of
+
+LIST_SECONDS: Final = 60
+READ_SECONDS: Final = 20
+"""The time limit for reading file contents on one node. Larger files are compared by size and time only."""
+MOST: Final = 20
+"""The maximum number of entries shown."""
+_DONE: Final = re.compile(r"^(Healed |GFID split-brain resolved for file )", re.MULTILINE)
+"""The success messages of glfsheal (heal/src/glfs-heal.c). It exits with 0 for some refusals too."""
+_XML: Final = re.compile(r"<\?xml.*</cliOutput>", re.DOTALL)
+"""Finds the XML in output that also contains warnings."""
+
+
+@dataclass(frozen=True, slots=True)
+class Side:
+    """One copy's version of an entry."""
+
+    copy: Copy
+    version: Version | None
+    why: str = ""
+    """Why the version is unknown; empty if it is known."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    name: str
+    """The path from the volume's root, or `gfid:GFID` if no path is known."""
+    one: Set
+    sides: tuple[Side, ...]
+
+    @property
+    def versions(self) -> tuple[Version, ...]:
+        return tuple(side.version for side in self.sides if side.version)
+
+    @property
+    def is_another(self) -> bool:
+        """The copies have different entries of the same name."""
+        return len(self.kinds) > 1 or len({version.gfid for version in self.versions if version.gfid}) > 1
+
+    @property
+    def kinds(self) -> frozenset[str]:
+        return frozenset(version.kind for version in self.versions)
+
+
+def listed(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tuple[Copy, ...]]:
+    """Returns the set and name of each entry that GlusterFS reports in split-brain, and the copies that it
+    could not query. Raises Unavailable."""
+    if view.volume is None:
+        raise Unavailable("the volume is not known: see `kubectl gluster status`")
+    words = ("--xml", "volume", "heal", view.volume.name, "info", "split-brain")
+    said = gluster(source, any_pod(view), words, LIST_SECONDS)
+    try:
+        root = ET.fromstring(found[0] if (found := _XML.search(said)) else said)
+    except ET.ParseError as error:
+        raise Unavailable(f"gluster {' '.join(words)}: {(said.strip() or str(error))[:200]}") from error
+    if root.findtext("opRet", "0") != "0":
+        raise Unavailable(f"gluster {' '.join(words)}: {root.findtext('opErrstr')}")
+    bricks = split_brain_entries(root)
+    named = dict[tuple[int, str], tuple[Set, str]]()
+    for one in view.sets:
+        for copy in one.copies:
+            for gfid, path in (bricks.get(copy.brick) or {}).items():
+                name = path if path.startswith("/") else f"gfid:{gfid}"
+                named[one.number, name] = one, name
+    silent = tuple(copy for one in view.sets for copy in one.copies if bricks.get(copy.brick) is None)
+    return tuple(named[key] for key in sorted(named)), silent
+
+
+def find(source: Source, view: View, what: str) -> Entry:
+    """Returns the entry for a path or `gfid:GFID`. Raises Unavailable if it is not in split-brain.
+
+    For two different files with the same name, GlusterFS lists only the folder, or nothing. So this looks up
+    an unlisted path on all copies.
+    """
+    name = what if what.startswith("gfid:") else f"/{path_of(what)}"
+    known = [one for one, other in listed(source, view)[0] if other == name]
+    found = entries(source, [(one, name) for one in known or view.sets])
+    if differ := [entry for entry in found if known or entry.is_another]:
+        return differ[0]
+    if any(entry.versions for entry in found):
+        raise Unavailable(f"{name} is not in split-brain")
+    if why := next((side.why for entry in found for side in entry.sides if side.why), ""):
+        raise Unavailable(f"whether there is a {name} is not known: {why}")
+    raise Unavailable(f"no copy has {name}: it takes a path from the root of the volume on")
+
+
+def entries(source: Source, some: Sequence[tuple[Set, str]]) -> list[Entry]:
+    """Reads every copy's version of these entries, with one query per copy."""
+    names, copies = dict[int, list[str]](), dict[str, tuple[Copy, int]]()
+    for one, name in some:
+        names.setdefault(one.number, []).append(name)
+        copies |= {copy.brick: (copy, one.number) for copy in one.copies}
+
+    def look(copy: Copy, number: int) -> dict[str, Side]:
+        wanted = names[number]
+        try:
+            answer = _ask(source, copy, READ_SECONDS, "look", str(READ_SECONDS), *wanted)
+            return {name: Side(copy, had) for name, had in zip(wanted, answer.versions, strict=True)}
+        except Unavailable as error:
+            return {name: Side(copy, None, str(error)) for name in wanted}
+
+    with ThreadPoolExecutor(8) as pool:
+        said = dict(zip(copies, pool.map(lambda one: look(*one), copies.values()), strict=True))
+    return [Entry(name, one, tuple(said[copy.brick][name] for copy in one.copies)) for one, name in some]
+
+
+def shown(entry: Entry) -> Iterator[str]:
+    yield f"{entry.name} in set {entry.one.number}"
+    yield from versions(entry)
+    yield f"  {_advice(entry)}"
+
+
+def versions(entry: Entry) -> Iterator[str]:
+    """Describes the version on each copy."""
+    for side in entry.sides:
+        yield f"  {place(side.copy)}: {_version(side)}"
+
+
+def _version(side: Side) -> str:
+    version = side.version
+    if version is None:
+        return f"not known: {side.why}" if side.why else "does not have it"
+    changed = datetime.fromtimestamp(version.changed, UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
+    about = f"{version.kind}, changed {changed}, mode {version.mode}, owner {version.owner}"
+    if version.kind == "symbolic link":
+        return f"{about}, leads to {version.content}"
+    if version.kind != "file":
+        return about
+    if side.copy.arbiter:
+        return f"{about}; an arbiter has no contents"
+    return (
+        f"{size(version.size)}, {about}, sha256 {version.content[:16] or 'not read, the file is too large'}"
+    )
+
+
+def _advice(entry: Entry) -> str:
+    if why := _unsettled(entry):
+        return why
+    if entry.kinds != {"folder"}:
+        return "Choose the version to keep."
+    if others := _other_names(entry):
+        some = ", ".join(others[:5]) + (f" and {len(others) - 5} more" if others[5:] else "")
+        return f"In it the copies have different entries of the same name. Look at each: {some}"
+    if len({(version.mode, version.owner) for version in entry.versions}) > 1:
+        return "Choose the mode and owner to keep. What is in the folder stays, from all copies."
+    return "What is in the folder stays, from all copies: GlusterFS merges them by itself."
+
+
+def _unsettled(entry: Entry) -> str:
+    """Returns why no GlusterFS command can resolve the entry; empty if one can."""
+    if len(entry.kinds) > 1 or (entry.is_another and "folder" in entry.kinds):
+        return (
+            f"The copies have different entries of this name ({', '.join(sorted(entry.kinds))}). GlusterFS"
+            " cannot settle that: one must be removed from its brick by hand, see"
+            " docs/runbooks/GlusterSplitBrain.md"
+        )
+    return ""
+
+
+def _other_names(entry: Entry) -> list[str]:
+    """Returns the paths in a folder whose GFIDs differ between the copies."""
+    found = dict[str, set[str]]()
+    for version in entry.versions:
+        for name, gfid in (version.names or {}).items():
+            found.setdefault(name, set()).update([gfid] if gfid else [])
+    return [f"{entry.name.rstrip('/')}/{name}" for name, gfids in sorted(found.items()) if len(gfids) > 1]
+
+
+def settle(source: Source, view: View, entry: Entry, nodes: frozenset[int]) -> Iterator[str]:
+    """Keeps the version of one node, and reports each step. Raises Unavailable."""
+    kept, others = _chosen(entry, nodes)
+    yield from put_aside(source, view, entry.name, others)
+    assert view.volume  # `listed` has checked this
+    words = ("volume", "heal", view.volume.name, "split-brain", "source-brick", kept.copy.brick, entry.name)
+    said = gluster(source, kept.copy.pod, words, COPY_SECONDS)
+    if not _DONE.search(said):
+        raise Unavailable(
+            f"GlusterFS did not settle {entry.name}: {' '.join(said.split()) or 'it says nothing'}"
+        )
+    yield f"Settled: {entry.name} is as {place(kept.copy)} has it. The other copies follow within minutes."
+
+
+def put_aside(source: Source, view: View, name: str, sides: Sequence[Side]) -> Iterator[str]:
+    """Backs up these versions of an entry, and reports the locations. Raises Unavailable."""
+    folder = view.at.astimezone(UTC).strftime("%Y-%m-%dT%H-%M-%SZ")
+    for side in sides:
+        if side.version is None or side.version.kind == "folder" or side.copy.arbiter:
+            continue
+        answer = _ask(source, side.copy, COPY_SECONDS, "keep", folder, name)
+        where = f"{view.namespace}/{side.copy.pod}:{answer.place}"
+        yield f"The version of {place(side.copy)} is kept aside: {where} (container {DATA_CONTAINER})"
+
+
+def _chosen(entry: Entry, nodes: frozenset[int]) -> tuple[Side, list[Side]]:
+    """Returns the side to keep and the others. Raises Unavailable if the choice would lose data or cannot
+    resolve the entry."""
+    if why := _unsettled(entry):
+        raise Unavailable(f"{entry.name}: {why}")
+    holders = " or ".join(
+        str(side.copy.node) for side in entry.sides if side.version and not side.copy.arbiter
+    )
+    kept = [side for side in entry.sides if side.copy.node in nodes]
+    if len(kept) != 1 or kept[0].version is None or kept[0].copy.arbiter:
+        raise Unavailable(
+            f"{entry.name}: --keep takes one node that has a version of it: {holders or 'none has'}"
+        )
+    others = [side for side in entry.sides if side is not kept[0]]
+    for side in others:
+        if side.why:
+            raise Unavailable(f"the version of {place(side.copy)} could not be kept aside: {side.why}")
+    return kept[0], others
+
+
+def _ask(source: Source, copy: Copy, seconds: int, question: str, *words: str) -> Answer:
+    """Runs `tools.versions` on the node of a copy. Raises Unavailable."""
+    program = (VERSIONS, question, path_on_disk(copy), *words)
+    return ask(source, copy, Answer, program, seconds)

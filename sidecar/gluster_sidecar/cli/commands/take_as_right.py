@@ -1,0 +1,134 @@
+"""Lets an operator declare a copy authoritative: checks the copy, states the loss, writes the annotation.
+
+The leader relies on such a copy only as a last resort (`planner.safety.copy_in_doubt`), and only for the run
+of the brick process that the annotation names. So the write requires the object version that named this run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar.contract import OVERRIDE_ANNOTATION, member_name
+from gluster_sidecar.kube.access import Changed, Unavailable
+from gluster_sidecar.model import Brick
+from gluster_sidecar.planner.queries import each_brick, said_lost, the_nodes
+from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
+from gluster_sidecar.status.objects import Objects
+from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.status.snapshot import Picture, picture
+
+TRIES: Final = 5
+"""A write can conflict, because the node's sidecar updates the same object whenever a number changes."""
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """A copy that may be declared authoritative."""
+
+    node: int
+    lost: tuple[int, ...]
+    """The nodes of the copies that are recreated."""
+    half_done: frozenset[int]
+    """The nodes in `lost` that still have their disks, but whose copies were never complete."""
+    copy: str
+    """Identifies the brick and the run of its process, like `Member.copy`."""
+    version: str
+    """The `resourceVersion` of the object that `copy` came from."""
+    blamed: bool
+    """Whether a lost copy blamed this one in its last report."""
+
+
+def choice(objects: Objects, node: int) -> Choice:
+    """Checks the node's copy. Raises Unavailable with the reason if the leader would ignore the override."""
+    seen = picture(objects)
+    cluster = seen.cluster
+    volume = cluster.pool.volume if cluster.pool else None
+    if volume is None:
+        raise Unavailable("the volume is not known: see `kubectl gluster status`")
+    one, brick = next(((one, b) for one, b in each_brick(volume) if b.node == node), ((), None))
+    if brick is None:
+        raise Unavailable(f"node {node} holds no copy of the volume")
+    if why := _why_not(seen, one, brick):
+        raise Unavailable(why)
+    others, member = [b for b in one if b != brick], cluster.members[node]
+    reports = [m.blames for b in others if (m := cluster.holder(b)) and m.brick == b.id]
+    blamed = any(blames[brick.id].blamed for blames in reports if brick.id in blames)
+    version = next(
+        str(item["metadata"].get("resourceVersion") or "")
+        for item in objects.maps
+        if item["metadata"]["name"] == member_name(node)
+    )
+    if not version:
+        raise Unavailable(f"ConfigMap {member_name(node)} has no resourceVersion")
+    half_done = frozenset(other.node or 0 for other in others if not said_lost(cluster, other))
+    return Choice(node, tuple(other.node or 0 for other in others), half_done, member.copy, version, blamed)
+
+
+def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
+    """Returns why the override is unnecessary or impossible; empty if it would take effect."""
+    cluster, node = seen.cluster, brick.node
+    if said_lost(cluster, brick):
+        return f"node {node} has lost its own disk: there is nothing on it to take as right"
+    other = min((b for b in one if b != brick), key=lambda b: gives_nothing_back(cluster, b))
+    if not gives_nothing_back(cluster, other):
+        return (
+            f"not needed: node {other.node} has not lost its disk. If it is away, bring it back: it may have"
+            f" writes that node {node} lacks"
+        )
+    member, silent = cluster.holder(brick), seen.host(node).silent
+    if brick.online is not True or silent or member is None or member.brick != brick.id or not member.copy:
+        return f"the brick of node {node} must run, and is not known to{f': {silent}' if silent else ''}"
+    if is_taken_as_right(cluster, brick):
+        return (
+            f"done already: the copy of node {node} is taken as right, see `kubectl gluster explain {node}`"
+        )
+    if copy_in_doubt(cluster, one, other) is None:
+        if len(one) > 2:
+            return f"the brick of node {node} holds no contents of files: bring back another disk of its set"
+        return (
+            f"not needed: the copy of node {node} is known to have every write, and that of node {other.node}"
+            " is recreated from it"
+        )
+    return ""
+
+
+def price(chosen: Choice) -> Iterator[str]:
+    """Describes which data the override loses."""
+    lost = the_nodes(chosen.lost)
+    what = " ".join(
+        f"The copy of node {node} was never complete."
+        if node in chosen.half_done
+        else f"Node {node} lost its disk."
+        for node in chosen.lost
+    )
+    copies = f"copies of {lost} are" if chosen.lost[1:] else f"copy of {lost} is"
+    yield f"{what} What node {chosen.node} has now will count as right, and the {copies} recreated from it."
+    known = (
+        "The last reports say that there are some." if chosen.blamed else "Nobody can tell if there are any."
+    )
+    back = (
+        " If a lost disk can still be brought back, do that instead."
+        if set(chosen.lost) - chosen.half_done
+        else ""
+    )
+    yield f"Given up for good: writes that reached only {lost}. {known}{back}"
+
+
+def declare(reader: Reader, chosen: Choice) -> None:
+    """Writes the annotation, if the copy is still the one that was shown. Raises Unavailable."""
+    for _ in range(TRIES):
+        now = choice(reader.read(), chosen.node)
+        if (now.copy, now.lost) != (chosen.copy, chosen.lost):
+            raise Unavailable(
+                f"nothing was changed: the brick of node {chosen.node} was restarted while you decided, and"
+                " may lack more now. Run the command again"
+            )
+        meta = {"resourceVersion": now.version, "annotations": {OVERRIDE_ANNOTATION: now.copy}}
+        try:
+            reader.source.merge(member_name(now.node), {"metadata": meta})
+        except Changed:
+            continue
+        return
+    raise Unavailable(f"nothing was changed: {member_name(chosen.node)} changes all the time; try again")

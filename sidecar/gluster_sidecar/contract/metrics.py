@@ -1,0 +1,153 @@
+"""The metrics of a sidecar: names, labels and meaning. `controller.metrics` fills them. Pure.
+
+Gauges reflect the last observation or the scrape. Counters begin with the process. What is
+not known is absent: it is neither 0 nor any other number (invariant `unknown-is-not-healthy`).
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Final
+
+Samples = Mapping[tuple[str, ...], float]
+"""Values by the name of a metric and the values of its labels."""
+
+Tally = Counter[tuple[str, ...]]
+"""Counter values, keyed like `Samples`. All parts of a sidecar share one tally."""
+
+
+class Reporter(StrEnum):
+    """Which sidecar exposes a metric."""
+
+    NODE = "each node, about itself"
+    LEADER = "the leader, about the cluster"
+
+
+@dataclass(frozen=True, slots=True)
+class Metric:
+    help: str
+    labels: tuple[str, ...] = ()
+    teller: Reporter = Reporter.NODE
+
+
+SET: Final = "set"
+"""The replica set's number, as in the status object."""
+NODE: Final = "gluster_node"
+"""The node's number. Not `node`, which most scrapers set to the name of the machine."""
+
+
+def _of_node(text: str, *labels: str) -> Metric:
+    return Metric(text, (NODE, *labels))
+
+
+def _of_cluster(text: str, *labels: str) -> Metric:
+    return Metric(text, labels, Reporter.LEADER)
+
+
+def _replaced_by(name: str, teller: Reporter = Reporter.NODE) -> Metric:
+    return Metric(f"Deprecated: use {name}", teller=teller)
+
+
+METRICS: Final[Mapping[str, Metric]] = {
+    # the copies of the data
+    "gluster_set_copies_wanted": _of_cluster("Number of copies that a replica set should have", SET),
+    "gluster_set_copies_in_sync": _of_cluster(
+        "Copies that run and are known to have every write; an arbiter does not count", SET
+    ),
+    "gluster_brick_in_sync": _of_cluster(
+        "1 if the brick runs and is known to have every write, else 0", SET, NODE
+    ),
+    "gluster_volume_bricks": _of_cluster("Bricks of the volume"),
+    "gluster_volume_bricks_up": _of_cluster("Bricks of the volume that run"),
+    "gluster_volume_split_brain_entries": _of_cluster(
+        "Files and folders of which no copy is known to be right"
+    ),
+    "gluster_volume_unhealable_entries": _of_cluster(
+        "Entries to heal whose number has not fallen for five minutes, although all their bricks run"
+    ),
+    "gluster_volume_moving_data": _of_cluster("1 while a rebalance or the removal of bricks runs, else 0"),
+    "gluster_last_clean_scrub_timestamp_seconds": _of_cluster(
+        "When the last complete scrub began that found no difference; absent if none did"
+    ),
+    "gluster_brick_entries_to_heal": _of_node(
+        "Entries on the node's brick that another copy needs to have healed"
+    ),
+    "gluster_brick_oldest_heal_seconds": _of_node(
+        "How long the oldest of these entries has waited, as far as the daemon has run; 0 if there are none"
+    ),
+    # the members
+    "gluster_members_wanted": _of_cluster("Nodes that should hold a brick"),
+    "gluster_members_joined": _of_cluster(
+        "Nodes of the plan that hold a brick of the started volume, whether or not it runs"
+    ),
+    "gluster_members_leaving": _of_cluster("Nodes that leave the cluster and have not gone yet"),
+    "gluster_pods_outdated": _of_cluster("Pods of nodes that are to be replaced by newer ones"),
+    "gluster_troubles": _of_cluster(
+        "What needs an operator, by kind, as `trouble` in gluster-status", "kind"
+    ),
+    # a node
+    "gluster_node_ready": _of_node("1 if the node's brick serves and is in sync, or it has none yet, else 0"),
+    "gluster_node_part_up": _of_node(
+        "1 if this part of the node serves, else 0: disk, glusterd, brick, heal_daemon", "part"
+    ),
+    "gluster_node_part_hung": _of_node(
+        "1 if this part of the node is there and does not answer, else 0: disk, glusterd, brick", "part"
+    ),
+    "gluster_node_peers": _of_node("Other nodes in the pool"),
+    "gluster_node_peers_connected": _of_node("Other nodes in the pool that are connected and accepted"),
+    "gluster_node_certificate_seconds_left": _of_node(
+        "Seconds until the node's certificate for encrypted connections ends; absent without `encryption`"
+    ),
+    "gluster_brick_clients": _of_node(
+        "Connections to the node's brick: mounts, and GlusterFS's own heal and rebalance processes"
+    ),
+    "gluster_brick_probe_seconds": _of_node(
+        "How long the brick took to answer the last probe, which needs no disk; absent if it does not answer"
+    ),
+    "gluster_brick_request_seconds": _of_node(
+        "Mean time that the brick took for recent requests; absent without requests or `measureLatency`",
+        "operation",
+    ),
+    "gluster_disk_probe_seconds": _of_node(
+        "How long the node's disk took for the last small synced write; absent if it hangs or fails"
+    ),
+    "gluster_disk_used_bytes": _of_node("Used bytes of the node's disk"),
+    "gluster_disk_free_bytes": _of_node("Free bytes of the node's disk"),
+    "gluster_disk_used_inodes": _of_node("Used inodes of the node's disk"),
+    "gluster_disk_free_inodes": _of_node("Free inodes of the node's disk"),
+    # the sidecar itself
+    "gluster_sidecar_leader": _of_node("1 on the one sidecar that changes the cluster, else 0"),
+    "gluster_sidecar_observation_age_seconds": Metric(
+        "Seconds since the sidecar could last observe the cluster, at the time of the scrape"
+    ),
+    "gluster_sidecar_cycle_seconds": Metric("How long the last cycle took"),
+    "gluster_sidecar_rule": Metric("1 for the rules that decided in the last cycle", ("rule",)),
+    "gluster_sidecar_waits": Metric("1 if such a rule waits for something, else 0"),
+    "gluster_sidecar_cycles_total": Metric(
+        "Cycles, by result: done, conflict (another wrote first), failed", ("result",)
+    ),
+    "gluster_sidecar_steps_total": Metric("Steps that were carried out, by kind", ("step",)),
+    "gluster_sidecar_gluster_commands_total": Metric("Commands given to glusterd: ask, change", ("kind",)),
+    "gluster_sidecar_api_requests_total": Metric(
+        "Requests to Kubernetes; a watch is one for its whole life", ("verb",)
+    ),
+    # the first release's names
+    "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),
+    "gluster_sidecar_actor": _replaced_by("gluster_sidecar_leader"),
+    "gluster_sidecar_glusterd_up": _replaced_by("gluster_node_part_up"),
+    "gluster_sidecar_peers": _replaced_by("gluster_node_peers"),
+    "gluster_sidecar_peers_connected": _replaced_by("gluster_node_peers_connected"),
+    "gluster_sidecar_bricks": _replaced_by("gluster_volume_bricks"),
+    "gluster_sidecar_pending_heals": _replaced_by("gluster_brick_entries_to_heal"),
+    "gluster_sidecar_cycles_failed_total": _replaced_by("gluster_sidecar_cycles_total"),
+    "gluster_sidecar_troubles": _replaced_by("gluster_troubles"),
+    "gluster_sidecar_bricks_up": _replaced_by("gluster_volume_bricks_up", Reporter.LEADER),
+    "gluster_sidecar_bricks_whole": _replaced_by("gluster_brick_in_sync", Reporter.LEADER),
+    "gluster_sidecar_volume_pending_heals": _replaced_by("gluster_brick_entries_to_heal", Reporter.LEADER),
+    "gluster_sidecar_split_brain_entries": _replaced_by(
+        "gluster_volume_split_brain_entries", Reporter.LEADER
+    ),
+}

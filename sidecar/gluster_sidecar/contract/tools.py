@@ -1,0 +1,31 @@
+"""The programs that `kubectl gluster` runs on a node. Pure.
+
+These are the names that the images of all releases know. `moved` leads from them to the modules.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+
+@dataclass(frozen=True, slots=True)
+class Done:
+    """The answer of `BLAME`."""
+
+    error: str = ""
+    """The reason for a failure; empty on success."""
+
+
+TOGETHER: Final = ("sh", "-c", '"$@" 2>&1; true', "sh")
+"""Turns a command's error messages into normal output. Otherwise kubectl reports only the exit status."""
+INVENTORY: Final = "world.inventory"
+"""The module that lists a brick. Its arguments are the brick's path and a question."""
+VERSIONS: Final = "world.versions"
+STATEDUMPS: Final = "world.statedumps"
+BLAME: Final = "daemon.blame"
+
+
+def module_command(module: str, *how: str) -> tuple[str, ...]:
+    """Returns the command that runs a module of `gluster_sidecar`. `how` is a prefix, such as `IDLE`."""
+    return (*TOGETHER, *how, "python3", "-m", f"gluster_sidecar.{module}")

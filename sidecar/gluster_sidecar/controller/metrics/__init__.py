@@ -1,0 +1,1 @@
+"""The values of the metrics that `contract.metrics` defines."""

@@ -1,0 +1,90 @@
+"""Watches the Nodes and passes the addresses of the cluster's machines to the daemon.
+
+A pod on the pod network has its own address, so it does not count as a machine. A pod on the host network has
+the machine's address, as the FUSE clients do.
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable, Iterable, Sequence
+from ipaddress import ip_address
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.errors import ApiError
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.system.run_files import MACHINES_FILE, put
+
+log = logging.getLogger(__name__)
+
+NODES: Final = "/api/v1/nodes"
+
+
+def essentials(node: Object) -> Object:
+    """Keeps only the name and addresses of a Node. The rest is a hundred times as large."""
+    addresses = (node.get("status") or {}).get("addresses") or []
+    return {"metadata": {"name": node["metadata"]["name"]}, "status": {"addresses": addresses}}
+
+
+def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
+    """Returns the Nodes' addresses in the cluster's network, as two lists: valid and invalid.
+
+    An external address counts only if a Node has no internal one: where outgoing traffic is masqueraded, pods
+    of other machines may appear under it.
+    """
+    found, strange = set[str](), set[str]()
+    for node in nodes:
+        by_kind = {"InternalIP": set[str](), "ExternalIP": set[str]()}
+        for item in node["status"]["addresses"]:
+            if item.get("type") in by_kind:
+                by_kind[item["type"]].add(str(item.get("address")))
+        for text in by_kind["InternalIP"] or by_kind["ExternalIP"]:
+            (found if _is_address(text) else strange).add(text)
+    return sorted(found), sorted(strange)
+
+
+def _is_address(text: str) -> bool:
+    try:
+        ip_address(text)
+    except ValueError:
+        return False
+    return "%" not in text  # rejects an address that is scoped to one link
+
+
+def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
+    """Updates the file. If the machines are not known, leaves it unchanged and returns the reason."""
+    try:
+        found, strange = addresses(nodes())
+    except ApiError as error:
+        return str(error)
+    for text in strange:
+        log.warning("%r, which a Node has, is no address: it is set aside", text)
+    if not found:
+        return "no Node has an address"  # keep the old list rather than lock everyone out
+    text = "".join(f"{address}\n" for address in found)
+    if not file.exists() or file.read_text() != text:
+        put(file, text)
+        log.info("%d addresses of machines may connect", len(found))
+    return ""
+
+
+def follow(api: Api) -> None:
+    """Updates the file in its own thread, so that a new machine need not wait for a cycle of the loop."""
+    changed = threading.Event()
+    mirror = Mirror(api, NODES, {}, changed.set, keep=essentials)
+
+    def run() -> None:
+        before = ""
+        while changed.wait():
+            changed.clear()
+            wrong = tell(mirror.objects)
+            if wrong and not before:
+                log.warning("the machines stay as they were known last: %s", wrong)
+            before = wrong
+
+    mirror.start()
+    threading.Thread(target=run, name="machines", daemon=True).start()

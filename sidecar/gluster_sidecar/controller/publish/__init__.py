@@ -1,0 +1,1 @@
+"""Writes what `report` computes to Kubernetes: ConfigMaps, endpoints and Events."""

@@ -1,0 +1,56 @@
+"""Reports the state of the volume as Events on this machine's pods."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Any, Final
+
+from gluster_sidecar.contract import DATA_ANNOTATION
+from gluster_sidecar.contract.data_state import WORDS, DataState
+from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi.target_store import Record
+from gluster_sidecar.errors import ApiError
+from gluster_sidecar.kube.event_recorder import Event, Outbox
+
+FEW_PODS: Final = 10
+"""If more pods than this use the volume on a machine, only their claims get Events about its state."""
+REMOUNTED: Final = (
+    "the client of volume {} on this machine ended, and the volume is mounted again: files that were open"
+    " stay broken, and a container whose mount has no `mountPropagation: HostToContainer` must be restarted"
+)
+
+
+class Told:
+    """`slices` returns the clients' last seen EndpointSlice, or raises ApiError while it is not known."""
+
+    def __init__(
+        self, record: Record, outbox: Outbox, slices: Callable[[], Iterable[dict[str, Any]]]
+    ) -> None:
+        self._record, self._outbox, self._slices = record, outbox, slices
+        self._state: str | None = None
+
+    def remounted(self, use: Use) -> None:
+        self._put(use.pod, "StorageRemounted", REMOUNTED.format(use.volume), warning=True)
+
+    def refresh(self) -> None:
+        """Emits Events if the state that the leader reports has changed. The first call only records the
+        state, because the previous holder has already reported it."""
+        try:
+            found = [item["metadata"].get("annotations") or {} for item in self._slices()]
+        except ApiError:
+            return
+        if not found:
+            return
+        before = self._state
+        self._state = next((marks[DATA_ANNOTATION] for marks in found if DATA_ANNOTATION in marks), "")
+        pods = {use.pod for use in self._record.all().values() if use.pod}
+        if before in (None, self._state) or self._state not in set(DataState) or len(pods) > FEW_PODS:
+            return
+        reason, message = WORDS[DataState(self._state)]
+        for pod in sorted(pods):
+            self._put(pod, reason, message, warning=self._state != DataState.WELL)
+
+    def _put(self, pod: str, reason: str, message: str, *, warning: bool) -> None:
+        if pod.count("/") == 2:  # the pod is known, and recorded in this format
+            namespace, name, uid = pod.split("/")
+            self._outbox.put(Event("Pod", namespace, name, uid, reason, message, warning=warning))

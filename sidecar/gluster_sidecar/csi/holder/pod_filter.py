@@ -1,0 +1,78 @@
+"""Blocks connections from this machine's pods to the storage machines, which could mistake them for the
+machine's own."""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Callable, Iterable
+
+from gluster_sidecar.contract import FILTER
+from gluster_sidecar.contract.settings import MACHINES, Settings
+from gluster_sidecar.errors import ApiError
+from gluster_sidecar.firewall import rules
+from gluster_sidecar.firewall.nftables import NO_MACHINES, TURN_SECONDS, PacketFilter
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.system.threads import keep_on
+
+from .stale_tables import StaleTables
+
+
+def start(
+    settings: Settings, api: Api, members: Callable[[], Iterable[str]], stop: threading.Event
+) -> Callable[[], None]:
+    """Maintains the table in a thread. `members` returns the addresses of the storage machines.
+
+    Returns a function that removes this machine's tables, to be called after `stop`.
+    """
+    table = rules.pods_table_name(settings.namespace)
+    clients = rules.parse(settings.client_networks)
+
+    def wanted() -> str:
+        storage = rules.parse(members())
+        return rules.for_pods(table, storage, clients) if storage else ""
+
+    gate, stale = PacketFilter(table, wanted), StaleTables(settings.namespace)
+
+    def remove() -> None:
+        gate.open()
+        stale.end()
+
+    if settings.access != MACHINES:
+        remove()
+        return remove
+    machine = os.uname().nodename
+    outbox = Outbox(api, machine, rules.UNFILTERED_SECONDS)
+
+    def run(stop: threading.Event) -> None:
+        while not stop.wait(TURN_SECONDS):
+            # Report first, so that a turn that keeps raising is reported too.
+            if event := failure(settings, machine, gate.wrong):
+                outbox.put(event)
+            gate.turn()
+            if not gate.wrong:  # an old holder's table filters until ours does
+                stale.turn()
+
+    outbox.start()
+    keep_on("pods", run, stop, gate.distrust)
+    return remove
+
+
+def is_dismissed(settings: Settings, api: Api) -> bool:
+    """Whether the filter's DaemonSet is being deleted. Otherwise this pod has a successor, and the ports must
+    stay closed until that starts. A destroy may have deleted the pod's account and rights already."""
+    try:
+        found = api.get(f"/apis/apps/v1/namespaces/{settings.namespace}/daemonsets/{FILTER}")
+    except ApiError as error:
+        return error.status in (401, 403, 404)
+    return "deletionTimestamp" in found["metadata"]
+
+
+def failure(settings: Settings, machine: str, wrong: str) -> Event | None:
+    """Returns the Event for `PacketFilter.wrong`. A new cluster has no storage machines to protect yet."""
+    if wrong in ("", NO_MACHINES):
+        return None
+    message = f"machine {machine} cannot keep its pods off the storage machines: {wrong}"
+    about = ("Service", settings.namespace, settings.cluster_name, "")
+    return Event(*about, rules.UNFILTERED, message, warning=True)

@@ -1,0 +1,186 @@
+"""The operations that the plugin calls: publish a volume at a target, unpublish it, and read its statistics.
+
+Nothing here waits forever, so a hung volume cannot make a call keep a lock indefinitely: see
+`csi.call_limits`.
+"""
+
+from __future__ import annotations
+
+import logging
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Final
+
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi import rpc
+from gluster_sidecar.csi.call_limits import SHORT_SECONDS, Patience
+from gluster_sidecar.csi.target_store import Record
+from gluster_sidecar.system import filesystem
+
+from . import mounts
+from .fuse_client import LOOK_SECONDS, Client, Servers
+from .supervisor import Clients
+from .targets import Targets, is_ours
+
+log = logging.getLogger(__name__)
+
+PUBLISH_SECONDS: Final = 20.0
+"""How long a publish waits for a volume. After that the client keeps starting, and the kubelet retries."""
+LEAVE_LOOK_SECONDS: Final = 0.1
+
+
+class Holder:
+    """Thread-safe. `place` is a folder private to this container, for the clients' own mounts."""
+
+    def __init__(
+        self,
+        place: Path,
+        logs: Path,
+        record: Record,
+        servers: Servers,
+        folder: str,
+        remounted: Callable[[Use], None] = lambda use: None,
+    ) -> None:
+        """`remounted` is called after a pod's volume is remounted."""
+        place.mkdir(parents=True, exist_ok=True)
+        self._record = record
+        self._targets = Targets(record, folder, remounted)
+        self._clients = Clients(place, logs, self._targets, servers)
+        self._patience = Patience()
+        self._strange = place / "strange.turn"
+
+    def start(self) -> None:
+        """Resumes from the record: remounts the targets that are still published, in the background."""
+        waiting: set[Client] = set()
+        for target, use in self._record.all().items():
+            if is_ours(mounts.at(target)):
+                waiting.add(self._clients.of(use))
+            else:
+                self._record.drop(target)  # the machine has rebooted: the kubelet publishes again
+        for target in self._record.aside():
+            if not is_ours(mounts.at(target)):
+                self._record.drop(target)
+        for client in waiting:
+            self._clients.revive(client)
+
+    def await_unpublished(self, seconds: float) -> None:
+        """Returns when nothing is published any more, or after `seconds`."""
+        end = time.monotonic() + seconds
+        while (left := self._record.all()) and time.monotonic() < end:
+            time.sleep(LEAVE_LOOK_SECONDS)
+        for target, use in left.items():
+            log.warning("%s is still in use and loses %s for now", target, use.words())
+
+    def stop(self) -> None:
+        """Stops the clients, which flush their data. The dead mounts stay for the next holder."""
+        self._clients.stop()
+
+    def tend(self) -> None:
+        """Trims logs and releases idle clients. Call it periodically."""
+        self._clients.tend()
+
+    def methods(self) -> dict[str, Callable[..., Any]]:
+        """Returns the methods that the plugin can call."""
+        return {
+            rpc.PING: lambda: "pong",
+            "publish": lambda target, use: self.publish(target, Use.from_json(use)),
+            "unpublish": self.unpublish,
+            "stats": self.stats,
+            "name": self.name,
+        }
+
+    def publish(self, target: str, use: Use) -> None:
+        """Mounts `use` at `target`. Idempotent. Raises Refusal."""
+        with self._targets.alone(target, SHORT_SECONDS):
+            known = self._record.get(target)
+            if known is not None and known != use:
+                raise Refusal(Code.ALREADY_EXISTS, f"{target} shows {known.words()}, not {use.words()}")
+            use = known or use  # keeps the recorded pod
+            there = mounts.at(target)
+            if there and not is_ours(there):
+                raise Refusal(Code.FAILED_PRECONDITION, f"{target} has a mount of {there[-1].source} already")
+            client = self._clients.of(use)
+            self._answers_again(client)
+            with (
+                self._patience.lend(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,
+                self._clients.serving(client, time.monotonic() + seconds) as left,
+            ):
+                self._record.put(target, use)
+                try:
+                    for refusal in self._targets.show(client, {target: use}, left).values():
+                        raise refusal
+                except BaseException:
+                    if not there:
+                        self._targets.clear(target)
+                    raise
+
+    def name(self, target: str, pod: str) -> None:
+        """Records which pod uses the target, in `Use.pod`."""
+        with self._targets.alone(target, SHORT_SECONDS):
+            use = self._record.get(target)
+            if use is not None and use.pod != pod:
+                self._record.put(target, replace(use, pod=pod))
+
+    def _answers_again(self, client: Client) -> None:
+        """Probes a client that hung earlier. Raises Refusal if it still hangs."""
+        if client.is_silent() and client.device() is not None:
+            try:
+                self._usage(str(client.place), client)
+            except filesystem.Silent as error:
+                raise client.went_silent() from error
+            except filesystem.Unavailable:
+                client.answered()
+
+    def unpublish(self, target: str) -> None:
+        """Unmounts and removes `target`, whether or not it was published. Raises Refusal."""
+        with self._targets.alone(target, SHORT_SECONDS):
+            use = self._record.get(target)
+            there = mounts.at(target)
+            if use is None and there and not is_ours(there):
+                raise Refusal(
+                    Code.FAILED_PRECONDITION, f"{target} has a mount of {there[-1].source}, which is not ours"
+                )
+            self._targets.clear(target)
+        if use is not None:
+            log.info("%s is unpublished", target)
+            self._clients.release(self._clients.of(use))
+
+    def stats(self, path: str) -> dict[str, Any]:
+        """Returns the mount's problem in `wrong`, or null there and the file system's usage."""
+        there = mounts.at(path)
+        if not is_ours(there):
+            raise Refusal(Code.NOT_FOUND, f"nothing of ours is mounted at {path}")
+        use = self._record.get(path)
+        client = self._clients.with_device(there[-1].device) if use is None else self._clients.of(use)
+        try:
+            usage = self._usage(path, client)
+        except filesystem.Silent as error:
+            return {"wrong": str(client.went_silent() if client is not None else error)}
+        except filesystem.Unavailable as error:
+            return {"wrong": str(error)}
+        return {
+            "wrong": None,
+            "bytes": {
+                "total": usage.total,
+                "used": usage.total - usage.free,
+                "available": usage.available,
+            },
+            "inodes": {
+                "total": usage.inodes,
+                "used": usage.inodes - usage.free_inodes,
+                "available": usage.free_inodes,
+            },
+        }
+
+    def _usage(self, path: str, client: Client | None) -> filesystem.Usage:
+        """`client` is None for a dead mount whose record was lost."""
+        hangs = client is not None and client.is_silent()
+        turn = self._strange if client is None else client.turn
+        with self._patience.lend(LOOK_SECONDS, hangs=hangs) as seconds:
+            usage = filesystem.ask(path, seconds, turn)
+        if client is not None:
+            client.answered()
+        return usage

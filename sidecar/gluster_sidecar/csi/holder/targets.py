@@ -1,0 +1,132 @@
+"""Manages the target paths at which pods see volumes: their records and their mounts.
+
+Three rules:
+1. A pod never sees the host folder beneath. Every target first gets a floor: an empty, read-only file system
+   that stays until the target is unpublished.
+2. A mount that a running container depends on stays until its target is unpublished, even if it is dead. A
+   new mount is stacked on it and so propagates to the container (with HostToContainer). `mount_stack` removes
+   unused dead mounts.
+3. Unpublishing a target never accesses the volume and never deletes the contents of a folder.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import logging
+import os
+import re
+import threading
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from typing import Final
+
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi.target_store import Record
+from gluster_sidecar.system import filesystem
+
+from . import bind_mount, mount_stack, mounts
+from .fuse_client import Client
+
+log = logging.getLogger(__name__)
+
+PUBLISHED: Final = r"pods/[^/]+/volumes/kubernetes\.io~csi/[^/]+/[^/]+"
+"""The paths at which the kubelet publishes CSI volumes, relative to its folder. That folder also holds its
+keys and the pods' Secrets."""
+
+
+class Targets:
+    """Thread-safe. `folder` is the kubelet's folder. `remounted` is called for each remounted target."""
+
+    def __init__(self, record: Record, folder: str, remounted: Callable[[Use], None]) -> None:
+        self.record = record
+        self._remounted = remounted
+        self._folder = folder.rstrip("/") + "/"
+        self._busy: set[str] = set()
+        self._freed = threading.Condition()
+
+    @contextmanager
+    def alone(self, target: str, seconds: float = 0.0) -> Iterator[None]:
+        """Validates and locks a target, waiting up to `seconds` for the lock. Raises Refusal."""
+        if not re.fullmatch(re.escape(self._folder) + PUBLISHED, target) or {".", ".."} & {
+            *target.split("/")
+        }:
+            where = f"{self._folder}pods/POD/volumes/kubernetes.io~csi/VOLUME"
+            raise Refusal(Code.INVALID_ARGUMENT, f"target path {target} is not directly below {where}")
+        with self._freed:
+            if not self._freed.wait_for(lambda: target not in self._busy, seconds):
+                raise Refusal(Code.ABORTED, f"another call for {target} is under way")
+            self._busy.add(target)
+        try:
+            yield
+        finally:
+            with self._freed:
+                self._busy.discard(target)
+                self._freed.notify_all()
+
+    def of(self, key: str) -> dict[str, Use]:
+        """Returns the targets of the client with this key."""
+        return {target: use for target, use in self.record.all().items() if client_key(use) == key}
+
+    def show(self, client: Client, uses: Mapping[str, Use], seconds: float) -> dict[str, Refusal]:
+        """Stacks the client's mount on each target that lacks it, and returns the errors by target. The
+        caller holds the client's lock. Raises Refusal for a failure that affects all targets."""
+        device = client.device()
+        there = {target: mounts.at(target) for target in uses}
+        wanted = {t: use for t, use in uses.items() if not there[t] or there[t][-1].device != device}
+        if not wanted:
+            return {}
+        bare = [target for target in wanted if not there[target]]
+        mount_stack.lower(wanted, client.place.with_name(f"{client.key}.layers"))
+        try:
+            shown = bind_mount.ask(client.place, wanted, bare, seconds, client.turn)
+        except filesystem.Silent as error:
+            raise client.went_silent() from error
+        client.answered()
+        refused = dict[str, Refusal]()
+        for target, one in shown.items():
+            if one.note:
+                log.warning("%s", one.note)
+            if one.refusal is not None:
+                refused[target] = one.refusal
+            elif mounts.at(target)[-1].device != device:
+                words = f"the client of volume {client.volume} ended while it was mounted"
+                refused[target] = Refusal(Code.UNAVAILABLE, words)
+            else:
+                log.info("%s shows %s", target, wanted[target].words())
+                if there[target]:
+                    self._remounted(wanted[target])
+        return refused
+
+    def show_again(self, client: Client, seconds: float) -> bool:
+        """Remounts all of the client's targets, and returns whether that succeeded. Raises Refusal."""
+        with contextlib.ExitStack() as held:
+            uses = dict[str, Use]()
+            for target in self.of(client.key):
+                # Skip a target that is being published or unpublished: that call handles it.
+                with contextlib.suppress(Refusal):
+                    held.enter_context(self.alone(target))
+                    use = self.record.get(target)
+                    if use is not None and client_key(use) == client.key and is_ours(mounts.at(target)):
+                        uses[target] = use
+            refused = self.show(client, uses, seconds)
+        for target, refusal in refused.items():
+            log.error("%s: %s", target, refusal)
+        return not refused
+
+    def clear(self, target: str) -> None:
+        """Unmounts, removes and forgets the target. Raises OSError if its folder is not empty."""
+        mounts.clear(target)
+        with contextlib.suppress(FileNotFoundError):
+            os.rmdir(target)
+        self.record.drop(target)
+
+
+def client_key(use: Use) -> str:
+    """Returns the key of the FUSE process. Pods with the same volume and options share one."""
+    return hashlib.sha256("\0".join([use.volume, *use.options]).encode()).hexdigest()[:12]
+
+
+def is_ours(there: list[mounts.Mount]) -> bool:
+    return bool(there) and there[0].source == mounts.FLOOR

@@ -1,0 +1,1 @@
+"""The CSI endpoint for the kubelet. It mounts nothing, so it may restart at any time."""

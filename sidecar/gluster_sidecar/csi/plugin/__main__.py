@@ -1,0 +1,110 @@
+"""`python3 -m gluster_sidecar.csi.plugin`: the CSI endpoint for this machine's kubelet.
+
+It makes and holds no mounts, so it can exit at any time without affecting any pod's I/O.
+"""
+
+from __future__ import annotations
+
+import logging
+import os
+import signal
+import sys
+import threading
+from functools import partial
+from pathlib import Path
+from typing import Any, Final
+
+from gluster_sidecar.contract import (
+    KNOCK_AT,
+    MACHINE_VARIABLE,
+    PLUGIN_HEALTH_PORT,
+    driver_folder,
+    driver_name,
+    registration_socket,
+)
+from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.csi import leftovers, rpc
+from gluster_sidecar.csi.leftovers import CSI_SOCKET
+from gluster_sidecar.errors import SettingsError
+from gluster_sidecar.firewall.exposure import keep_knocking
+from gluster_sidecar.system.http_server import serve_text
+from gluster_sidecar.system.threads import keep_on
+
+from . import grpc_server
+from .node_server import Identity, Node
+
+log = logging.getLogger("gluster_sidecar.csi.plugin")
+
+STOP_SECONDS: Final = 5
+
+
+def main() -> int:
+    logging.basicConfig(
+        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
+    )
+    stop = threading.Event()
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, lambda *_: stop.set())
+    try:
+        settings = Settings.from_env(os.environ)
+        machine = os.environ.get(MACHINE_VARIABLE, "")
+        if not machine:
+            raise SettingsError([f"{MACHINE_VARIABLE} is not set: the pod's manifest must name its machine"])
+    except SettingsError as error:
+        for problem in error.problems:
+            print(f"csi plugin: {problem}", file=sys.stderr)
+        return 2
+    for service in (word.removeprefix(KNOCK_AT) for word in sys.argv if word.startswith(KNOCK_AT)):
+        keep_on("knocks", partial(keep_knocking, service, machine), stop, lambda: None)
+    return run(settings, machine, stop)
+
+
+def run(settings: Settings, machine: str, stop: threading.Event) -> int:
+    """Serves until `stop`; exit code 1 if the kubelet refused the driver."""
+    kubelet, name = settings.kubelet_folder, driver_name(settings.namespace)
+    folder = Path(driver_folder(settings.namespace, kubelet))
+    refused: list[str] = []
+
+    def ask(method: str, **words: Any) -> Any:
+        return rpc.call(folder / rpc.SOCKET, method, **words)
+
+    def heard(registered: bool, error: str) -> None:
+        if registered:
+            log.info("the kubelet has registered %s", name)
+        else:
+            refused.append(error)
+            stop.set()
+
+    identity, node = Identity(name, ask), Node(machine, settings.volume_name, ask)
+    socket = folder / CSI_SOCKET
+    servers = [grpc_server.server(socket, grpc_server.csi_services(identity, node))]
+    health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
+    registration = grpc_server.registration_services(name, str(socket), heard)
+    announced = Path(registration_socket(settings.namespace, kubelet))
+    servers.append(grpc_server.server(announced, registration))
+    log.info("driver %s on %s", name, machine)
+    stop.wait()
+    for server in servers:
+        server.stop(STOP_SECONDS).wait()
+    health.shutdown()
+    leftovers.after_plugin(folder, announced)
+    if refused:
+        print(f"csi plugin: the kubelet refuses {name}: {refused[0]}", file=sys.stderr)
+    return 1 if refused else 0
+
+
+def _health(ask: rpc.Method, path: str) -> tuple[int, str]:
+    """/healthz: this process runs; /readyz: the holder on this machine answers, too."""
+    if path == "/readyz":
+        try:
+            ask(rpc.PING)
+        except Refusal as refusal:
+            return 503, f"{refusal}\n"
+    elif path != "/healthz":
+        return 404, "known: /healthz /readyz\n"
+    return 200, "ok\n"
+
+
+if __name__ == "__main__":
+    sys.exit(main())

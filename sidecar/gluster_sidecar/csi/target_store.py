@@ -1,0 +1,93 @@
+"""Records the published targets on the machine's disk, so that a new holder can resume."""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+import threading
+from pathlib import Path
+from typing import Any, TypeVar
+
+from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.contract.volume_attributes import Use
+
+log = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+
+class Record:
+    """Maps each target path to its `Use`. Thread-safe. Every change is on disk before the method returns.
+
+    An entry that does not parse stays in the file unchanged until its target is published or unpublished.
+    Both operations still work, because the floor (`mounts.FLOOR`) also identifies our mounts.
+    """
+
+    def __init__(self, file: Path) -> None:
+        self._file = file
+        self._lock = threading.Lock()
+        self._uses: dict[str, Use] = {}
+        self._aside: dict[str, Any] = {}
+        for target, found in _read(file).items():
+            try:
+                self._uses[target], unknown = Use.recorded(found)
+            except Refusal as refusal:
+                log.error("%s: the entry of %s is set aside: %s", file, target, refusal)
+                self._aside[target] = found
+                continue
+            if unknown:
+                log.warning("%s is of a newer version; not known of %s: %s", file, target, ", ".join(unknown))
+
+    def get(self, target: str) -> Use | None:
+        with self._lock:
+            return self._uses.get(target)
+
+    def all(self) -> dict[str, Use]:
+        with self._lock:
+            return dict(self._uses)
+
+    def aside(self) -> list[str]:
+        """Targets whose entries do not parse."""
+        with self._lock:
+            return sorted(self._aside)
+
+    def put(self, target: str, use: Use) -> None:
+        """Records a target. If it raises OSError, nothing has changed."""
+        with self._lock:
+            self._write({**self._uses, target: use}, _without(self._aside, target))
+
+    def drop(self, target: str) -> None:
+        with self._lock:
+            if target in self._uses or target in self._aside:
+                self._write(_without(self._uses, target), _without(self._aside, target))
+
+    def _write(self, uses: dict[str, Use], aside: dict[str, Any]) -> None:
+        draft = self._file.with_suffix(".new")
+        with draft.open("w") as handle:
+            json.dump({**aside, **{target: use.to_json() for target, use in uses.items()}}, handle, indent=1)
+            handle.flush()
+            os.fsync(handle.fileno())
+        draft.replace(self._file)
+        self._uses, self._aside = uses, aside
+
+
+def _without(entries: dict[str, T], target: str) -> dict[str, T]:
+    return {key: value for key, value in entries.items() if key != target}
+
+
+def _read(file: Path) -> dict[str, Any]:
+    """Returns the raw entries. Renames a file that is not a JSON object and treats it as empty."""
+    try:
+        found = json.loads(file.read_text())
+        if isinstance(found, dict):
+            return found
+        wrong = "no JSON object"
+    except FileNotFoundError:
+        return {}
+    except (ValueError, RecursionError) as error:
+        wrong = str(error)
+    aside = file.with_suffix(".unreadable")  # one at most: the next replaces it
+    file.replace(aside)
+    log.error("%s cannot be read, is kept as %s and begun empty: %s", file, aside.name, wrong)
+    return {}

@@ -1,0 +1,73 @@
+"""Cleans up what a power cut left on this node's disk and GlusterFS would misread (invariant
+`hands-off-disks`).
+
+GlusterFS creates an entry, sets its GFID, and only then acknowledges it. A power cut between the first two
+steps leaves a name without a GFID. No client ever saw it, and its folder could never be healed on this copy
+(seen on 11.1: "Invalid argument").
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import stat
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+from gluster_sidecar.gluster.gfid import gfid_at
+from gluster_sidecar.gluster.pending_index import scan
+from gluster_sidecar.system.disk import bricks_at
+
+from .dirty_marking import changed_at, changed_since
+
+log = logging.getLogger(__name__)
+
+
+def remove_half_made(disk: Path, since: float) -> int:
+    """Removes from all bricks on the disk the empty entries without a GFID that changed after `since`
+    (seconds since the epoch). Returns the time of the latest change, in milliseconds since the epoch."""
+    latest = 0.0
+    with _as_far_as_it_goes(disk):
+        for brick in bricks_at(os.path.realpath(disk)):
+            for path, _ in list(changed_since(brick, since)):
+                place = brick + path
+                with contextlib.suppress(FileNotFoundError):
+                    latest = max(latest, changed_at(os.lstat(place)))
+                    if path and not gfid_at(place) and _remove(place):
+                        log.warning("%s was being created when power went, and is removed", place)
+    return int(1000 * latest)
+
+
+@contextlib.contextmanager
+def _as_far_as_it_goes(disk: Path) -> Iterator[None]:
+    """Logs and suppresses OSError: one unreadable folder must not keep the brick from serving the rest."""
+    try:
+        yield
+    except OSError as error:
+        log.error("%s is not put in order after the power cut: %s", disk, error)
+
+
+def _remove(place: str) -> bool:
+    """Removes the entry if it holds no data. Returns whether it was removed."""
+    seen = os.lstat(place)
+    if stat.S_ISDIR(seen.st_mode):
+        if os.listdir(place):
+            return False
+        os.rmdir(place)
+    elif stat.S_ISREG(seen.st_mode) and seen.st_size:
+        return False
+    else:
+        os.unlink(place)
+    return True
+
+
+def blamed_bricks(clients: Mapping[str, str], own_host: str) -> frozenset[str]:
+    """Returns the bricks that this node's brick blames. `clients`: as `glusterd_files.clients`.
+
+    An unreadable index yields none. That affects only the ranking: the marks themselves stay in force.
+    """
+    own = {brick for brick in clients if brick.startswith(f"{own_host}:")}
+    scans = (scan(brick.partition(":")[2]) for brick in own)
+    names = {name for scanned in scans if scanned for name in scanned.blamed}
+    return frozenset(brick for brick, name in clients.items() if name in names) - own

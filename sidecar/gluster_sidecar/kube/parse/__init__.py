@@ -1,0 +1,27 @@
+"""Parses Kubernetes objects into `model` types. Only this package reads what others may have written.
+
+Anybody can change a ConfigMap. One that does not parse is ignored and reported (`Cluster.unreadable`), and
+everything else continues.
+"""
+
+from .nodes import bricks_guarded, guarded, pod
+from .plan import as_it_is, plan
+from .reports import format_blames, format_unclean, member, members
+from .status import notes
+from .values import SHOWN, Unreadable, is_there
+
+__all__ = [
+    "SHOWN",
+    "Unreadable",
+    "as_it_is",
+    "bricks_guarded",
+    "format_blames",
+    "format_unclean",
+    "guarded",
+    "is_there",
+    "member",
+    "members",
+    "notes",
+    "plan",
+    "pod",
+]

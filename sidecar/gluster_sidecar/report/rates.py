@@ -1,0 +1,167 @@
+"""Measures on the leader how fast copies heal and the volume fills, and formats the rates. Pure.
+
+This is telemetry: no rule reads it. A restart loses it, and it is then unknown for a while. The leader
+publishes rounded rates, which rarely change; the remaining time would differ at each observation.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import deque
+from dataclasses import astuple, dataclass, field
+from datetime import datetime, timedelta
+from typing import Final
+
+from gluster_sidecar.contract.amounts import coarse
+from gluster_sidecar.model import Cluster, Move, Pace, TaskState, Volume
+from gluster_sidecar.planner.capacity import left_to_move, room_of
+from gluster_sidecar.planner.safety import entries_lacked
+
+HOUR: Final = timedelta(hours=1)
+LEAST_FILLED: Final = 4 << 26
+"""Bytes. Nodes report disk usage in steps of 64 MiB, and a single file may cause one step."""
+
+
+@dataclass(slots=True)
+class Trend:
+    """Tracks a number over time with a few samples."""
+
+    apart: timedelta
+    """The minimum time between two samples. Values that come sooner are dropped."""
+    least: timedelta
+    """The time that the samples must span before a change is reported."""
+    most: timedelta
+    _seen: deque[tuple[datetime, int]] = field(default_factory=deque)
+
+    def add(self, at: datetime, value: int) -> None:
+        if self._seen and at < self._seen[-1][0]:
+            self._seen.clear()  # the clock was set back
+        if not self._seen or at - self._seen[-1][0] >= self.apart:
+            self._seen.append((at, value))
+            while at - self._seen[0][0] > self.most:
+                self._seen.popleft()
+
+    @property
+    def latest(self) -> int:
+        return self._seen[-1][1]
+
+    @property
+    def lasts(self) -> timedelta:
+        return self._seen[-1][0] - self._seen[0][0] if self._seen else timedelta()
+
+    @property
+    def change(self) -> int | None:
+        """The change over the span `lasts`; None if that span is too short."""
+        return self._seen[-1][1] - self._seen[0][1] if self.lasts >= self.least else None
+
+    @property
+    def an_hour(self) -> float | None:
+        return None if self.change is None else self.change / (self.lasts / HOUR)
+
+
+def _of_entries() -> Trend:
+    return Trend(timedelta(minutes=1), timedelta(minutes=1), timedelta(minutes=6))
+
+
+def _of_move() -> Trend:
+    return Trend(timedelta(minutes=1), timedelta(minutes=1), timedelta(minutes=15))
+
+
+def _of_use() -> Trend:
+    return Trend(timedelta(minutes=15), HOUR, 6 * HOUR)
+
+
+@dataclass(slots=True)
+class Paces:
+    """The trends during one term as leader."""
+
+    last: Pace = field(default_factory=Pace)
+    _lacks: dict[int, Trend] = field(default_factory=dict)
+    """The missing entries of each copy that lacks some, by node."""
+    _used: Trend = field(default_factory=_of_use)
+    _bricks: frozenset[str] = frozenset()
+    """The bricks that `_used` describes."""
+    _task: str = ""
+    """The id of the task that `_left` and `_total` describe."""
+    _left: Trend = field(default_factory=_of_move)
+    _total: int = 0
+
+    def see(self, cluster: Cluster, volume: Volume) -> None:
+        """To be called for each observation, in order."""
+        self._see_entries(cluster, volume)
+        self._see_use(cluster, volume)
+        healed = {node: coarse(-(trend.an_hour or 0)) for node, trend in sorted(self._lacks.items())}
+        filled = self._used.an_hour or 0
+        grows = (self._used.change or 0) >= LEAST_FILLED
+        self.last = Pace(
+            healed={node: fewer for node, fewer in healed.items() if fewer > 0},
+            filled=coarse(filled) if grows else 0,
+            hours=round(self._used.lasts / HOUR) if grows else 0,
+            move=self._see_move(cluster, volume),
+        )
+
+    def _see_move(self, cluster: Cluster, volume: Volume) -> Move | None:
+        """The numbers change at most once a minute, because each change is sent to every sidecar."""
+        tasks = (volume.removal, volume.rebalance)
+        task = next((task for task in tasks if task and task.state is TaskState.RUNNING), None)
+        if task is None or (left := left_to_move(cluster, volume, task)) is None:
+            return None
+        if task.id != self._task:
+            self._task, self._left, self._total = task.id, _of_move(), 0
+        self._left.add(cluster.at, left)
+        self._total = max(self._total, self._left.latest)
+        rate = max(0, coarse(-(self._left.an_hour or 0)))
+        return Move(self._total, self._left.latest, rate) if self._total else None
+
+    def _see_entries(self, cluster: Cluster, volume: Volume) -> None:
+        lacks = dict[int, int]()
+        for one in volume.sets:
+            for brick in one:
+                member = cluster.holder(brick)
+                if member is not None and member.process and member.brick == brick.id:
+                    lacks[member.node] = entries_lacked(cluster, volume, one, brick, member.process) or 0
+        self._lacks = {n: self._lacks.get(n, _of_entries()) for n, count in lacks.items() if count}
+        for node, trend in self._lacks.items():
+            trend.add(cluster.at, lacks[node])
+
+    def _see_use(self, cluster: Cluster, volume: Volume) -> None:
+        """Tracks usage. Resets the trend when the bricks change, and while moving data exists twice."""
+        bricks, room = frozenset(brick.id for brick in volume.bricks), room_of(cluster, volume)
+        moves = volume.removal or (volume.rebalance and volume.rebalance.state is TaskState.RUNNING)
+        if moves or bricks != self._bricks:
+            self._used, self._bricks = _of_use(), bricks
+        if room is not None and not moves:
+            self._used.add(cluster.at, room[0])
+
+
+def text(pace: Pace) -> str:
+    """Formats `StatusKey.PACE`.
+
+    >>> text(Pace()), text(Pace({4: 1000}, 0, 0))
+    ('', '{"healed": {"4": 1000}}')
+    """
+    said = {
+        **({"healed": dict(pace.healed)} if pace.healed else {}),
+        **({"filled": pace.filled, "hours": pace.hours} if pace.filled else {}),
+        **({"move": astuple(pace.move)} if pace.move else {}),
+    }
+    return json.dumps(said) if said else ""
+
+
+def parse(said: str) -> Pace:
+    """Reverses `text`. Returns an empty `Pace` for invalid input.
+
+    >>> parse(text(Pace({4: 1000}, 1 << 30, 3))) == Pace({4: 1000}, 1 << 30, 3)
+    True
+    >>> [parse(wrong) == Pace() for wrong in ("", "7", '{"healed": [4]}', '{"hours": -1}', '{"hours": 1e30}')]
+    [True, True, True, True, True]
+    """
+    try:
+        found = json.loads(said)
+        healed = {int(node): int(fewer) for node, fewer in found.get("healed", {}).items()}
+        filled, hours = int(found.get("filled", 0)), int(found.get("hours", 0))
+        move = Move(*map(int, found["move"])) if "move" in found else None
+    except (ValueError, TypeError, AttributeError, OverflowError):
+        return Pace()
+    numbers = (filled, hours, *healed.values(), *(astuple(move) if move else ()))
+    return Pace(healed, filled, hours, move) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()

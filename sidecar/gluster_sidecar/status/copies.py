@@ -1,0 +1,113 @@
+"""Describes each copy: its state, its machine, its disk and how fast it heals. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from gluster_sidecar.contract import STATUS_NAME, MemberKey, StatusKey, member_name
+from gluster_sidecar.model import Brick, Member, Pace, Volume
+from gluster_sidecar.planner.capacity import room_of
+from gluster_sidecar.report.rates import parse
+from gluster_sidecar.report.replicas import quorum, replica
+
+from .phrases import parse_time, short
+from .snapshot import Picture
+from .summary import STALE_SECONDS
+from .view import Copy, Forecast, Idle, Progress, Room, Set
+
+Bricks = tuple[Brick, ...]
+AHEAD: Final = 12
+"""The leader's six hours of history give a forecast of three days, as in the alert GlusterDiskFullSoon."""
+
+
+def sets(picture: Picture, volume: Volume) -> tuple[Set, ...]:
+    found, healed = [], pace(picture).healed
+    for number, one in enumerate(volume.sets, start=1):
+        copies = tuple(
+            _with_pace(
+                _copy(picture, volume, one, brick, arbiter=volume.arbiter and brick is one[-1]),
+                healed.get(brick.node or 0),
+            )
+            for brick in one
+        )
+        found.append(Set(number, copies, volume.started, quorum(volume)))
+    return tuple(found)
+
+
+def pace(picture: Picture) -> Pace:
+    """Returns the rates that the leader measured. They are unknown while there is no leader."""
+    renewed = parse_time(picture.lease.get("renewTime"))
+    stale = renewed is None or (picture.cluster.at - renewed).total_seconds() > STALE_SECONDS
+    return Pace() if stale else parse(picture.said(STATUS_NAME, StatusKey.PACE))
+
+
+def _with_pace(copy: Copy, fewer_an_hour: int | None) -> Copy:
+    if not copy.entries or not fewer_an_hour:
+        return copy
+    seconds = 3600 * copy.entries // fewer_an_hour
+    return replace(copy, fewer_an_hour=fewer_an_hour, seconds_left=seconds)
+
+
+def _copy(picture: Picture, volume: Volume, one: Bricks, brick: Brick, *, arbiter: bool) -> Copy:
+    host, member = picture.host(brick.node), picture.cluster.holder(brick)
+    said = picture.said(member_name(member.node), MemberKey.WHY) if member else ""
+    state, entries, why = replica(picture.cluster, volume, one, brick, host.silent, said)
+    return Copy(
+        node=brick.node,
+        machine=host.machine,
+        zone=host.zone,
+        brick=brick.id,
+        state=state,
+        entries=entries,
+        why=short(why, picture.cluster.namespace),
+        arbiter=arbiter,
+        machine_answers=host.answers,
+        pod=host.pod,
+        room=_disk(member),
+        pending=member.heals if member else None,
+    )
+
+
+def _disk(member: Member | None) -> Room | None:
+    if member is None or member.used is None or member.free is None:
+        return None
+    return Room(member.used, member.free)
+
+
+def room(picture: Picture, volume: Volume, used: str, free: str) -> Room | None:
+    """Returns the result of `planner.capacity.room_of` as a `Room`."""
+    found = room_of(picture.cluster, volume, used, free)
+    return Room(*found) if found else None
+
+
+def forecast(picture: Picture, room: Room | None) -> Forecast | None:
+    """Estimates when the volume will be full. One hour cannot predict a week, so the forecast reaches at most
+    `AHEAD` times the observed period."""
+    seen = pace(picture)
+    if room is None or not seen.filled or not seen.hours:
+        return None
+    seconds = 3600 * room.free // seen.filled
+    return Forecast(seconds, seen.hours) if seconds <= AHEAD * 3600 * seen.hours else None
+
+
+def progress(picture: Picture) -> Progress | None:
+    move = pace(picture).move
+    if move is None or not 0 < move.left <= move.total:
+        return None
+    seconds = 3600 * move.left // move.an_hour if move.an_hour else None
+    return Progress(100 * (move.total - move.left) // move.total, move.left, seconds)
+
+
+def idle(picture: Picture, volume: Volume | None) -> tuple[Idle, ...]:
+    """Nodes without a brick of the volume."""
+    holders = {brick.node for brick in volume.bricks} if volume else set()
+    found = []
+    for node, member in sorted(picture.cluster.members.items()):
+        if node not in holders:
+            host = picture.host(node)
+            state = "spare" if member.spare else "leaves" if node in picture.cluster.leaving else member.state
+            why = host.silent or picture.said(member_name(node), MemberKey.WHY)
+            why = short(why, picture.cluster.namespace)
+            found.append(Idle(node, host.machine, host.zone, str(state), why, host.pod))
+    return tuple(found)

@@ -1,0 +1,175 @@
+"""What the state of copies, leader and plan means for data, and what to do about it. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar.contract.amounts import count
+from gluster_sidecar.report.replicas import CopyState
+
+from .phrases import duration
+from .view import Copy, Leader, Level, Set, Volume
+
+STALE_SECONDS: Final = 60
+"""A lease expires after fifteen seconds, and another node takes over soon after. After this long without a
+leader, the last report may be stale."""
+
+
+_TASKS: Final = {
+    "rebalance": "Data is being spread over all sets.",
+    "removal": "Data is moving off the sets that leave.",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """The inputs of a verdict."""
+
+    volume: Volume | None
+    sets: tuple[Set, ...]
+    leader: Leader | None
+    troubles: tuple[str, ...]
+    """What needs an operator, as the leader reports it."""
+    waits: str
+    """The parts of the plan that are not met yet."""
+    split_brain: int | None
+    full: tuple[int, ...]
+    """Sets whose disks are full."""
+    unknown: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    level: Level
+    summary: str
+    advice: tuple[str, ...] = ()
+
+
+def judge(facts: Facts) -> Verdict:
+    """The worst condition decides the level. The summary always describes the state of the data."""
+    if facts.volume is None:
+        return _without_volume(facts)
+    data = " ".join(_data(facts))
+    stale = _stale(facts.leader)
+    if any(one.available is False for one in facts.sets):
+        return Verdict(Level.OUTAGE, data, (*facts.troubles, *_bring_back(facts.sets)))
+    if facts.troubles:
+        return Verdict(Level.OPERATOR, data, (*facts.troubles, *_keep(facts.sets)))
+    if facts.unknown:
+        return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
+    if stale:
+        advice = "See why the sidecars do not lead: kubectl logs POD -c sidecar"
+        return Verdict(Level.UNKNOWN, f"{stale} When one last did: {data}", (advice,))
+    if any(not one.in_sync for one in facts.sets):
+        return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
+    if not all(one.is_in_sync for one in facts.sets):
+        return Verdict(Level.DEGRADED, data, tuple(_heal(facts.sets)))
+    if facts.volume.tasks or facts.waits:
+        under_way = [_TASKS[task] for task in facts.volume.tasks] or ["A change is being carried out."]
+        return Verdict(Level.WORKING, " ".join((data, *under_way)), ("nothing, this ends by itself.",))
+    return Verdict(Level.HEALTHY, f"{data} Any one machine may fail.")
+
+
+def _without_volume(facts: Facts) -> Verdict:
+    if facts.troubles:
+        return Verdict(Level.OPERATOR, "There is no volume that is known.", facts.troubles)
+    if facts.unknown or (stale := _stale(facts.leader)):
+        said = "Whether there is a volume is not known."
+        return Verdict(
+            Level.UNKNOWN, said if facts.unknown else f"{said} {stale}", tuple(_why_unknown(facts))
+        )
+    return Verdict(Level.WORKING, "The volume is yet to be created: it cannot be mounted.", ())
+
+
+def _stale(leader: Leader | None) -> str:
+    """Returns why the status is stale; empty if a leader keeps it up to date."""
+    if leader is None or leader.renewed_seconds is None:
+        return "No sidecar leads."
+    if leader.renewed_seconds > STALE_SECONDS:
+        return f"No sidecar has led for {duration(leader.renewed_seconds)}."
+    return ""
+
+
+def _data(facts: Facts) -> Iterator[str]:
+    """What can be read and written, and what would be lost next."""
+    sets, volume = facts.sets, facts.volume
+    gone = [one for one in sets if one.available is False]
+    unsure = [one for one in sets if one.available is None]
+    weak = [one for one in sets if one.available and not one.is_in_sync]
+    if gone:
+        yield f"Files in {numbers(gone, sets)} cannot be used until more copies of them are up."
+    if unsure:
+        yield f"Whether files in {numbers(unsure, sets)} can be used is not known."
+    if facts.full:
+        full = [one for one in sets if one.number in facts.full]
+        yield f"Writes to {numbers(full, sets)} fail, because its disks are full; what is there can be read."
+    if facts.split_brain:
+        yield f"{count(facts.split_brain, 'entry', 'entries')} cannot be opened before an operator decides."
+    rest = "All other" if gone or unsure or facts.full or facts.split_brain else "All"
+    if len(gone) + len(unsure) < len(sets):
+        kind = "2 copies and an arbiter" if volume and volume.arbiter else f"{len(sets[0].copies)} copies"
+        yield f"{rest} files are available" + ("." if weak else f", with {kind} in sync.")
+    if weak:
+        yield _weak(weak, sets)
+
+
+def _weak(weak: Sequence[Set], sets: tuple[Set, ...]) -> str:
+    which, copies = numbers(weak, sets), len(weak[0].copies)
+    if len(weak) > 1:
+        least = min(len(one.in_sync) for one in weak)
+        return f"In {which} copies are not in sync, at worst all but {least} of {copies}."
+    (one,) = weak
+    said = f"{which[0].upper()}{which[1:]} has {len(one.in_sync)} of {copies} copies in sync"
+    match one.critical:
+        case ():
+            return f"{said}."
+        case (only,):
+            return f"{said}, on {place(only)}: if that fails too, its files cannot be used."
+        case _:
+            return f"{said}: if one more fails, its files cannot be used until it is back."
+
+
+def _heal(sets: tuple[Set, ...]) -> Iterator[str]:
+    yield " ".join(("nothing, copies heal by themselves.", *_keep(sets)))
+    copies = [copy for one in sets for copy in one.copies]
+    if away := [copy.machine for copy in copies if copy.machine and not copy.machine_answers]:
+        yield (
+            f"If machine {away[0]} is gone for good, let Kubernetes know, so that its pod moves:"
+            f" kubectl delete node {away[0]}"
+        )
+
+
+def _keep(sets: tuple[Set, ...]) -> Iterator[str]:
+    """What not to do while copies are missing."""
+    if last := [place(copy) for one in sets for copy in one.critical]:
+        named = ", ".join(last[:3]) + (f" and {len(last) - 3} more" if last[3:] else "")
+        yield f"Do not stop or drain {named} before the other copies are in sync."
+
+
+def _bring_back(sets: tuple[Set, ...]) -> Iterator[str]:
+    gone = [copy for one in sets if one.available is False for copy in one.copies]
+    for copy in [copy for copy in gone if copy.state is not CopyState.IN_SYNC][:5]:
+        yield f"Bring back {place(copy)}: {copy.why or copy.state}"
+
+
+def _why_unknown(facts: Facts) -> Iterator[str]:
+    yield from facts.unknown[:5]
+    for one in facts.sets:
+        if not one.in_sync:
+            yield from (f"See {place(copy)}: {copy.why or copy.state}" for copy in one.copies)
+
+
+def place(copy: Copy) -> str:
+    node = f"node {copy.node}" if copy.node else copy.brick
+    return f"{node} ({copy.machine})" if copy.machine else node
+
+
+def numbers(some: Sequence[Set], of: tuple[Set, ...]) -> str:
+    """Names sets by number, or counts them if a list would be too long."""
+    if len(some) == len(of) > 1:
+        return f"all {len(of)} sets"
+    if len(some) > 5:
+        return f"{len(some)} of {len(of)} sets"
+    return f"set{'s' if len(some) > 1 else ''} {', '.join(str(one.number) for one in some)}"

@@ -1,0 +1,239 @@
+"""The result of `status`, as values. `json_output` documents the names that programs see. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+
+from gluster_sidecar.report.replicas import SERVES, CopyState, is_available
+
+
+class Level(StrEnum):
+    """The overall health of the cluster, from best to worst."""
+
+    HEALTHY = "healthy"
+    """Every copy is known to be in sync, and nothing is under way."""
+    WORKING = "working"
+    """Every copy is in sync, and data is being moved or a change is being applied."""
+    DEGRADED = "degraded"
+    """All data is available; some of it has fewer copies in sync than it should. It heals by itself."""
+    UNKNOWN = "unknown"
+    """Information that is needed to choose another level is missing."""
+    OPERATOR = "needs-operator"
+    """A problem will not resolve without an operator."""
+    OUTAGE = "outage"
+    """Some files cannot be used now."""
+
+
+EXIT = {Level.HEALTHY: 0, Level.WORKING: 1, Level.DEGRADED: 1}
+"""The exit code of each level. All other levels exit with 2."""
+
+
+@dataclass(frozen=True, slots=True)
+class Room:
+    """Used and free bytes or inodes. For the volume, each set counts once, by its fullest disk."""
+
+    used: int
+    free: int
+
+    @property
+    def percent(self) -> int:
+        """The percentage used, rounded up so that only an empty disk shows 0 %.
+
+        >>> Room(1, 999).percent, Room(0, 0).percent
+        (1, 0)
+        """
+        total = self.used + self.free
+        return -(-100 * self.used // total) if total else 0
+
+
+@dataclass(frozen=True, slots=True)
+class Copy:
+    """One brick of a replica set."""
+
+    node: int | None
+    """None: the brick is on a host that is not ours."""
+    machine: str
+    zone: str
+    """Empty if not known; so is `machine`."""
+    brick: str
+    state: CopyState
+    entries: int | None
+    """The number of entries that the copy lacks; None if not known."""
+    why: str
+    """Why the copy is not in sync; empty if it is."""
+    machine_answers: bool = True
+    """False if Kubernetes reports that the machine is not Ready."""
+    pod: str = ""
+    """Empty while the node has no pod."""
+    arbiter: bool = False
+    """An arbiter stores names and attributes, but no contents."""
+    fewer_an_hour: int | None = None
+    """The estimated decrease of `entries` per hour; None if it is unknown or there is no decrease."""
+    seconds_left: int | None = None
+    """The estimated time until the copy is in sync, at that rate."""
+    room: Room | None = None
+    """The disk usage in bytes; None if not known."""
+    pending: int | None = None
+    """The number of entries on this copy that another copy of the set lacks; None if not known."""
+
+
+@dataclass(frozen=True, slots=True)
+class Set:
+    """A replica set. Each file is stored in exactly one set."""
+
+    number: int
+    copies: tuple[Copy, ...]
+    started: bool
+    """Whether the volume is started."""
+    needed: int
+    """The number of copies that must be up for reads and writes."""
+
+    @property
+    def available(self) -> bool | None:
+        """Whether its files can be read and written; None if not known."""
+        return self.started and is_available([copy.state for copy in self.copies], self.needed)
+
+    @property
+    def in_sync(self) -> tuple[Copy, ...]:
+        return tuple(copy for copy in self.copies if copy.state is CopyState.IN_SYNC)
+
+    @property
+    def pending(self) -> int | None:
+        """The number of entries that await healing; None if not known. Every running copy counts the same
+        entries, so this takes the maximum."""
+        known = [copy.pending for copy in self.copies if copy.state in SERVES]
+        return None if None in known else max((count for count in known if count is not None), default=None)
+
+    @property
+    def is_in_sync(self) -> bool:
+        return len(self.in_sync) == len(self.copies)
+
+    @property
+    def critical(self) -> tuple[Copy, ...]:
+        """The in-sync copies that a degraded set cannot afford to lose."""
+        return self.in_sync if not self.is_in_sync and len(self.in_sync) <= self.needed else ()
+
+
+@dataclass(frozen=True, slots=True)
+class Idle:
+    """A node without a brick of the volume."""
+
+    node: int
+    machine: str
+    zone: str
+    state: str
+    why: str
+    pod: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Forecast:
+    """When the volume will be full at its recent rate of growth."""
+
+    seconds: int
+    """The estimated time from now."""
+    hours: int
+    """The length of the observed period."""
+
+
+@dataclass(frozen=True, slots=True)
+class Progress:
+    """The progress of a rebalance or a removal, estimated from disk usage."""
+
+    percent: int
+    bytes_left: int
+    seconds_left: int | None
+    """None until the leader has seen the rest shrink."""
+
+
+@dataclass(frozen=True, slots=True)
+class ClientMachine:
+    machine: str
+    pods: int
+
+
+@dataclass(frozen=True, slots=True)
+class Clients:
+    """The machines whose pods use the volume, the busiest first."""
+
+    machines: tuple[ClientMachine, ...] = ()
+    unknown: str = ""
+    """Why the list may be incomplete. This says nothing about the health of the storage."""
+
+
+@dataclass(frozen=True, slots=True)
+class Promised:
+    """The capacity that the volume's claims show in Kubernetes."""
+
+    claims: int
+    bytes: int
+
+
+@dataclass(frozen=True, slots=True)
+class Volume:
+    name: str
+    replica: int
+    arbiter: bool
+    room: Room | None
+    inodes: Room | None
+    """None unless it is known for every set."""
+    tasks: tuple[str, ...]
+    """The running tasks that move data: `rebalance`, `removal`."""
+    full: Forecast | None = None
+    """None if unknown, or too far ahead to predict from the observed period."""
+    progress: Progress | None = None
+    """None if no data moves, or if the amount is not known."""
+
+
+@dataclass(frozen=True, slots=True)
+class Leader:
+    """The sidecar that may change the cluster."""
+
+    node: int | None
+    pod: str
+    machine: str
+    renewed_seconds: int | None
+    """The time from the last lease renewal to `View.at`; None if there was no renewal."""
+    doing: str
+    """What it does or waits for."""
+    next: int | None = None
+    """The node that would lead if this one failed; None if there is none."""
+
+
+@dataclass(frozen=True, slots=True)
+class Happened:
+    """An Event of Kubernetes."""
+
+    at: datetime | None
+    about: str
+    message: str
+    warning: bool
+
+
+@dataclass(frozen=True, slots=True)
+class View:
+    """Everything that `status` reports."""
+
+    at: datetime
+    namespace: str
+    level: Level
+    summary: str
+    """What the cluster's state means for the data."""
+    advice: tuple[str, ...]
+    """The recommended actions, one per item; empty if there are none."""
+    volume: Volume | None = None
+    sets: tuple[Set, ...] = ()
+    idle: tuple[Idle, ...] = ()
+    leader: Leader | None = None
+    waits: str = ""
+    """The parts of the plan that are not met yet."""
+    events: tuple[Happened, ...] = ()
+    """The newest last."""
+    unknown: tuple[str, ...] = ()
+    """What could not be read, and what was skipped as malformed."""
+    clients: Clients | None = None
+    """None if they were not read."""
+    promised: Promised | None = None
+    """None if the claims were not read, or if a capacity is not known."""

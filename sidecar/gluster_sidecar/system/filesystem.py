@@ -1,0 +1,85 @@
+"""Checks whether a file system responds, from a child process that may hang.
+
+Once a FUSE server has taken a process's request, even SIGKILL does not end the process until the server
+answers. So a child makes the call, and a hung file system has at most one such child: every caller takes a
+lock, and the child holds that lock until it exits.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.errors import SidecarError
+
+from . import processes
+
+POLL_SECONDS: Final = 0.02
+"""The interval between attempts to take the lock."""
+_STAT: Final = ("stat", "-f", "-c", "%S %b %f %a %c %d")
+
+
+class Unavailable(SidecarError):
+    """The file system answers with an error."""
+
+
+class Silent(Unavailable):
+    """The file system does not answer in time, or an earlier request to it still hangs."""
+
+
+@dataclass(frozen=True, slots=True)
+class Usage:
+    """Usage as `df` reports it; sizes in bytes."""
+
+    total: int
+    free: int
+    available: int
+    inodes: int
+    free_inodes: int
+
+
+def ask(path: str, seconds: float, lock: Path) -> Usage:
+    """Returns the usage of the file system at `path` within `seconds`. Raises Unavailable."""
+    end = time.monotonic() + seconds
+    with turn(lock, seconds) as held:
+        try:
+            answer = processes.run([*_STAT, path], end - time.monotonic(), holds=[held])
+        except processes.NoAnswer as error:
+            raise Silent(f"no answer within {seconds:.0f} s: {error}") from error
+    if answer.status != 0:
+        raise Unavailable(answer.errors.strip())
+    size, blocks, free, available, inodes, free_inodes = map(int, answer.output.split())
+    return Usage(blocks * size, free * size, available * size, inodes, free_inodes)
+
+
+@contextmanager
+def turn(lock: Path, seconds: float) -> Iterator[int]:
+    """Takes an exclusive lock on `lock` (a folder, or a file that is created if missing). Yields the
+    descriptor that a child must inherit to hold the lock for as long as it lives. Raises Silent."""
+    with contextlib.suppress(FileExistsError):
+        os.close(os.open(lock, os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600))
+    handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        end = time.monotonic() + seconds
+        while not _locked(handle):
+            if time.monotonic() >= end:
+                raise Silent("a request to it from before has had no answer yet")
+            time.sleep(POLL_SECONDS)
+        yield handle
+    finally:
+        os.close(handle)
+
+
+def _locked(handle: int) -> bool:
+    try:
+        fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True

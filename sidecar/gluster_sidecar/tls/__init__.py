@@ -1,0 +1,1 @@
+"""Certificates and keys for encrypted connections, and the stage of a switch to them."""

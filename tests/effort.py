@@ -1,0 +1,11 @@
+"""How many cases the property-based and exhaustive tests try: few in `make check`, all in `make thorough`."""
+
+import os
+
+from hypothesis import settings
+
+THOROUGH = os.environ.get("THOROUGH") == "1"
+
+
+def examples(quick: int, thorough: int) -> settings:
+    return settings(max_examples=thorough if THOROUGH else quick)

@@ -1,0 +1,226 @@
+"""`kubectl gluster split-brain` on folders that stand in for bricks. It backs up what it overwrites."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import uuid
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+from gluster_sidecar.cli import __main__ as command
+from gluster_sidecar.cli.commands import split_brain
+from gluster_sidecar.codec import encode
+from gluster_sidecar.kube.access import Unavailable
+from gluster_sidecar.model.disk_usage import Usage
+from gluster_sidecar.status.overview import status
+from gluster_sidecar.tools import versions
+
+from tests.sidecar.status import test_screens as states
+from tests.sidecar.world import brick
+
+VIEW = status(states.healthy())
+FOLDER = "2026-01-01T00-00-00Z"
+
+
+class Nodes:
+    """Answers `kubectl exec` from folders: the disk of node N is `disks/N`."""
+
+    namespace = "default"
+
+    def __init__(self, disks: Path) -> None:
+        self.disks = disks
+        self.listed: Mapping[int, Mapping[str, str]] = {}
+        """By node, the entries that GlusterFS says are in split-brain: paths by GFID."""
+        self.silent = set[int]()
+        self.says = "Healed {}.\n"
+        self.healed = list[tuple[str, ...]]()
+
+    def execute(self, pod: str, container: str, words: tuple[str, ...], seconds: float) -> str:
+        node = int(pod.split("-")[1])
+        assert container == "glusterd"
+        if node in self.silent:
+            raise Unavailable("kubectl has not answered for 30 s")
+        if "gluster_sidecar.world.versions" in words:
+            question, path, *rest = words[words.index("gluster_sidecar.world.versions") + 1 :]
+            disk = str(self.disks / str(node))
+            answer = json.dumps(encode(versions.main([question, path.replace("/data", disk), *rest])))
+            return answer.replace(disk, "/data")
+        if words[-1] == "split-brain":
+            return f"a warning\n{self.heal_info()}"
+        self.healed.append(words[words.index("volume") :])
+        return self.says.format(words[-1])
+
+    def list_entry(self, path: str) -> None:
+        """Lists the path as being in split-brain in set 2."""
+        self.listed = {node: {gfid_of(path): path} for node in (3, 4)}
+
+    def heal_info(self) -> str:
+        """Returns the listed entries in the format of glfsheal (heal/src/glfs-heal.c)."""
+        bricks = ""
+        for node in (1, 2, 3, 4):
+            files = self.listed.get(node, {})
+            entries = "".join(f'<file gfid="{gfid}">{path}</file>' for gfid, path in files.items())
+            known = f"<status>Connected</status><numberOfEntries>{len(files)}</numberOfEntries>"
+            away = "<status>Transport endpoint is not connected</status><numberOfEntries>-</numberOfEntries>"
+            said = away if node in self.silent else entries + known
+            bricks += f'<brick hostUuid="-"><name>{brick(node)}</name>{said}</brick>'
+        head = '<?xml version="1.0" encoding="UTF-8" standalone="yes"?>\n'
+        return (
+            f"{head}<cliOutput><healInfo><bricks>{bricks}</bricks></healInfo><opRet>0</opRet></cliOutput>\n"
+        )
+
+    def write(self, node: int, path: str, text: str) -> Path:
+        file = self.disks / str(node) / "brick" / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        return file
+
+
+def gfid_of(name: str) -> str:
+    return str(uuid.uuid5(uuid.NAMESPACE_URL, name))
+
+
+@pytest.fixture
+def nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Nodes:
+    """Files with the same path have the same GFID, unless their names begin with `other`."""
+
+    def gfid(place: str) -> str:
+        name = place.partition("/brick")[2]
+        return gfid_of(place if Path(place).name.startswith("other") else name)
+
+    monkeypatch.setattr(versions, "gfid_at", gfid)
+    found = Nodes(tmp_path)
+    for node in (1, 2, 3, 4):
+        (tmp_path / str(node) / "brick").mkdir(parents=True)
+    found.write(3, "a/report", "three")
+    found.write(4, "a/report", "number four")
+    found.list_entry("/a/report")
+    return found
+
+
+def shown(nodes: Any, what: str) -> str:
+    return "\n".join(split_brain.shown(split_brain.find(nodes, VIEW, what)))
+
+
+def settle(nodes: Any, what: str, node: int) -> list[str]:
+    return list(split_brain.settle(nodes, VIEW, split_brain.find(nodes, VIEW, what), frozenset({node})))
+
+
+def test_each_copy_is_shown_with_its_distinguishing_details(
+    nodes: Nodes, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    class Reader:
+        source = nodes
+
+        def read(self) -> object:
+            return states.healthy()
+
+    monkeypatch.setattr(command, "_reader", lambda options: Reader())
+    assert command.main(["split-brain"]) == 1
+    said = capsys.readouterr().out
+    assert said.startswith("/a/report in set 2\n  node 3 (gke-storage-0003): 5 B, file, changed 20")
+    assert "node 4 (gke-storage-0004): 11 B" in said
+    assert f"sha256 {hashlib.sha256(b'three').hexdigest()[:16]}\n" in said
+    assert "split-brain -n default /PATH --keep NODE" in said
+    nodes.listed = {}
+    assert command.main(["split-brain"]) == 0
+    nodes.silent = {4}
+    assert command.main(["split-brain"]) == 2
+    assert "node 4 (gke-storage-0004) did not answer" in capsys.readouterr().out
+
+
+def test_discarded_versions_are_backed_up_before_the_heal(nodes: Nodes) -> None:
+    lines = settle(nodes, "/a/report", 3)
+    place = f"split-brain/{FOLDER}/a/report"
+    assert (nodes.disks / "4" / place).read_text() == "number four"
+    assert lines[0] == (
+        "The version of node 4 (gke-storage-0004) is kept aside:"
+        f" default/gluster-4-x:/data/{place} (container glusterd)"
+    )
+    assert nodes.healed == [
+        ("volume", "heal", "data", "split-brain", "source-brick", brick(3), "/a/report"),
+    ]
+    assert not (nodes.disks / "3/split-brain").exists()
+
+
+def test_a_retry_does_not_overwrite_the_first_backup(nodes: Nodes) -> None:
+    settle(nodes, "/a/report", 3)
+    nodes.write(4, "a/report", "three")
+    with pytest.raises(Unavailable, match="is there already"):
+        settle(nodes, "/a/report", 3)
+    assert len(nodes.healed) == 1
+
+
+def test_without_room_or_an_answer_nothing_is_healed(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    nodes.silent = {4}
+    with pytest.raises(Unavailable, match="could not be kept aside: kubectl has not answered"):
+        settle(nodes, "/a/report", 3)
+    nodes.silent = set()
+    monkeypatch.setattr(versions, "usage", lambda folder: Usage(10_240, 2_048))
+    monkeypatch.setattr(versions, "REFLINK", "--reflink=impossible")
+    with pytest.raises(Unavailable, match=r"has no room for a copy of .*: 2 KiB is free"):
+        settle(nodes, "/a/report", 3)
+    assert nodes.healed == []
+
+
+def test_a_refusal_quotes_the_glusterfs_error(nodes: Nodes) -> None:
+    nodes.says = "Healing {} failed: File not in split-brain.\nVolume heal failed.\n"
+    with pytest.raises(Unavailable, match="File not in split-brain"):
+        settle(nodes, "/a/report", 3)
+
+
+@pytest.mark.parametrize("node", [1, 7])
+def test_only_a_node_that_has_a_version_can_be_kept(nodes: Nodes, node: int) -> None:
+    with pytest.raises(Unavailable, match="that has a version of it: 3 or 4"):
+        settle(nodes, "/a/report", node)
+
+
+def test_two_files_of_one_name_are_found_though_only_their_folder_is_listed(nodes: Nodes) -> None:
+    for node in (3, 4):
+        nodes.write(node, "a/other", f"of {node}")
+    nodes.list_entry("/a")
+    assert "Look at each: /a/other" in shown(nodes, "/a")
+    assert "Choose the version to keep" in shown(nodes, "/a/other")
+    nodes.says = "GFID split-brain resolved for file {}\n"
+    assert settle(nodes, "/a/other", 4)[-1].startswith("Settled: /a/other is as node 4")
+    assert (nodes.disks / f"3/split-brain/{FOLDER}/a/other").read_text() == "of 3"
+
+
+def test_a_file_and_a_folder_of_one_name_are_not_touched(nodes: Nodes) -> None:
+    nodes.write(3, "b/other", "a file")
+    nodes.write(4, "b/other/file", "in a folder")
+    assert "GlusterFS cannot settle that" in shown(nodes, "/b/other")
+    with pytest.raises(Unavailable, match="cannot settle that"):
+        settle(nodes, "/b/other", 3)
+    assert nodes.healed == []
+
+
+def test_a_healthy_or_missing_path_is_reported_as_such(nodes: Nodes) -> None:
+    for node in (1, 2):
+        nodes.write(node, "well", "the same")
+    with pytest.raises(Unavailable, match="/well is not in split-brain"):
+        shown(nodes, "/well")
+    with pytest.raises(Unavailable, match="no copy has /nowhere"):
+        shown(nodes, "/nowhere")
+
+
+def test_a_users_link_does_not_lead_out_of_the_brick(nodes: Nodes, tmp_path: Path) -> None:
+    (tmp_path / "secret").write_text("x")
+    (nodes.disks / "3/brick/link").symlink_to(tmp_path)
+    assert versions.look(str(nodes.disks / "3/brick"), "/link/secret", 0) is None
+    assert versions.main(["keep", str(nodes.disks / "3/brick"), FOLDER, "/link/secret"]).error
+
+
+def test_a_file_that_is_too_large_to_be_read_in_time_is_shown_without_its_sum(nodes: Nodes) -> None:
+    seen = versions.look(str(nodes.disks / "3/brick"), "/a/report", 0)
+    assert seen
+    assert (seen.size, seen.content) == (5, "")
+
+
+def test_an_outdated_image_is_reported(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    said = "/usr/bin/python3: No module named gluster_sidecar.world.versions\n"
+    monkeypatch.setattr(json, "dumps", lambda value: said)
+    assert f"not known: {said.strip()}" in shown(nodes, "/a/report")

@@ -1,0 +1,165 @@
+"""Each setting refuses a bad value in one line, which names the way out."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.stack.config.test_config import DECLARED, complaints
+from tests.stack.recording import (
+    settings,
+)
+
+BAD: list[tuple[str, str, str, str]] = [
+    ("nodeCount", "3", "must be a multiple of replication (2)", "pulumi config set nodeCount 4"),
+    ("nodeCount", "0", "must be from 2 to 1000", "pulumi config set nodeCount 2"),
+    ("nodeCount", "-2", "must be from 2", "pulumi config set nodeCount 2"),
+    ("nodeCount", "1002", "to 1000", "pulumi config set nodeCount 2"),
+    ("nodeCount", "two", "must be a whole number", "pulumi config set nodeCount 2"),
+    ("nodeCount", "2.0", "must be a whole number", "pulumi config set nodeCount 2"),
+    ("replication", "1", "must be a whole number from 2 to 16", "pulumi config set replication 2"),
+    ("environment", "", "must be the value of a label", "pulumi config set environment test"),
+    ("environment", "a b", "must be the value of a label", "pulumi config set environment a-b"),
+    ("environment", "a,role=x", "must be the value of a label", "pulumi config set environment test"),
+    ("namespace", "Default", "must be a namespace", "pulumi config set namespace default"),
+    ("clusterName", "1st", "must begin with a letter", "pulumi config set clusterName glusterfs-cluster"),
+    ("clusterName", "gluster-1", "a node's own Service", "pulumi config set clusterName glusterfs-cluster"),
+    ("clusterName", "a_b", "must be a DNS label", "pulumi config set clusterName a-b"),
+    ("clusterPort", "0", "from 1 to 65535", "pulumi config set clusterPort 1"),
+    ("clusterPort", "http", "must be a whole number", "pulumi config set clusterPort 1"),
+    ("access", "closed", "must be machines or open", "pulumi config set access machines"),
+    ("clientNetworks", '["office"]', "write networks", "pulumi config set --path 'clientNetworks[0]' VALUE"),
+    ("clientNetworks", "[7.5]", "write networks", "pulumi config set --path 'clientNetworks[0]' VALUE"),
+    ("volumeName", "my volume", "must be a GlusterFS volume name", "pulumi config set volumeName my-volume"),
+    ("brickName", "a/b", "must be one path component", "pulumi config set brickName data"),
+    ("brickName", "..", "must be one path component", "pulumi config set brickName data"),
+    ("brickName", "run", "mounted over the image's own /run", "pulumi config set brickName data"),
+    ("diskSizeGb", "5", "must be from 10 to 65536", "pulumi config set diskSizeGb 1000"),
+    ("diskSizeGb", "10GB", "must be a whole number", "pulumi config set diskSizeGb 10"),
+    ("storageClass", "Fast", "must be the name of a StorageClass", "pulumi config set storageClass fast"),
+    ("diskType", "ssd", "must be a type of Google's disks", "pulumi config set diskType pd-balanced"),
+    ("diskIops", "5000", "hyperdisk-extreme, pd-extreme, and not with pd-b", "pulumi config set diskIops 0"),
+    ("diskIops", "-1", "must be from 0 to", "pulumi config set diskIops 0"),
+    ("diskThroughput", "200", "goes with a diskType of hyper", "pulumi config set diskThroughput 0"),
+    ("diskKey", "mine", "must be a key of Cloud KMS", "pulumi config set diskKey ''"),
+    ("diskLabels", '{"A": "b"}', "no label's key", "pulumi config set --path diskLabels.KEY VALUE"),
+    ("diskLabels", '{"a": "B"}', "no label's value", "pulumi config set --path diskLabels.a b"),
+    ("diskLabels", '{"gluster-node": "1"}', "sets itself", "pulumi config set --path diskLabels.KEY VALUE"),
+    ("fileSystem", "btrfs", "must be ext4 or xfs", "pulumi config set fileSystem ext4"),
+    ("holdOpVersion", "maybe", "must be true or false", "pulumi config set holdOpVersion false"),
+    ("retainDisks", "maybe", "must be true or false", "pulumi config set retainDisks false"),
+    ("protectDisks", "maybe", "must be true or false", "pulumi config set protectDisks true"),
+    ("image", "", "must be the name of an image", "pulumi config set image gluster-stack:dev"),
+    ("image", "my image", "must be the name of an image", "pulumi config set image my-image"),
+    ("imagePullPolicy", "daily", "must be IfNotPresent or", "pulumi config set imagePullPolicy IfNotPresent"),
+    ("imagePullSecrets", '["A"]', "no name of a", "pulumi config set --path 'imagePullSecrets[0]' VALUE"),
+    ("architectures", '["x86-64"]', "such as amd64", "pulumi config set --path 'architectures[0]' VALUE"),
+    (
+        "clientNodeSelector",
+        '{"a": []}',
+        "no label's",
+        "pulumi config set --path clientNodeSelector.KEY VALUE",
+    ),
+    ("clusterDomain", "a..b", "must be a DNS name", "pulumi config set clusterDomain cluster.local"),
+    ("kubeletFolder", "kubelet", "an absolute path", "pulumi config set kubeletFolder /var/lib/kubelet"),
+    (
+        "kubeletFolder",
+        "/x" * 40,
+        "and that of a socket has 107",
+        "pulumi config set kubeletFolder /var/lib/kubelet",
+    ),
+    ("sleepSeconds", "0", "from 1 to 3600", "pulumi config set sleepSeconds 5"),
+    ("unhealthySeconds", "-1", "from 1 to 3600", "pulumi config set unhealthySeconds 15"),
+    ("sampleApp", "maybe", "must be true or false", "pulumi config set sampleApp false"),
+    ("scrubSchedule", "weekly", "must be a schedule such as", "pulumi config set scrubSchedule ''"),
+    ("scrubRate", "0", "must be from 1 to 10000", "pulumi config set scrubRate 50"),
+    ("statusPage", "maybe", "must be true or false", "pulumi config set statusPage false"),
+    ("createNamespace", "maybe", "must be true or false", "pulumi config set createNamespace false"),
+    ("createNamespace", "true", "every cluster has default", "pulumi config set createNamespace false"),
+    ("nodeSelector", "pool", "must be an object of texts", "pulumi config set --path nodeSelector.KEY VALUE"),
+    ("nodeSelector", '{"a b": "c"}', "is no label's key", "pulumi config set --path nodeSelector.KEY VALUE"),
+    ("nodeSelector", '{"a": []}', "is no label's value", "pulumi config set --path nodeSelector.KEY VALUE"),
+    ("nodeSelector", "[1]", "must be an object of texts", "pulumi config set --path nodeSelector.KEY VALUE"),
+    ("spareCount", "-1", "must be from 0 to 1000", "pulumi config set spareCount 0"),
+    ("spareCount", "999", "more than 1000 nodes with nodeCount (2)", "pulumi config set spareCount 998"),
+    ("arbiter", "true", "needs replication 3, which is 2", "pulumi config set arbiter false"),
+    ("arbiter", "maybe", "must be true or false", "pulumi config set arbiter false"),
+    ("graceSeconds", "5", "must be from 60 to 604800", "pulumi config set graceSeconds 1800"),
+    ("encryption", "ssl", "must be none or tls", "pulumi config set encryption tls"),
+    ("certificateAuthority", "A b", "name of a Secret", "pulumi config set certificateAuthority a-b"),
+    ("durability", "none", "must be acknowledged or synced", "pulumi config set durability synced"),
+    ("profile", "fast", "must be general or small-files or large", "pulumi config set profile general"),
+    ("volumeOptions", "[]", "an object of texts", "pulumi config set --path volumeOptions.KEY VALUE"),
+    (
+        "volumeOptions",
+        '{"a": "1"}',
+        "is no volume option",
+        "pulumi config set --path volumeOptions.KEY VALUE",
+    ),
+    ("volumeOptions", '{"a.b": []}', "no value of an", "pulumi config set --path volumeOptions.KEY VALUE"),
+    ("volumeOptions", '{"a.b": "x\\ny"}', "no value", "pulumi config set --path volumeOptions.KEY VALUE"),
+    ("diskPrefix", "Disk", "must be lower-case letters", "pulumi config set diskPrefix disk"),
+    ("diskPrefix", "x" * 49, "at most 48", "pulumi config set diskPrefix gluster-persistent-storage"),
+    ("snapshotHours", "25", "must be from 0 to 24", "pulumi config set snapshotHours 0"),
+    ("snapshotDays", "0", "must be from 1 to 3650", "pulumi config set snapshotDays 14"),
+    ("zones", "us-central1-a", "must be a list", "pulumi config set --path 'zones[0]' VALUE"),
+    ("zones", '["us-central1"]', "is no Google Cloud zone", "pulumi config set --path 'zones[0]' VALUE"),
+    ("zones", '["us-central1-a", 7]', "is no Google Cloud zone", "pulumi config set --path 'zones[0]' VALUE"),
+    (
+        "zones",
+        '["us-central1-a", "us-east1-b"]',
+        "are of the regions us-central1 and us-east1",
+        "pulumi config set --path 'zones[0]' VALUE",
+    ),
+    ("zones", '["us-east1-b", "us-east1-b"]', "a zone twice", "pulumi config set --path 'zones[0]' VALUE"),
+    ("tolerations", '["x"]', "a toleration is of key,", "pulumi config set --path 'tolerations[0]' VALUE"),
+    ("tolerations", '[{"k": "x"}]', "is of key, operator", "pulumi config set --path 'tolerations[0]' VALUE"),
+    ("tolerations", '[{"effect": "No"}]', "it is one of", "pulumi config set --path 'tolerations[0]' VALUE"),
+    ("tolerations", '[{"key": 1}]', "must be a text", "pulumi config set --path 'tolerations[0]' VALUE"),
+    ("tolerations", '[{"value": "x"}]', "must be Exists", "pulumi config set --path 'tolerations[0]' VALUE"),
+    (
+        "tolerations",
+        '[{"operator": "Exists", "value": "x"}]',
+        "there is no value",
+        "pulumi config set --path 'tolerations[0]' VALUE",
+    ),
+    (
+        "tolerations",
+        '[{"key": "x", "tolerationSeconds": 5}]',
+        "goes with the effect NoExecute",
+        "pulumi config set --path 'tolerations[0]' VALUE",
+    ),
+    ("priorityClass", "High", "must be the name of", "pulumi config set priorityClass high"),
+    ("measureLatency", "maybe", "must be true or false", "pulumi config set measureLatency false"),
+    ("runbookUrl", "docs/runbooks", "must be the http", "pulumi config set runbookUrl ''"),
+    ("monitoring", "grafana", "must be none or", "pulumi config set monitoring none"),
+    (
+        "monitoringLabels",
+        '{"a": []}',
+        "no label's value",
+        "pulumi config set --path monitoringLabels.KEY VALUE",
+    ),
+    ("glusterdRequests", '{"disk": 1}', "none of cpu", "pulumi config set --path glusterdRequests.KEY VALUE"),
+    ("glusterdLimits", '{"cpu": "all"}', "no quantity", "pulumi config set --path glusterdLimits.KEY VALUE"),
+    (
+        "glusterdLimits",
+        '{"cpu": "50m"}',
+        "than the 100m",
+        "pulumi config set --path glusterdLimits.cpu 100m",
+    ),
+    ("sidecarRequests", '{"cpu": -1}', "no quantity", "pulumi config set --path sidecarRequests.KEY VALUE"),
+    ("sidecarLimits", '{"memory": "5Mi"}', "less than", "pulumi config set --path sidecarLimits.memory 64Mi"),
+    ("nodeCout", "4", "there is no such setting, nodeCount may be meant", "pulumi config rm nodeCout"),
+    ("diskSizeGb", "9\n9", "must be a whole number", "pulumi config set diskSizeGb 1000"),
+]
+
+
+@pytest.mark.parametrize(("key", "value", "why", "mend"), BAD)
+def test_a_bad_value_is_refused_in_one_line(key: str, value: str, why: str, mend: str) -> None:
+    (line,) = complaints(settings(**{key: value}))
+    assert line.startswith(f"gluster-stack:{key} is ")
+    assert why in line
+    assert line.endswith(f"fix it with `{mend}`")
+
+
+def test_every_key_of_ours_has_a_bad_value_above() -> None:
+    assert set(DECLARED) - {key for key, *_ in BAD} == {"kubeContext"}

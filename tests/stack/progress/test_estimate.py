@@ -1,0 +1,135 @@
+"""What a preview reports about the data that a growth or shrink moves."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+from gluster_sidecar import contract
+from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey
+
+from gluster_stack.config.cautions import SHARED_NAMESPACE, TWO_COPIES
+from gluster_stack.progress.estimate import Cost, cost, reported
+from tests.stack.connection.test_kubectl import kubectl
+from tests.stack.kubelet import Object
+from tests.stack.recording import arguments, record_main, settings
+
+GIB = 1 << 30
+
+
+def item(kind: Kind, data: dict[Any, str]) -> Object:
+    return {
+        "metadata": {"labels": {KIND_LABEL: str(kind)}},
+        "data": {str(key): value for key, value in data.items()},
+    }
+
+
+def maps(*sets: Sequence[int], used: int = 30, free: int = 70, spares: Sequence[int] = ()) -> list[Object]:
+    """Returns the ConfigMaps of a cluster with these replica sets. `used` and `free` are GiB per disk."""
+    holders = [node for one in sets for node in one]
+    bricks = [
+        contract.format_brick(number, f"{contract.host_name(node, 'storage')}:/data/brick", True)
+        for number, one in enumerate(sets, start=1)
+        for node in one
+    ]
+    disk = {MemberKey.USED: str(used * GIB), MemberKey.FREE: str(free * GIB)}
+    return [
+        item(Kind.STATUS, {StatusKey.BRICKS: "\n".join(bricks)}),
+        item(Kind.PLAN, {PlanKey.NODES: contract.format_nodes(holders)}),
+        item(Kind.SETTLED, {}),
+        *(item(Kind.MEMBER, {MemberKey.NODE: str(node), **disk}) for node in [*holders, *spares]),
+    ]
+
+
+def of(found: Sequence[Object], count: int, **values: Any) -> Cost | None:
+    return cost(reported(found), arguments(node_count=count, disk_size_gb=100, **values))
+
+
+SHRINK = (
+    "30 GiB will move off leaving nodes 5,6: about 10 minutes at 50 MB/s. The other nodes have room for"
+    " 136 GiB. `up` waits for the move."
+)
+
+
+def test_a_shrink_reports_size_duration_and_free_space() -> None:
+    assert of(maps((1, 2), (3, 4), (5, 6)), 4) == Cost(SHRINK)
+
+
+def test_a_shrink_without_room_warns_with_a_remedy() -> None:
+    found = of(maps((1, 2), (3, 4), used=60, free=40), 2)
+    assert found
+    assert not found.possible
+    assert found.text.startswith(
+        "There is no room for the data of leaving nodes 3,4: 60.0 GiB are on their disks, and the others have"
+        " room for 38.0 GiB. `up` would wait for room and delete nothing. Keep nodeCount,"
+    )
+
+
+def test_a_growth_reports_the_share_that_moves() -> None:
+    assert of(maps((1, 2), (3, 4)), 6) == Cost(
+        "About 20 GiB of 60 GiB will move to new nodes 5,6: about 7 minutes at 50 MB/s. Their disks add"
+        " 100 GiB of room. `up` does not wait for the move."
+    )
+
+
+def test_a_spare_that_took_the_place_of_a_node_leaves_with_its_set() -> None:
+    found = of(maps((1, 2), (3, 5), spares=(4,)), 2)
+    assert found
+    assert found.text.startswith("30 GiB will move off leaving nodes 3,5:")
+
+
+@pytest.mark.parametrize("count", [2, 4])
+def test_no_cost_is_shown_if_no_data_moves(count: int) -> None:
+    """Covers an unchanged cluster and one that does not exist yet."""
+    assert of(maps((1, 2), (3, 4)) if count == 4 else [], count) is None
+
+
+def test_what_the_sidecars_do_not_report_is_not_known() -> None:
+    two = maps((1, 2), (3, 4))
+    two[-1]["data"][MemberKey.USED] = ""
+    for count in (2, 6):
+        found = of(two, count)
+        assert found
+        assert "is not known: a node has yet to report how full its disk is" in found.text
+    two[0]["data"][StatusKey.BRICKS] = ""  # as while the leader's glusterd does not answer
+    found = of(two, 2)
+    assert found
+    assert "is not known: the sidecars do not report the volume's bricks" in found.text
+    assert of(two, 4) is None
+
+
+def said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, *, preview: bool = True) -> list[str]:
+    """Returns the program's messages, without the warnings about default settings. Warnings get a prefix."""
+    kubectl(tmp_path, script)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    found = record_main(settings(nodeCount=4, replication=2), preview=preview)
+    assert not found.refusal
+    marked = [f"warning: {text}" for text in found.warnings if text not in (TWO_COPIES, SHARED_NAMESPACE)]
+    return [*found.news, *marked]
+
+
+def test_the_cost_is_shown_in_preview_but_not_in_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = tmp_path / "maps.json"
+    file.write_text(json.dumps({"items": maps((1, 2), (3, 4), (5, 6))}))
+    script = f'case "$*" in */configmaps*) exec /bin/cat {file} ;; esac'
+    assert said(tmp_path, monkeypatch, script) == [SHRINK]
+    assert said(tmp_path, monkeypatch, script, preview=False) == []
+    file.write_text(json.dumps({"items": maps((1, 2), (3, 4), (5, 6), used=90, free=10)}))
+    (warning,) = said(tmp_path, monkeypatch, script)
+    assert warning.startswith("warning: There is no room")
+
+
+@pytest.mark.parametrize(
+    "script",
+    ["echo 'Unable to connect to the server' >&2; exit 1", """echo '{"items": [{"metadata": null}]}'"""],
+)
+def test_a_preview_without_cluster_access_reports_it_and_continues(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str
+) -> None:
+    (news,) = said(tmp_path, monkeypatch, script)
+    assert news.startswith(
+        "How much data a change of nodeCount moves, and whether there is room, is not known: "
+    )
