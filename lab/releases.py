@@ -41,15 +41,18 @@ def image_name(release: str) -> str:
     return f"{images.PRODUCT.rpartition(':')[0]}:{release}"
 
 
-def load_image(lab: Lab, release: str, say: Say) -> str:
-    """Builds the release's image from its own Dockerfile, gives it to all machines, and returns its name.
-    Raises LabError."""
-    name = image_name(release)
+def image_archive(release: str, say: Say) -> Path:
+    """Returns the release's image, built once from its own Dockerfile. Raises LabError."""
 
     def build(draft: Path) -> None:
-        images.build(source(release) / "sidecar", name, draft / "image.tar", say)
+        images.build(source(release) / "sidecar", image_name(release), draft / "image.tar", say)
 
-    archive = cache.obtain(cache.folder(f"image-{release}", release, *debian.OPTIONS), build) / "image.tar"
+    return cache.obtain(cache.folder(f"image-{release}", release, *debian.OPTIONS), build) / "image.tar"
+
+
+def load_image(lab: Lab, release: str, say: Say) -> str:
+    """Gives the release's image to all machines, and returns its name. Raises LabError."""
+    name, archive = image_name(release), image_archive(release, say)
     for node in lab.nodes():
         run(
             [*node.entry(), "ctr", "--namespace", images.NAMESPACE, "images", "import", str(archive)],

@@ -22,31 +22,56 @@ from lab.cluster import Lab
 from lab.settings import NAMESPACE
 from tests.e2e.clients import App, free_machines
 from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
+from tests.isolation import FAILED
+
+
+class Shared:
+    """The lab and the stack that the files take over from each other, unless a test has failed on them."""
+
+    def __init__(self, folders: pytest.TempPathFactory) -> None:
+        self.lab = Lab(Path(os.environ.get("LAB_STATE_E2E") or folders.mktemp("lab")))
+        self.stack: Stack | None = None
+        self.empty_objects = ""
+        self._folders = folders
+
+    def start(self) -> None:
+        if self.stack is None:
+            say = partial(print, file=sys.stderr, flush=True)
+            self.lab.up(say)
+            if STORAGE_CLASS:
+                self.lab.offer_classes(say)
+            self.empty_objects = Stack(self.lab, ROOT).objects()
+            self.stack = new_stack(self.lab, self._folders.mktemp("project"))
+
+    def stop(self) -> None:
+        self.stack = None
+        self.lab.down()
 
 
 @pytest.fixture(scope="session")
-def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
-    state = Path(os.environ.get("LAB_STATE_E2E") or tmp_path_factory.mktemp("lab"))
-    lab = Lab(state)
-    try:
-        say = partial(print, file=sys.stderr, flush=True)
-        lab.up(say)
-        if STORAGE_CLASS:
-            lab.offer_classes(say)
-        yield lab
-    finally:
-        lab.down()
+def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shared]:
+    made = Shared(tmp_path_factory)
+    yield made
+    made.stop()
 
 
-@pytest.fixture(scope="session")
-def empty_objects(lab: Lab) -> str:
+@pytest.fixture(scope="module")
+def lab(shared: Shared, request: pytest.FixtureRequest) -> Iterator[Lab]:
+    shared.start()
+    yield shared.lab
+    if FAILED in request.node.stash:
+        shared.stop()
+
+
+@pytest.fixture(scope="module")
+def empty_objects(shared: Shared, lab: Lab) -> str:
     """What the cluster holds before the stack is brought up."""
-    return Stack(lab, ROOT).objects()
+    return shared.empty_objects
 
 
-@pytest.fixture(scope="session")
-def stack(lab: Lab, empty_objects: str, tmp_path_factory: pytest.TempPathFactory) -> Stack:
-    return new_stack(lab, tmp_path_factory.mktemp("project"))
+@pytest.fixture(scope="module")
+def stack(shared: Shared, lab: Lab) -> Stack | None:
+    return shared.stack
 
 
 @pytest.fixture(scope="module")

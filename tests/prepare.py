@@ -1,0 +1,28 @@
+"""Builds what the tests on real parts need, so that none of them waits for a compiler that takes both
+cores."""
+
+import sys
+from functools import partial
+
+from lab import releases, rootfs, supply
+from lab.errors import LabError
+from lab.tools import programs
+
+
+def main() -> int:
+    say = partial(print, file=sys.stderr, flush=True)
+    try:
+        supply.ensure(say)
+        rootfs.image()
+        programs.sanity(say)
+        releases.image_archive(releases.RELEASES[-1], say)
+    except releases.NotInHistory as error:
+        say(str(error))  # only the upgrade needs it
+    except LabError as error:
+        say(str(error))
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
