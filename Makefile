@@ -1,84 +1,87 @@
-# Thin names for commands; each first makes sure of the virtual environment.
-.PHONY: up down status env shell test thorough chaos check browser mutants bench posix reference format venv
+# Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
+.PHONY: up down status env shell check lint types layers unit test real prepare thorough
+.PHONY: chaos browser mutants bench posix reference format help venv
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
 # The tests start our programs thousands of times, and each start would compile them.
 unexport PYTHONDONTWRITEBYTECODE
-# The first build what all others need, or end processes by the dozen. The others wait more than they work, so four
-# workers share two cores; the long ones come first.
-FIRST := tests/lab tests/csi
-TOGETHER := tests/e2e tests/engine tests/integration tests/standins tests/package
-LIFE_CYCLE := tests/e2e/test_life.py tests/e2e/test_guard.py
+# The long ones come first.
+REAL := tests/e2e tests/integration tests/engine tests/sidecar/csi tests/package tests/lab
 
-up: venv
+up: venv ## Starts a cluster with the storage on this machine, as root
 	@$(PYTHON) -m lab up
 
-down: venv
+down: venv ## Removes that cluster, and keeps the caches
 	@$(PYTHON) -m lab down
 
-status: venv
+status: venv ## Shows what runs in that cluster
 	@$(PYTHON) -m lab status
 
-# For `eval "$(make -s env)"`: prints exports and nothing else.
-env: venv
+env: venv ## Prints the exports for it: eval "$(make -s env)"
 	@$(PYTHON) -m lab env
 
-shell: venv
+shell: venv ## Opens a shell with those exports
 	@$(PYTHON) -m lab shell
 
-check: venv
+# With --keep-going, a step that fails hides no other.
+check: venv ## Lint, types, layers, doctests and all tests that need no root
+	@$(MAKE) --no-print-directory --keep-going lint types layers unit
+
+lint: venv
 	.venv/bin/ruff check .
 	.venv/bin/ruff format --check .
+
+types: venv
 	.venv/bin/mypy
+
+layers: venv
 	.venv/bin/lint-imports
-	$(PYTHON) -m pytest -m 'not lab and not browser' -n auto --dist worksteal --durations=15
+
+unit: venv
+	$(PYTHON) -m pytest -m 'not lab and not browser' -n auto --dist worksteal --durations=10
 
 # Pulumi, kubectl and the API servers collect garbage less often: processors are scarcer than memory.
-test thorough: export GOGC := 300
+real thorough: export GOGC := 300
 
-test: check
-	$(PYTHON) -m pytest -m 'lab and not thorough' $(FIRST)
-	$(PYTHON) -m pytest -m 'lab and not thorough' -n 4 --dist loadfile --no-loadscope-reorder --durations=25 $(TOGETHER)
+test: venv ## The check, and each guarantee once on real parts, as root: what CI runs
+	@$(MAKE) --no-print-directory --keep-going check real
 
-# Hours: what `make test` takes a slice of, whole, and what shows the same once more.
-thorough: venv
-	THOROUGH=1 $(PYTHON) -m pytest -n auto tests/sidecar/planner/test_states.py tests/stack/config/test_config.py
-	SIMULATION_HISTORIES=5000 $(PYTHON) -m pytest -n auto tests/simulation/test_histories.py
-	$(PYTHON) -m pytest -m thorough -n 2 --dist loadfile $(filter-out tests/e2e,$(TOGETHER))
-	LAB_HISTORIES=10 $(PYTHON) -m pytest -m lab tests/e2e
-	LAB_STORAGE_CLASS=local-path $(PYTHON) -m pytest $(LIFE_CYCLE)
-	LAB_STORAGE_CLASS=standard-rwo $(PYTHON) -m pytest $(LIFE_CYCLE)
-	STORM_ROUNDS=all STORM_LANES=3 $(PYTHON) -m pytest -m lab -n 3 tests/engine/test_storm.py
+# These tests wait more than they work, so four workers share two cores.
+real: prepare
+	$(PYTHON) -m pytest -m 'lab and not thorough' -n 4 --dist loadfile --no-loadscope-reorder --durations=25 $(REAL)
 
-# Faults at random on the lab, beside writers whose acknowledged operations must survive: docs/chaos.md.
+prepare: venv
+	@PYTHONPATH=sidecar $(PYTHON) -m tests.prepare
+
+thorough: prepare ## All tests, for hours, or one part of them: PART=NAME
+	@$(PYTHON) -m tests.parts '$(PART)'
+
 MINUTES ?= 10
 SEED ?=
-chaos: up
+chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (docs/chaos.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates)
 
-# The page of `kubectl gluster page` in Debian's package chromium, or in what CHROMIUM names.
-browser: venv
+browser: venv ## The status page in Debian's chromium, or in what CHROMIUM names
 	$(PYTHON) -m pytest -m browser tests/sidecar
 
-# Each mistake of tests/MISTAKES.md put into the code: its test must fail.
-mutants: venv
+mutants: venv ## Puts known mistakes into the code; a test must fail for each
 	@$(PYTHON) -m tests.mutations
 
-# Figures that need no lab; nothing is judged.
-bench: venv
+bench: venv ## Measures speed, and judges nothing (docs/performance.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m bench
 
-# pjdfstest and fsx in a pod, for each profile, on a lab of its own: docs/clients.md.
-posix: venv
+posix: venv ## pjdfstest and fsx in a pod, for each profile (docs/clients.md)
 	$(PYTHON) -m pytest -s tests/e2e/test_posix.py
 
-# Pages of docs/reference and the alert rules, from the code; a test compares them.
-reference: venv
+reference: venv ## Writes docs/reference and the alert rules from the code
 	@PYTHONPATH=sidecar $(PYTHON) -m reference
 
-format: venv
+format: venv ## Formats the code, and fixes what ruff can
 	.venv/bin/ruff check --fix .
 	.venv/bin/ruff format .
+
+help: ## Lists these commands
+	@awk -F ':.* ## ' '/^[a-z]+:.* ## / { printf "make %-10s %s\n", $$1, $$2 }' Makefile
 
 venv:
 	@lab/bootstrap >&2

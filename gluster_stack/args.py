@@ -19,6 +19,10 @@ from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILE
 from gluster_stack import layout
 from gluster_stack.values import spelling
 
+MAX_NODES: Final = 1000
+EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
+"""Example values for required fields."""
+
 
 def _texts(**values: str) -> Any:
     """Returns a field for a mapping of strings, with `values` as its default."""
@@ -239,16 +243,9 @@ class GlusterClaimArgs:
     """Options of `mount.glusterfs`, such as `acl`."""
 
 
-MAX_NODES: Final = 1000
-
-
 def default(name: str) -> Any:
     """Default of a field; None for one that must be given."""
     item = next(item for item in fields(GlusterClusterArgs) if item.name == name)
     if item.default is not MISSING:
         return item.default
     return item.default_factory() if item.default_factory is not MISSING else None
-
-
-EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
-"""Example values for required fields."""

@@ -154,6 +154,15 @@ def selector(node: Node, environment: str) -> Mapping[str, str]:
     return {"name": contract.pod_label_name(node.number), **shared_labels(environment)}
 
 
+def app_label_paths() -> list[str]:
+    """For `ignore_changes`, so that an existing object is not updated for these labels alone.
+
+    The provider drops an ignored field from an update if it finds another manager on it. For a required field
+    that fails the preview.
+    """
+    return [f'metadata.labels["{key}"]' for key in cluster_labels("") if key != contract.CLUSTER_LABEL]
+
+
 def cluster_selector(cluster_name: str) -> dict[str, str]:
     """Returns the part of `cluster_labels` for selectors, which cannot change and must match old objects."""
     return {contract.CLUSTER_LABEL: cluster_name}

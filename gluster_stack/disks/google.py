@@ -206,7 +206,7 @@ class GoogleDisks:
                 parent=parent,
                 # The resizer sets the capacity once the disk has grown. If we set it first, the resizer would
                 # find nothing to do, and the file system would stay small.
-                ignore_changes=["spec.capacity"],
+                ignore_changes=["spec.capacity", *layout.app_label_paths()],
             ),
         )
 

@@ -33,7 +33,11 @@ def declare_protection(
         opts=pulumi.ResourceOptions.merge(
             opts,
             # Earlier releases wrote data here. Most providers would replace the ConfigMap to remove it.
-            pulumi.ResourceOptions(depends_on=[*after], protect=args.protect_disks, ignore_changes=["data"]),
+            pulumi.ResourceOptions(
+                depends_on=[*after],
+                protect=args.protect_disks,
+                ignore_changes=["data", *layout.app_label_paths()],
+            ),
         ),
     )
 

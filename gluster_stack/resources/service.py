@@ -56,7 +56,10 @@ def declare_client_entry(
         endpoints=[],
         ports=[discovery.EndpointPortArgs(name=_PORT_NAME, port=args.cluster_port, protocol="TCP")],
         opts=pulumi.ResourceOptions.merge(
-            opts, pulumi.ResourceOptions(depends_on=[service], ignore_changes=["endpoints"])
+            opts,
+            pulumi.ResourceOptions(
+                depends_on=[service], ignore_changes=["endpoints", *layout.app_label_paths()]
+            ),
         ),
     )
     # kube-dns, the default of GKE Standard, reads no EndpointSlices.

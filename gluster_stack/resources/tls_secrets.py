@@ -34,7 +34,9 @@ def declare_keys(
         core.Secret(
             f"{name}-{secret.removeprefix('gluster-')}",
             metadata=meta.ObjectMetaArgs(name=secret, namespace=args.namespace, labels=labels),
-            opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data"])),
+            opts=pulumi.ResourceOptions.merge(
+                opts, pulumi.ResourceOptions(ignore_changes=["data", *layout.app_label_paths()])
+            ),
         )
         for secret in own
     ]

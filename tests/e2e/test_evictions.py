@@ -16,7 +16,7 @@ from lab.settings import NAMESPACE
 from tests.e2e.clients import App, on_machine, pod_on, spec
 from tests.e2e.harness import Stack, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 MIB = 1 << 20
 STATUSES = "jsonpath={.status.phase} {.status.containerStatuses[*].containerID}"
@@ -102,6 +102,7 @@ def memory_pressure(stack: Stack, machine: int) -> Iterator[None]:
         restart(usual)
 
 
+@pytest.mark.thorough
 def test_the_kubelet_evicts_every_neighbour_and_no_storage_pod(cluster: Stack, apps: Any) -> None:
     machine = cluster.machine(cluster.pod(1))
     neighbour(apps("idle"), ["sleep", "infinity"], machine, 128 * MIB).ready()
@@ -146,6 +147,7 @@ KINDS: dict[str, tuple[dict[str, object], str]] = {
 """The settings, and what a client reads of a file that is not healed yet (docs/google.md)."""
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_second_node_is_evicted_by_force_during_a_heal(stack: Stack, kind: str) -> None:
     """GKE does so once an upgrade has waited an hour for the budget."""

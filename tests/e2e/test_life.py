@@ -61,6 +61,7 @@ def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -
     assert "Status: Started" in info
 
 
+@pytest.mark.thorough
 def test_a_preview_without_a_change_is_empty(stack: Stack) -> None:
     assert steps(stack.pulumi("preview", "--json")) == {}
     stack.pulumi("preview", "--expect-no-changes", "--refresh")
@@ -135,6 +136,7 @@ def test_a_pod_that_is_deleted_comes_back_and_heals(stack: Stack, written: dict[
     assert checksums(stack) == written
 
 
+@pytest.mark.thorough
 def test_a_removed_machine_rejoins_as_a_new_one(stack: Stack, written: dict[str, str]) -> None:
     """The Node object is deleted. (If the machine never comes back, its pod moves, but Kubernetes keeps the
     disk attached to it for six more minutes.)"""
@@ -222,6 +224,7 @@ def await_a_new_brick(stack: Stack, node: int) -> None:
     wait_for("all is settled and in sync", lambda: stack.settled() == "1,2,3,4" and stack.in_sync() == 4)
 
 
+@pytest.mark.thorough
 def test_a_spare_replaces_a_machine_that_stays_down(stack: Stack, written: dict[str, str]) -> None:
     stack.set(spareCount=1, graceSeconds=60)
     stack.up()
@@ -246,6 +249,7 @@ def test_a_spare_replaces_a_machine_that_stays_down(stack: Stack, written: dict[
     assert checksums(stack) == written
 
 
+@pytest.mark.thorough
 def test_a_new_template_rolls_one_node_at_a_time(stack: Stack, written: dict[str, str]) -> None:
     before = stack.pods()
     stack.set(sleepSeconds=4)

@@ -75,6 +75,7 @@ def since_ready(stack: Stack) -> dict[str, tuple[str, int]]:
     return found
 
 
+@pytest.mark.thorough
 def test_a_flood_of_connections_from_a_pod_harms_nobody(cluster: Stack, apps: Any, machine: int) -> None:
     writer = apps("writer").write(machine=machine).ready()
     flood = apps("flood").sleep(machine=machine).ready()

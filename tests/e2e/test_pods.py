@@ -108,6 +108,7 @@ def declare_claim(stack: Stack, namespace: str, name: str, **attributes: str) ->
     )
 
 
+@pytest.mark.thorough
 def test_a_namespace_that_is_deleted_leaves_its_files(cluster: Stack, apps: Any, machine: int) -> None:
     cluster.kubectl("create", "namespace", "tenant")
     declare_claim(cluster, "tenant", "files", directory="tenants/one", makeDirectory="true")
@@ -137,6 +138,7 @@ def test_an_fsgroup_writes_in_its_folder_and_other_ownership_is_unchanged(
     cluster.app("rm -r /mnt/glusterfs/groups")
 
 
+@pytest.mark.thorough
 def test_a_deployment_rolls_and_a_machine_is_drained(cluster: Stack, machine: int) -> None:
     template = {
         "metadata": {"labels": {"app": "web"}},
@@ -209,6 +211,7 @@ def test_a_client_that_dies_comes_back_under_the_pods(cluster: Stack, apps: Any,
         assert lines >= count, f"{name} was told of {count} writes, the volume has {lines}"
 
 
+@pytest.mark.thorough
 def test_a_new_holder_pod_takes_over_from_a_deleted_one(cluster: Stack, apps: Any, machine: int) -> None:
     app = apps("held").write(machine=machine).ready()
     app.writes_on()
@@ -250,6 +253,7 @@ def told(stack: Stack, kind: str, name: str) -> set[str]:
     )
 
 
+@pytest.mark.thorough
 def test_pod_and_claim_get_storage_events(cluster: Stack, apps: Any, machine: int) -> None:
     """Uses its own claim, because a claim gets the same Event only once in ten minutes."""
     declare_claim(cluster, NAMESPACE, "told")
@@ -273,6 +277,7 @@ def test_pod_and_claim_get_storage_events(cluster: Stack, apps: Any, machine: in
     cluster.kubectl("delete", "pvc/told", f"pv/{NAMESPACE}-told", "--timeout=300s")
 
 
+@pytest.mark.thorough
 def test_a_client_needs_neither_api_nor_dns(cluster: Stack, apps: Any, machine: int) -> None:
     """A mounted client keeps working, and is even replaced if it dies."""
     app = apps("apart").write(machine=machine).ready()
@@ -296,6 +301,7 @@ def test_a_client_needs_neither_api_nor_dns(cluster: Stack, apps: Any, machine: 
     app.writes_on()
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(STORAGE_CLASS == LOCAL, reason="a local disk keeps its pod on its machine")
 def test_a_member_that_moved_is_found_again(cluster: Stack, apps: Any, machine: int) -> None:
     app = apps("finds").write(machine=machine).ready()
@@ -342,6 +348,7 @@ def test_the_kubelets_volume_stats_match_df(cluster: Stack, machine: int) -> Non
     assert free <= total - used
 
 
+@pytest.mark.thorough
 def test_a_machine_that_shuts_down_does_not_hang(cluster: Stack, apps: Any, machine: int) -> None:
     """All processes get SIGTERM at once and then SIGKILL, as from an init that is unaware of pods."""
     app = apps("shut").write(machine=machine).ready()

@@ -12,7 +12,11 @@ from chaos.schedule import Lane
 from chaos.storage import HEALTHY_SECONDS
 from tests.e2e.harness import Stack
 
-pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("machine")]  # that waits for the sample app
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.thorough,
+    pytest.mark.usefixtures("machine"),
+]  # that waits for the sample app
 
 SEED = "46"
 FAULTS = {Lane.SET: 1, Lane.CLIENT: 2, Lane.CONTROL: 3}

@@ -13,7 +13,7 @@ import pytest
 from tests.engine.project import Project
 from tests.standins.control_plane import ControlPlane, wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 def make_class(plane: ControlPlane, name: str) -> None:

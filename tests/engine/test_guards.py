@@ -6,7 +6,7 @@ import pytest
 
 from tests.engine.project import Project
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 OTHER = {
     "gcp:project": "another-project",
@@ -44,7 +44,6 @@ def test_immutable_settings_cannot_be_changed(project: Project) -> None:
         assert project.everything() == before, flags
 
 
-@pytest.mark.thorough
 def test_a_disk_is_kept_even_if_its_creation_record_is_lost(project: Project) -> None:
     project.configure(sampleApp=False)
     project.go().ok()
@@ -56,7 +55,6 @@ def test_a_disk_is_kept_even_if_its_creation_record_is_lost(project: Project) ->
     assert project.disks() == disks
 
 
-@pytest.mark.thorough
 def test_disks_grow_through_their_claims_and_never_shrink(project: Project) -> None:
     project.configure(sampleApp=False)
     project.go().ok()
@@ -74,7 +72,6 @@ def test_disks_grow_through_their_claims_and_never_shrink(project: Project) -> N
     assert project.everything() == before
 
 
-@pytest.mark.thorough
 def test_where_disks_are_protected_nothing_is_deleted(project: Project) -> None:
     """Tries a shrink and a destroy with each flag, then follows the documented procedure."""
     project.configure(nodeCount=4, protectDisks=True, snapshotHours=6)
@@ -105,7 +102,6 @@ def test_where_disks_are_protected_nothing_is_deleted(project: Project) -> None:
     project.has_gone()
 
 
-@pytest.mark.thorough
 def test_retained_disks_outlive_a_destroy(project: Project) -> None:
     project.configure(sampleApp=False)
     project.go().ok()

@@ -12,7 +12,7 @@ from tests.engine.project import Project
 from tests.standins.conftest import Programs
 from tests.standins.control_plane import ControlPlane
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 IPV4, IPV6 = "10.96.0.0/16", "fd00:96::/112"
 
@@ -21,8 +21,8 @@ IPV4, IPV6 = "10.96.0.0/16", "fd00:96::/112"
     "services",
     [
         f"{IPV6},{IPV4}",
-        pytest.param(IPV6, marks=pytest.mark.thorough),
-        pytest.param(f"{IPV4},{IPV6}", marks=pytest.mark.thorough),
+        IPV6,
+        (f"{IPV4},{IPV6}"),
     ],
 )
 def test_only_a_cluster_with_ipv4_first_gets_disks(

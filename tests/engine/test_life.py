@@ -9,7 +9,7 @@ import pytest
 
 from tests.engine.project import Project
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 EVERYTHING = {
     "nodeCount": 3,
@@ -28,7 +28,6 @@ EVERYTHING = {
 }
 
 
-@pytest.mark.thorough
 def test_growth_only_adds_and_a_spare_becomes_a_node(project: Project) -> None:
     project.configure(nodeCount=2, spareCount=1, sampleApp=False)
     project.go().ok()
@@ -55,7 +54,6 @@ def test_growth_only_adds_and_a_spare_becomes_a_node(project: Project) -> None:
     project.has_gone()
 
 
-@pytest.mark.thorough
 def test_a_settings_change_touches_only_the_expected_resources(project: Project) -> None:
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
@@ -95,7 +93,6 @@ def test_the_api_server_knows_every_field_that_is_written(project: Project) -> N
         project.plane.kubectl(*strict, "-f", "-", stdin=json.dumps(objects[0]))
 
 
-@pytest.mark.thorough
 def test_only_the_lost_disk_is_recreated(project: Project) -> None:
     """This is also the documented way to give a node a new disk: delete it at Google, then run `up`."""
     project.configure(nodeCount=2, sampleApp=False)
@@ -112,7 +109,6 @@ def test_only_the_lost_disk_is_recreated(project: Project) -> None:
     project.unchanged("--refresh")
 
 
-@pytest.mark.thorough
 def test_disks_restored_from_their_snapshots_are_kept(project: Project) -> None:
     """docs/how-to/snapshots.md recreates the disks under their old names. The stand-in has no snapshots, so
     the test keeps the files and gives them the metadata of restored disks."""
@@ -132,7 +128,6 @@ def test_disks_restored_from_their_snapshots_are_kept(project: Project) -> None:
 Make = Callable[[], Project]
 
 
-@pytest.mark.thorough
 def test_two_stacks_in_two_namespaces_leave_each_other_alone(project: Project, new_project: Make) -> None:
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
@@ -152,7 +147,6 @@ def test_two_stacks_in_two_namespaces_leave_each_other_alone(project: Project, n
     project.unchanged("--refresh")
 
 
-@pytest.mark.thorough
 def test_a_second_stack_in_the_same_namespace_is_refused(project: Project, new_project: Make) -> None:
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()

@@ -79,7 +79,6 @@ def two_contexts(current: ControlPlane, new: ControlPlane) -> str:
     return json.dumps(both)
 
 
-@pytest.mark.thorough
 def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, tmp_path: Path) -> None:
     assert project.plane
     project.add_kubectl()
@@ -117,6 +116,7 @@ def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, t
     assert not json.loads(project.run("stack", "export").ok().text)["deployment"].get("resources")
 
 
+@pytest.mark.thorough
 def test_the_kubeconfig_may_be_a_list_and_may_move(project: Project, tmp_path: Path) -> None:
     assert project.plane
     project.add_kubectl()

@@ -86,6 +86,7 @@ def test_a_destroy_names_the_command_that_lets_it_end_without_sidecars(four: Pro
     four.has_gone()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "name",
     [
@@ -240,6 +241,7 @@ def images(project: Project) -> list[str]:
     return project.plane.kubectl(*command).split()
 
 
+@pytest.mark.thorough
 def test_numbers_that_pulumi_misreads_are_refused_and_the_commands_mend_them(project: Project) -> None:
     file = project.folder / "Pulumi.dev.yaml"
     mask = "  gluster-stack:volumeOptions: {storage.create-mask: 0755}\n  gluster-stack:diskSizeGb: 0100"

@@ -14,7 +14,7 @@ from tests.engine.project import Project
 from tests.stack.kubelet import container, waits
 from tests.standins.control_plane import output_of, wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 WHY = "dial tcp: lookup example.invalid: no such host"
 

@@ -33,7 +33,7 @@ from tests.integration.test_unclean import CLIENT, COPIES
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 Answers = list[tuple[float, float, str]]
 """The results of `chaos.sequences.run`."""
@@ -74,7 +74,7 @@ def batches(synced: str) -> Iterator[list[int]]:
     yield from (numbers[place : place + BATCH] for place in range(0, len(numbers), BATCH))
 
 
-@pytest.fixture(scope="module", params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
+@pytest.fixture(scope="module", params=["ext4", "xfs"])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     folder = tmp_path_factory.mktemp(request.param)
     with running(folder, *COPIES, CLIENT, file_system=request.param, disk_size=DISK_SIZE) as pool:

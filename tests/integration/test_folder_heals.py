@@ -22,7 +22,7 @@ from tests.integration.bare import (
 )
 from tests.integration.commands import wait_for
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 COPIES = (1, 2, 3)
 DAEMON = "cluster.self-heal-daemon"

@@ -18,7 +18,7 @@ from tests.integration.bare import bare, become_peers, bricks_away, mount, start
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2)
 CLIENT = 3

@@ -15,7 +15,7 @@ from tests.integration.bare import bare, become_peers
 from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 SLOW = """
 program=$(readlink -f "$(command -v glusterfsd)")

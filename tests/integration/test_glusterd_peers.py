@@ -10,7 +10,7 @@ from tests.integration.bare import bare, become_peers
 from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 def test_a_peer_that_joins_costs_no_write_for_the_others(tmp_path: Path) -> None:

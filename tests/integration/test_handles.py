@@ -18,7 +18,7 @@ from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2)
 

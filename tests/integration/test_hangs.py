@@ -96,6 +96,7 @@ def test_a_glusterd_that_is_stopped_is_started_again(pool: Pool, unharmed: None)
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_heal_daemon_that_hangs_is_ended_and_started_again(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     old = pool.shell(NODE, f"cat {HEALER}").strip()
@@ -105,6 +106,7 @@ def test_a_heal_daemon_that_hangs_is_ended_and_started_again(pool: Pool, unharme
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_heal_daemon_that_glusterd_has_forgotten_is_ended(pool: Pool, unharmed: None) -> None:
     """Each new heal daemon found its socket in use and exited, so nothing healed. `make chaos` found this."""
     all_well(pool)

@@ -14,7 +14,7 @@ from tests.integration.bare import await_bricks, bare, become_peers, slow_disk, 
 from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 SLOW_DISK = {**slow_disk("mkdir", 1800), "cluster.self-heal-daemon": "off"}
 """A `mkdir` takes half an hour."""

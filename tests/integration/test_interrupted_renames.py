@@ -29,7 +29,7 @@ from tests.integration.moves import (
 )
 from tests.integration.pool import Pool
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 HERE, THERE = SETS
 RENAMER, CLIENT = CLIENTS

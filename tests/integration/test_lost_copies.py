@@ -19,7 +19,7 @@ from tests.integration.machines import address
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 COPIES, CLIENT = (1, 2), 3
 ROUTE_TO_SECOND = ("blackhole", f"{address(2)}/32")

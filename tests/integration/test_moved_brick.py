@@ -11,7 +11,7 @@ from tests.integration.bare import bare, become_peers, start_volume
 from tests.integration.commands import wait_for
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 STAYS, OLD, NEW = 1, 2, 3
 

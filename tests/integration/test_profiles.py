@@ -12,7 +12,7 @@ from bench import pool as bench
 from bench import staleness
 from lab import rootfs
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 @pytest.fixture(scope="module")

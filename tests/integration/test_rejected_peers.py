@@ -27,7 +27,7 @@ from tests.integration.observations import (
 )
 from tests.integration.pool import Pool, running
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2, 3, 4)
 HOST = "gluster-{}.default.svc.cluster.local"
@@ -124,7 +124,7 @@ def test_a_leader_cut_off_from_kubernetes_is_replaced(pool: Pool, unharmed: None
     wait_for("node 1 leads again", lambda: pool.data("gluster-status").get("actor") == "1")
 
 
-@pytest.mark.parametrize("second", [5, pytest.param(10, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("second", [5, 10])
 def test_two_nodes_that_probed_each_other_at_once_rejoin(pool: Pool, unharmed: None, second: int) -> None:
     """After a disk was lost, two glusterd probed each other at the same moment and were stuck forever."""
     all_well(pool)

@@ -22,7 +22,7 @@ from tests.integration.observations import (
 )
 from tests.integration.pool import Pool, running
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 KINDS = {"arbiter": "1 x (2 + 1) = 3", "copies": "1 x 3 = 3"}
 ALONE = (
@@ -178,7 +178,6 @@ def test_the_last_of_three_copies_is_taken_as_right_by_an_operator(pool: Pool, u
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_it_grows_by_a_whole_set(pool: Pool, unharmed: None, kind: str) -> None:
     for node in (4, 5, 6):
         pool.power_on(node)

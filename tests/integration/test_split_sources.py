@@ -16,7 +16,7 @@ from gluster_sidecar.daemon.dirty_marking import FILE, FOLDER
 from tests.integration.bare import bare, become_peers, bricks_away, heal, remount, start_volume
 from tests.integration.pool import Pool
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 FIRST, OTHERS, CLIENT = 1, (2, 3), 4
 ENTRIES = {"file": FILE, "folder": FOLDER}

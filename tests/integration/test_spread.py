@@ -14,12 +14,11 @@ from tests.integration.commands import wait_for
 from tests.integration.observations import MOUNT, SUM, fill, spread_over
 from tests.integration.pool import running
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2, 3, 4)
 
 
-@pytest.mark.thorough
 def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path) -> None:
     """The restarted glusterd forgets the rebalance, and the aggregate status is "completed" without it."""
     with running(tmp_path, *NODES) as pool:

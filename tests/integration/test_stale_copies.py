@@ -28,7 +28,7 @@ from tests.integration.bare import (
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 @contextmanager

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from functools import partial
 
 import pytest
-from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT
+from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT, KNOCK_PORT
 from gluster_sidecar.daemon.liveness import _CALL, _LAST_FRAGMENT
 from gluster_sidecar.firewall.rules import for_pods, parse, pods_table_name
 
@@ -126,11 +126,11 @@ def reaches(pool: Pool, who: str) -> bool:
 
 
 def test_only_cluster_machines_reach_the_listening_ports(pool: Pool) -> None:
-    glusterd, brick = sorted(ports(pool))
-    assert glusterd == GLUSTERD_PORT
+    glusterd, brick, probe = sorted(ports(pool))
+    assert (glusterd, probe) == (GLUSTERD_PORT, KNOCK_PORT)
     assert BRICK_PORT_FIRST <= brick <= BRICK_PORT_LAST
-    assert reached(pool, "2") == {glusterd, brick}
-    assert reached(pool, "1") == {glusterd, brick}, "what runs on the machine itself"
+    assert reached(pool, "2") == {glusterd, brick, probe}
+    assert reached(pool, "1") == {glusterd, brick, probe}, "what runs on the machine itself"
     assert reached(pool, "pod1") == set(), "a pod is no machine, though it is on one"
     assert reached(pool, "hub") == set()
 

@@ -19,7 +19,7 @@ from tests.integration.pool import Pool, running
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 CUT, SILENT, CLIENT = 1, 2, 3
 

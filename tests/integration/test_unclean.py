@@ -63,6 +63,7 @@ def test_nothing_that_was_acknowledged_is_lost_and_nothing_deleted_comes_back(po
                 assert copy_of(pool, node, f"brick/{folder}") == there, f"node {node}, folder {folder}"
 
 
+@pytest.mark.thorough
 def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
     """What was not synced may be lost, and is lost on both or on none."""
     for number in range(1, CUTS + 1):

@@ -12,7 +12,7 @@ from tests.integration.observations import answers
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 LOG = "/var/log/client.log"
 

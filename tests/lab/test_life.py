@@ -20,7 +20,7 @@ from lab.run import run
 from lab.settings import Settings
 from lab.waiting import wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 ROOT = Path(__file__).resolve().parents[2]
 

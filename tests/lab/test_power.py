@@ -19,7 +19,7 @@ from lab.process import Process, look
 from lab.run import run
 from lab.waiting import wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 MOUNTED = (
     "mount --make-rprivate / && mkdir -p {point} && mount -o loop {disk} {point} && echo && exec sleep 600"

@@ -78,6 +78,7 @@ def test_a_clone_shares_files_and_has_databases_of_its_own(tmp_path: Path) -> No
 
 
 @pytest.mark.lab
+@pytest.mark.thorough
 def test_a_real_containerd_has_the_images_of_a_clone(tmp_path: Path) -> None:
     from lab import tools
 

@@ -26,6 +26,7 @@ with lab.trees.work_folder(source.parent) as work:
 
 
 @pytest.mark.lab
+@pytest.mark.thorough
 def test_the_draft_of_a_killed_build_is_not_removed_through_its_mounts(tmp_path: Path) -> None:
     precious, point = tmp_path / "precious", tmp_path / "image-1.new/dev/a folder"
     point.mkdir(parents=True)
@@ -67,6 +68,7 @@ def test_one_function_removes_the_labs_folders() -> None:
 
 
 @pytest.mark.lab
+@pytest.mark.thorough
 def test_a_work_folder_is_not_removed_through_its_mounts(tmp_path: Path) -> None:
     (precious := tmp_path / "precious").mkdir()
     (precious / "file").touch()

@@ -11,6 +11,7 @@ import pytest
 from gluster_sidecar import contract
 
 from gluster_stack import GlusterCluster, GlusterClusterArgs
+from gluster_stack.layout import app_label_paths
 from tests.stack.examples import NODES, app_labels, template
 from tests.stack.recording import (
     BINDING,
@@ -148,7 +149,7 @@ def test_no_node_waits_for_another(four: Recording) -> None:
 
 def test_what_sidecars_write_is_not_seen_as_drift(odd: Recording) -> None:
     (endpoints,), (lease,) = odd.of(SLICE), odd.of(LEASE)
-    assert list(endpoints.raw.ignoreChanges) == ["endpoints"]
+    assert list(endpoints.raw.ignoreChanges) == ["endpoints", *app_label_paths()]
     assert list(lease.raw.ignoreChanges) == ["spec"]
     assert "labels" not in lease.object["metadata"], "a sidecar replaces it whole and would drop them"
     assert lease.object["metadata"]["name"] == contract.LEASE_NAME

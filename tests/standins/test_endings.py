@@ -11,7 +11,7 @@ from tests.standins.control_plane import ControlPlane, wait_for
 from tests.standins.maps import NEVER, UP, has, stack
 from tests.standins.workbench import Bench
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 HOOKED = """\
 import signal

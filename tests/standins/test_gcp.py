@@ -121,6 +121,7 @@ def disk(**arguments: Any) -> dict[str, Any]:
 
 
 @pytest.mark.lab
+@pytest.mark.thorough
 def test_disks_on_the_real_engine(offline: Callable[..., Bench]) -> None:
     bench = offline(GLUSTER_LAB_GCP_FAIL="create:broken")
     image = bench.folder / "disks/lab/us-central1-b/d1.img"

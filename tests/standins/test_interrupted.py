@@ -17,7 +17,7 @@ from tests.standins.maps import MUTABLE, NEVER, UP, config_map, has, stack
 from tests.standins.silent import silent
 from tests.standins.workbench import Bench
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 DESTROY = ("destroy", "--skip-preview")
 HELD = {"finalizers": ["gluster-stack.dev/drain"]}

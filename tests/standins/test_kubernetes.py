@@ -11,7 +11,7 @@ import pytest
 from tests.standins.control_plane import ControlPlane
 from tests.standins.workbench import Bench
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 K8S = "pulumi_kubernetes"
 

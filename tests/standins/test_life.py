@@ -15,7 +15,7 @@ from tests.standins.control_plane import ControlPlane, output_of, wait_for
 from tests.standins.maps import MUTABLE, awaited, config_map
 from tests.standins.workbench import Bench, Done
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 @contextmanager

@@ -1,6 +1,6 @@
 """`kubectl gluster page`: shows `kubectl gluster status` and its recent history in a browser.
 
-The page displays a `View` of `gluster_sidecar.cli` and evaluates nothing itself. Python renders all of it.
+The page displays a `View` of `gluster_sidecar.status` and evaluates nothing itself. Python renders all of it.
 The script in the browser only refreshes the document and helps to search it.
 
 ===========  ==============================================================================

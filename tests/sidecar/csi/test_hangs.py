@@ -18,7 +18,7 @@ from tests.sidecar.csi.machine import Machine, running, wait_for
 from tests.sidecar.csi.test_grpc import Driver, capability, refused
 from tests.sidecar.csi.test_mounts import Pod
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 STATUS = grpc.StatusCode
 HUNG = (STATUS.UNAVAILABLE, STATUS.ABORTED)
 MANY = 24

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from gluster_sidecar import contract
 
+from gluster_stack.layout import app_label_paths
 from tests.stack.recording import MAP, ROLE, SECRET, Recording, record
 
 
@@ -25,7 +26,7 @@ def test_secrets_are_created_empty_and_external_changes_are_kept(encrypted: Reco
         secret = encrypted.one(SECRET, name)
         assert "data" not in secret.object
         assert "stringData" not in secret.object
-        assert list(secret.raw.ignoreChanges) == ["data"]
+        assert list(secret.raw.ignoreChanges) == ["data", *app_label_paths()]
 
 
 def test_nobody_reads_another_secret_and_clients_cannot_sign(encrypted: Recording) -> None:

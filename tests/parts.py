@@ -1,0 +1,110 @@
+"""`make thorough`: all tests, in parts of at most half an hour. CONTRIBUTING.md says which part a change
+needs.
+
+python -m tests.parts [NAME...]     a name selects that part, or all whose names begin with `NAME-`
+"""
+
+import os
+import subprocess
+import sys
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+STORM_SHARES = 20
+
+
+@dataclass(frozen=True)
+class Part:
+    files: list[str]
+    options: tuple[str, ...] = ("-m", "lab")
+    environment: dict[str, str] = field(default_factory=dict)
+
+
+def files(*patterns):
+    return [str(file.relative_to(ROOT)) for one in patterns for file in sorted(ROOT.glob(f"tests/{one}"))]
+
+
+def e2e(*names):
+    return [f"tests/e2e/test_{name}.py" for name in names]
+
+
+SIDE_BY_SIDE = ("-m", "lab", "-n", "4", "--dist", "loadfile")
+STORM, ALERTS = files("engine/test_storm.py"), files("integration/test_alerts_*.py")
+INTEGRATION = [file for file in files("integration/test_*.py") if file not in ALERTS]
+WITHOUT_SIDECARS = [file for file in INTEGRATION if "integration.bare" in (ROOT / file).read_text()]
+SETBACKS = "cannot_go_on or going_back"
+
+PARTS = {
+    "properties": Part(
+        ["tests/stack", "tests/sidecar", "tests/simulation"],
+        ("-m", "not lab and not browser", "-n", "auto", "--dist", "worksteal"),
+        {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000"},
+    ),
+    "patches": Part(WITHOUT_SIDECARS, SIDE_BY_SIDE),
+    "controller": Part([file for file in INTEGRATION if file not in WITHOUT_SIDECARS], SIDE_BY_SIDE),
+    "alerts": Part(ALERTS, SIDE_BY_SIDE),
+    "engine": Part([file for file in files("engine/test_*.py") if file not in STORM], SIDE_BY_SIDE),
+    "life": Part(e2e("life", "random_faults")),
+    "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions", "neighbours", "offers", "pods")]),
+    "posix": Part(e2e("posix")),
+    "security": Part(e2e("rights", "scrub", "tls")),
+    "install": Part(
+        [*files("package/test_*.py"), *e2e("disk_type", "installed", "tutorial", "yaml_program")]
+    ),
+    "upgrade-forward": Part(e2e("upgrade"), ("-k", f"not ({SETBACKS})")),
+    "upgrade-setbacks": Part(e2e("upgrade"), ("-k", SETBACKS)),
+    "guard-cases": Part(e2e("guard")),
+    **{
+        f"guard-random-{half + 1}": Part(
+            e2e("guard"), ("-k", "at_random"), {"LAB_HISTORIES": "5", "LAB_SEED": str(1 + 5 * half)}
+        )
+        for half in range(2)
+    },
+    **{
+        f"classes-{kind}-{name}": Part(e2e(name), environment={"LAB_STORAGE_CLASS": kind})
+        for kind in ("local-path", "standard-rwo")
+        for name in ("life", "guard")
+    },
+    **{
+        f"storm-{share}": Part(
+            STORM, ("-n", "3"), {"STORM_SHARE": f"{share}/{STORM_SHARES}", "STORM_LANES": "3"}
+        )
+        for share in range(1, STORM_SHARES + 1)
+    },
+    "lab": Part(files("lab/test_*.py", "standins/test_*.py")),
+}
+
+
+def selected(names):
+    """Raises LookupError for a name that selects nothing."""
+    found = []
+    for name in names:
+        if not (some := [part for part in PARTS if f"{part}-".startswith(f"{name.lower()}-")]):
+            raise LookupError(f"PART is {name!r}, and no part has that name: choose from {', '.join(PARTS)}")
+        found += some
+    return found or list(PARTS)
+
+
+def run(name):
+    """Returns whether the part passed, and a line about it."""
+    part, began = PARTS[name], time.monotonic()
+    command = [sys.executable, "-m", "pytest", "--durations=10", *part.options, *part.files]
+    passed = subprocess.run(command, cwd=ROOT, env=os.environ | part.environment).returncode == 0
+    return passed, f"{name}: {'passed' if passed else 'FAILED'} in {(time.monotonic() - began) / 60:.1f} min"
+
+
+def main(words):
+    try:
+        names = selected(" ".join(words).replace(",", " ").split())
+    except LookupError as error:
+        print(error, file=sys.stderr)
+        return 2
+    results = [run(name) for name in names]
+    print(*(line for _, line in results), sep="\n")
+    return 0 if all(passed for passed, _ in results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
