@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import signal
 from typing import Any
 
@@ -16,6 +17,9 @@ settings.register_profile(
     "ours", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.load_profile("ours")
+
+# With Python's default, a quarter of the time of the tests on Pulumi's mocks goes to the collector.
+gc.set_threshold(50_000)
 
 # A shell's background job ignores SIGINT. The processes that tests interrupt would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
