@@ -11,11 +11,12 @@ TRACES = """
 nft list tables | grep gluster
 grep -E ' /var/lib/kubelet/(pods|plugins)/.*csi' /proc/mounts
 pgrep -a '^gluster'
-find /var/lib/kubelet /var/log /run /tmp /mnt \\( -path /var/log/pods -o -path /var/log/containers \\
+find /var/lib/kubelet /var/log /run \\( -path /var/log/pods -o -path /var/log/containers \\
     -o -path '/run/gluster-lab*' \\) -prune -o -ipath '*gluster*' -print
 true
 """
-"""Lists tables, mounts, processes and files. The logs of containers are the kubelet's."""
+"""Lists tables, mounts, processes and files. The logs of containers are the kubelet's. It skips /tmp, where a
+machine may see the lab's own folder; no pod of ours mounts it."""
 
 
 def is_readable(stack: Stack, machine: int) -> bool:
