@@ -34,6 +34,8 @@ SIDE_BY_SIDE = ("-m", "lab", "-n", "4", "--dist", "loadfile")
 STORM, ALERTS = files("engine/test_storm.py"), files("integration/test_alerts_*.py")
 INTEGRATION = [file for file in files("integration/test_*.py") if file not in ALERTS]
 WITHOUT_SIDECARS = [file for file in INTEGRATION if "integration.bare" in (ROOT / file).read_text()]
+REFUSALS = files("engine/test_refused.py", "engine/test_guards.py")
+CHANGES = files("engine/test_life.py", "engine/test_interrupted.py")
 SETBACKS = "cannot_go_on or going_back"
 
 PARTS = {
@@ -45,7 +47,11 @@ PARTS = {
     "patches": Part(WITHOUT_SIDECARS, SIDE_BY_SIDE),
     "controller": Part([file for file in INTEGRATION if file not in WITHOUT_SIDECARS], SIDE_BY_SIDE),
     "alerts": Part(ALERTS, SIDE_BY_SIDE),
-    "engine": Part([file for file in files("engine/test_*.py") if file not in STORM], SIDE_BY_SIDE),
+    "engine-refusals": Part(REFUSALS, SIDE_BY_SIDE),
+    "engine-changes": Part(CHANGES, SIDE_BY_SIDE),
+    "engine-rest": Part(
+        [file for file in files("engine/test_*.py") if file not in STORM + REFUSALS + CHANGES], SIDE_BY_SIDE
+    ),
     "life": Part(e2e("life", "random_faults")),
     "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions", "neighbours", "offers", "pods")]),
     "posix": Part(e2e("posix")),

@@ -22,7 +22,7 @@ from tests.integration.observations import all_well, fill, metrics
 from tests.integration.pool import Pool, declared, unstarted
 from tests.integration.prometheus import watched
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 NODES = (1, 2, 3)
 AUTHORITY = "given"
@@ -60,6 +60,7 @@ def give_authority(pool: Pool, days: int) -> None:
     pool.apply(declared("Secret", AUTHORITY, {}, stringData={CERTIFICATE: made, KEY: key.read_text()}))
 
 
+@pytest.mark.thorough
 def test_a_disk_hangs_while_the_authority_is_about_to_expire(pool: Pool) -> None:
     with watched(pool) as prometheus:
         give_authority(pool, days=10)
@@ -96,6 +97,7 @@ def await_leading(pool: Pool, node: int, *, leads: bool) -> None:
     wait_for(f"node {node} leads: {leads}", told)
 
 
+@pytest.mark.thorough
 def test_the_oldest_sidecar_restarts_again_and_again(pool: Pool) -> None:
     with watched(pool) as prometheus:
         for ready in (False, True) * 3:
@@ -127,6 +129,7 @@ def replace_pod(pool: Pool, node: int, mark: str) -> None:
     pool.kubectl("create", "-f", "-", text=json.dumps(new))
 
 
+@pytest.mark.thorough
 def test_the_first_pod_of_a_roll_does_not_start(pool: Pool) -> None:
     pool.kubectl("annotate", "pods", "--all", f"{TEMPLATE_ANNOTATION}=good")
     with watched(pool) as prometheus:
@@ -139,6 +142,7 @@ def test_the_first_pod_of_a_roll_does_not_start(pool: Pool) -> None:
         start(pool, 2)
 
 
+@pytest.mark.thorough
 def test_all_machines_are_down(pool: Pool) -> None:
     with watched(pool) as prometheus:
         for node in reversed(NODES):
@@ -147,6 +151,7 @@ def test_all_machines_are_down(pool: Pool) -> None:
         start(pool, *NODES)
 
 
+@pytest.mark.thorough
 def test_the_api_server_is_down_and_no_alert_says_that_the_storage_is(pool: Pool) -> None:
     """A sidecar trusts its last observation for five real minutes."""
     with watched(pool) as prometheus:

@@ -31,7 +31,6 @@ def test_a_dry_run_says_what_would_be_done_and_why(pool: Pool) -> None:
     assert "seniority: 1" in said
 
 
-@pytest.mark.thorough
 def test_a_brick_that_was_killed_is_started_again(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     old = pool.shell(3, "pidof glusterfsd")
@@ -50,7 +49,6 @@ def test_a_glusterd_that_was_killed_is_started_again(pool: Pool, unharmed: None)
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None) -> None:
     """A program that does not append would leave a hole of the old length before its next line."""
     log = "/var/log/glusterfs/bricks/data-brick.log"
@@ -63,7 +61,6 @@ def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_a_lost_disk_is_filled_again_on_a_new_path(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     uuid = pool.data("gluster-member-2")["uuid"]
@@ -97,7 +94,6 @@ def test_another_nodes_disk_is_not_touched(pool: Pool, unharmed: None) -> None:
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_a_read_only_disk_is_reported(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     pool.power_off(4)
@@ -111,7 +107,6 @@ def test_a_read_only_disk_is_reported(pool: Pool, unharmed: None) -> None:
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_no_spare_is_used_while_both_copies_of_a_set_are_down(pool: Pool) -> None:
     """Both copies of a set are down, so the leader replaces neither with the spare."""
     all_well(pool)
@@ -136,7 +131,6 @@ def test_no_spare_is_used_while_both_copies_of_a_set_are_down(pool: Pool) -> Non
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_a_spare_replaces_a_node_that_stays_down(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     assert 5 not in bricks(pool)
@@ -157,7 +151,6 @@ def test_a_spare_replaces_a_node_that_stays_down(pool: Pool, unharmed: None) -> 
     pool.want(1, 2, 3, 4, spares=(5,), grace=3600)
 
 
-@pytest.mark.thorough
 def test_a_lost_disk_is_filled_by_a_copy_that_was_just_away(pool: Pool, unharmed: None) -> None:
     """The copy has no partner left to ask. The lost copy's last report shows that it is in sync."""
     all_well(pool)
@@ -175,7 +168,6 @@ def test_a_lost_disk_is_filled_by_a_copy_that_was_just_away(pool: Pool, unharmed
     all_well(pool)
 
 
-@pytest.mark.thorough
 def test_a_stale_last_copy_is_used_only_after_take_as_right(pool: Pool) -> None:
     """The lost copy blamed it, so the writes that it lacks are gone. The test runs the suggested command."""
     all_well(pool)
