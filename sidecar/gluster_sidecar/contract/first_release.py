@@ -1,6 +1,7 @@
 """What a leader of the first release writes, which still leads during an upgrade from it. Pure.
 
-It knows no settled object, and answers in the plan itself. It computes the same `settled_mark` as today.
+It knows no settled object, and answers in the plan itself. It computes the same `settled_mark` as today. The
+stack and the command must understand it (invariant `old-beside-new`).
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 """Allows deleting a node's disk, claim and controller only once the disk is proven to hold no needed data, or
-when the cluster is torn down on purpose. Pure.
+when the cluster is torn down on purpose (invariant `proof-before-deletion`). Pure.
 
 There are two lines of defence, and neither trusts Pulumi. The finalizer on a member object holds back
 everything that Pulumi deletes after it. `BRICKS_ANNOTATION` on controller and claim makes the API server

@@ -1,1 +1,0 @@
-"""I/O with Kubernetes, glusterd, programs, disks and files. This package makes no decisions."""
