@@ -9,6 +9,7 @@ from enum import StrEnum
 from typing import Final
 
 from gluster_sidecar.contract import PLAN_NAME, TEMPLATE_ANNOTATION, MemberKey, PlanKey, controller_name
+from gluster_sidecar.contract.kubelet import PULL_FAILURES
 
 from gluster_stack.connection import Object
 from gluster_stack.resources.service import IPV4_ONLY
@@ -50,7 +51,6 @@ class Trouble:
         return f"{self.subject}{where}: {self.why}"
 
 
-_IMAGE: Final = frozenset({"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"})
 _START: Final = frozenset({"CreateContainerConfigError", "CreateContainerError", "RunContainerError"})
 _VOLUME: Final = ("FailedAttachVolume", "FailedMapVolume", "FailedMount", "FailedCreatePodSandBox")
 """Event reasons, the most informative first."""
@@ -222,7 +222,7 @@ def _of_container(pod: Object, container: Object, said: _Events) -> Iterator[tup
     waiting = state.get("waiting") or {}
     reason = waiting.get("reason")
     message = _line(waiting.get("message")) or reason
-    if reason in _IMAGE:
+    if reason in PULL_FAILURES:
         # Sometimes the state only says that the kubelet will retry.
         why = said.last(meta["uid"], ("Failed",), image).removeprefix(f'Failed to pull image "{image}": ')
         yield Cause.IMAGE, f"the image {image} cannot be pulled: {why or message}"

@@ -12,6 +12,7 @@ from datetime import datetime
 from typing import Any, Final, TypeVar
 
 from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, first_release, parse_brick
+from gluster_sidecar.contract.kubelet import PULL_FAILURES
 from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.kube import Object, parse
@@ -21,9 +22,7 @@ from .objects import Objects
 from .phrases import duration, parse_time
 
 ZONE_LABEL: Final = "topology.kubernetes.io/zone"
-FAILED_STARTS: Final = frozenset(
-    {"ErrImagePull", "ErrImageNeverPull", "ImagePullBackOff", "InvalidImageName", "CrashLoopBackOff"}
-)
+FAILED_STARTS: Final = PULL_FAILURES | {"CrashLoopBackOff"}
 """Reasons for which a container waits."""
 
 T = TypeVar("T")

@@ -20,7 +20,7 @@ from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION
 from gluster_sidecar.contract.scrub import IDLE
 from gluster_sidecar.contract.tools import INVENTORY
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.report.replicas import CopyState
+from gluster_sidecar.report.replicas import SERVES
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, Set
 from gluster_sidecar.tools.inventory import LIST_SECONDS, PIECE, Held, Part, Place, Question
@@ -29,7 +29,6 @@ from .scrub_differences import Difference, Row, aligned, confirmed, suspects
 
 AT_ONCE: Final = 50
 """The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""
-COMPARED: Final = (CopyState.IN_SYNC, CopyState.CATCHING_UP)
 
 
 def record_clean(source: Source, question: Question, began: datetime | None) -> Iterator[str]:
@@ -66,7 +65,7 @@ class Scrub:
     @property
     def copies(self) -> list[Copy]:
         """The copies that can be queried."""
-        return [copy for copy in self.one.copies if copy.state in COMPARED and copy.pod]
+        return [copy for copy in self.one.copies if copy.state in SERVES and copy.pod]
 
     @property
     def arbiter(self) -> int | None:
