@@ -73,15 +73,18 @@ def test_kubernetes_refuses_to_delete_a_controller_or_a_claim_of_a_node_that_hol
 def test_a_destroy_names_the_command_that_lets_it_end_without_sidecars(four: Project) -> None:
     assert four.plane
     four.add_kubectl()
+    # Pulumi shows the outputs of the stack's last step, and with a refresh that is not always the deletion.
+    preview = four.run("destroy", "--preview-only", "--refresh=false")
+    preview.ok()
     with four.refused("no-release"):
-        with four.start("destroy") as process:
+        with four.start("destroy", "--skip-preview") as process:
             wait_for("the plan is deleted", lambda: "ConfigMap/gluster-plan" not in four.everything())
             assert len(four.disks()) == 4
             words = ("abandon", "--namespace", four.namespace)
             command = four.plane.inside(sys.executable, "-m", "gluster_sidecar.cli", *words, "--yes")
             subprocess.run(command, env=four.env, check=True)
             text = output_of(process)
-        assert f"kubectl gluster {' '.join(words)}" in text.partition("Destroying (")[0], "in the preview"
+        assert f"kubectl gluster {' '.join(words)}" in preview.text
         assert process.returncode == 0, text
     four.has_gone()
 
@@ -108,7 +111,8 @@ def test_manually_deleted_objects_are_restored_by_up_without_loss(four: Project,
 @pytest.mark.thorough
 def test_a_destroy_of_one_node_with_all_that_depends_on_it_is_refused(four: Project) -> None:
     urn = urn_of(four, "PersistentVolumeClaim::gluster-3")
-    done = four.run("destroy", "--skip-preview", "--target", urn, "--target-dependents")
+    # With a refresh, Pulumi 3.259 fails before it deletes anything: it loads no provider for dependents.
+    done = four.run("destroy", "--skip-preview", "--refresh=false", "--target", urn, "--target-dependents")
     done.failed("may hold data in /data/brick of the volume")
     four.go().ok()
     holds(four, 4)
