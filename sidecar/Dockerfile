@@ -1,13 +1,13 @@
-# GlusterFS as Debian's current stable has it (server, client and command line of one version), and
-# the sidecar. One image: a pod chooses by its arguments what runs.
+# GlusterFS (server, client and command line of one build) and the sidecar. One image: a pod chooses by its
+# arguments what runs.
 
-# Some parts are built from Debian's source with patches: a rebalance loses files, a client loses sight of the
-# volume, a power cut loses what was acknowledged, and encryption needs a pause (patches/README.md).
-FROM debian:13-slim AS patched
+# Debian's source, and what compiles it.
+FROM debian:13-slim AS source
 RUN sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/*.sources 2>/dev/null || true
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-        autotools-dev \
+        autoconf \
+        automake \
         bison \
         dpkg-dev \
         flex \
@@ -27,49 +27,46 @@ RUN apt-get update \
         pkg-config \
         python3 \
         uuid-dev \
-        zlib1g-dev \
-    && mkdir /src && cd /src && apt-get source glusterfs
-COPY patches/*.patch /patches/
-RUN cd /src/glusterfs-*/ \
-    && for file in /patches/*.patch; do patch -p1 < "$file" || exit 1; done \
-    && cp /usr/share/misc/config.sub /usr/share/misc/config.guess . \
-    && ./configure --quiet --prefix=/usr --sysconfdir=/etc --localstatedir=/var \
-        --libdir="/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)" \
-        --libexecdir="/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)" \
-        --disable-fuse-client --disable-georeplication --disable-linux-io_uring --without-tcmalloc \
-    # Debian's patches make the shipped configure look older than its sources: it is not made anew.
-    && make="make -s -j$(nproc) ACLOCAL=: AUTOCONF=: AUTOHEADER=: AUTOMAKE=:" \
-    && for part in libglusterfs/src rpc/xdr/src rpc/rpc-lib/src; do $make -C "$part" || exit 1; done \
-    && mkdir --parents /out/parts \
-    && for part in rpc/rpc-transport/socket xlators/cluster/afr xlators/cluster/dht xlators/features/locks \
-        xlators/mgmt/glusterd xlators/mount/fuse xlators/performance/io-threads xlators/performance/md-cache \
-        xlators/protocol/client xlators/protocol/server xlators/storage/posix; do \
-        name="$(basename "$part")" \
-        && $make -C "$part/src" "$name.la" \
-        && strip -o "/out/parts/$name.so" "$part/src/.libs/$name.so" || exit 1; \
+        zlib1g-dev
+ARG GLUSTERFS_VERSION=11.1-6
+ARG GLUSTERFS_SHA256=32630c7c8e5bfb6318bb046d9ee71e287a1a81ad6443686123567521671e8f80
+COPY image/fetch-glusterfs /usr/local/bin/
+RUN sh /usr/local/bin/fetch-glusterfs "$GLUSTERFS_VERSION" "$GLUSTERFS_SHA256" /src \
+    && cd /src && autoreconf --force --install --warnings=none
+
+# Stock GlusterFS loses files in a rebalance and in a power cut, among other things: see patches/README.md.
+FROM source AS patched
+COPY image/build-glusterfs /usr/local/bin/
+COPY patches/series patches/*.patch /patches/
+RUN for name in $(grep -v '^#' /patches/series); do \
+        patch --directory=/src --strip=1 --fuzz=0 --silent < "/patches/$name" \
+            || { echo "$name does not apply: refresh it (patches/README.md)"; exit 1; }; \
     done \
-    && $make -C glusterfsd/src glusterfsd \
-    && dpkg-parsechangelog -S Version > /out/version \
-    && strip -o /out/glusterfsd glusterfsd/src/.libs/glusterfsd
+    && sh /usr/local/bin/build-glusterfs \
+    && rm -r /build
+
+# For a debugger: --target symbols --output FOLDER
+FROM scratch AS symbols
+COPY --from=patched /out/debug /usr/lib/debug
 
 FROM debian:13-slim
 
-# attr, e2fsprogs, xfsprogs and procps are for people who look into a node.
-# A node's glusterd state is on its disk and begins as the package's: option groups and hooks. Its
-# identity must not, or all nodes would be one.
-# Every start of glusterd runs gsyncd, for a replication between sites that this project does not offer: 1.4 s
-# of a processor each. Without it glusterd starts in 0.1 s instead of 4 (measured on two busy cores), and says
-# that the module is not installed.
+# attr, e2fsprogs, xfsprogs, procps and psmisc are for people who look into a node. The libraries are GlusterFS's.
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         attr \
         e2fsprogs \
         fuse3 \
-        glusterfs-client \
-        glusterfs-server \
+        libacl1 \
+        libaio1t64 \
+        libreadline8t64 \
+        libtirpc3t64 \
+        liburcu8t64 \
+        libxml2 \
         nftables \
         openssl \
         procps \
+        psmisc \
         python3 \
         python3-cryptography \
         python3-grpcio \
@@ -78,13 +75,9 @@ RUN apt-get update \
         python3-urllib3 \
         tini \
         xfsprogs \
-    && rm /usr/lib/*/glusterfs/gsyncd \
     # Where GlusterFS looks for its keys: in memory, and a certificate with its key in one file.
     && for name in pem key; do ln -s /run/gluster-encryption/own.pem "/etc/ssl/glusterfs.$name" || exit 1; done \
     && ln -s /run/gluster-encryption/ca.pem /etc/ssl/glusterfs.ca \
-    && rm -f /var/lib/glusterd/glusterd.info \
-    && mkdir -p /usr/share/gluster-stack \
-    && cp -a /var/lib/glusterd /usr/share/gluster-stack/glusterd.d \
     # Whoever is not root needs nothing here that makes them root.
     && find / -xdev -type f -perm /6000 -exec chmod ug-s {} + \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/ldconfig/* \
@@ -92,18 +85,17 @@ RUN apt-get update \
     && rm -f /etc/*- /var/lib/dpkg/*-old /var/cache/debconf/*-old \
     && find /var/log -type f -delete
 
-# Of the very version that the packages are, or the build ends here.
-COPY --from=patched /out /tmp/patched
-RUN test "$(cat /tmp/patched/version)" = "$(dpkg-query -W -f '${source:Version}' glusterfs-common)" \
-    && for part in /tmp/patched/parts/*; do \
-        mv "$part" "$(find /usr/lib -path "*/glusterfs/*/$(basename "$part")" -type f)" || exit 1; \
-    done \
-    && mv /tmp/patched/glusterfsd "$(readlink -f /usr/sbin/glusterfs)" \
-    && rm -r /tmp/patched
+# A node's glusterd state is on its disk and begins as the package's: option groups and hooks.
+COPY --from=patched /out/glusterfs.deb /tmp/
+RUN dpkg --log=/dev/null --install /tmp/glusterfs.deb \
+    && ldconfig --ignore-aux-cache \
+    && mkdir -p /usr/share/gluster-stack \
+    && cp -a /var/lib/glusterd /usr/share/gluster-stack/glusterd.d \
+    && rm -rf /tmp/glusterfs.deb /var/lib/dpkg/*-old /var/cache/ldconfig/*
 
 # The patches go along: they are the part of the source that Debian's archive does not have.
 ARG VERSION=0.2.0
-COPY patches/*.patch /usr/share/gluster-stack/patches/
+COPY patches/series patches/*.patch /usr/share/gluster-stack/patches/
 COPY image/bill_of_materials.py /tmp/
 RUN python3 /tmp/bill_of_materials.py "$VERSION" /usr/share/gluster-stack/patches \
         > /usr/share/gluster-stack/image.cdx.json \

@@ -7,7 +7,7 @@ image. No registry is ever contacted.
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -62,10 +62,12 @@ class Store:
         progress: Progress,
         mounts: Sequence[tuple[Path, str]] = (),
         stage: str = "",
+        replaced: Mapping[str, Path] | None = None,
     ) -> None:
         """Builds the Dockerfile in `context`, or one stage of it.
 
-        `mounts` are available during the build but are not part of the image.
+        `mounts` are available during the build but are not part of the image. `replaced` has folders that
+        take the place of stages.
         """
         volumes = [word for source, target in mounts for word in ("--volume", f"{source}:{target}:ro")]
         watch(
@@ -73,6 +75,7 @@ class Store:
                 *("build", "--isolation", "chroot", "--pull-never", "--layers", *self._policy),
                 *(*volumes, "--tag", name),
                 *(("--target", stage) if stage else ()),
+                *(f"--build-context={stage}={folder}" for stage, folder in (replaced or {}).items()),
                 str(context),
             ),
             progress,
@@ -131,7 +134,8 @@ def check_base(dockerfile: Path) -> None:
     """Raises LabError if the Dockerfile uses a base image that the lab cannot build."""
     wanted = [line.split()[1] for line in dockerfile.read_text().splitlines() if line.startswith("FROM ")]
     known = debian.IMAGE.rpartition("/")[2]
-    if strange := [image for image in wanted if image not in (known, debian.IMAGE, "scratch")]:
+    made = (known, debian.IMAGE, "scratch", *stages(dockerfile))
+    if strange := [image for image in wanted if image not in made]:
         raise LabError(
             f"{dockerfile}: FROM {strange[0]}, but without a registry the lab can make {known} only"
         )

@@ -1,7 +1,7 @@
 """Prints the image's bill of materials as CycloneDX: the Debian packages that dpkg lists, and the sidecar.
 
 `python3 bill_of_materials.py VERSION PATCHES` takes the sidecar's version and the folder of the patches that
-parts of glusterfs were rebuilt with. The output has no timestamp or random number, so the same packages give
+glusterfs was built with. The output has no timestamp or random number, so the same packages give
 the same text.
 """
 
@@ -45,7 +45,7 @@ def component(row: list[str], system: str, patches: list[Path]) -> dict[str, Any
         diffs = [{"type": "unofficial", "diff": {"url": patch.as_uri()}} for patch in patches]
         found["pedigree"] = {
             "patches": diffs,
-            "notes": "Some of its programs are rebuilt with these patches.",
+            "notes": "Built from Debian's source with these patches, in this order.",
         }
     return found
 
@@ -68,4 +68,6 @@ def bill(version: str, patches: list[Path]) -> dict[str, Any]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(bill(sys.argv[1], sorted(Path(sys.argv[2]).glob("*.patch"))), indent=1))
+    folder = Path(sys.argv[2])
+    names = [line for line in (folder / "series").read_text().splitlines() if line and line[0] != "#"]
+    print(json.dumps(bill(sys.argv[1], [folder / name for name in names]), indent=1))

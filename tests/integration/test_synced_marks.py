@@ -1,4 +1,4 @@
-"""AFR's marks are still true after a power cut (patches/afr-synced-marks.patch, posix-synced-marks.patch).
+"""AFR's marks are still true after a power cut (patches/afr-synced-marks.patch, posix-sync-metadata.patch).
 
 The disks have xfs, which keeps changes in memory for half a minute.
 """

@@ -20,7 +20,7 @@ def of_running(cluster: Cluster, me: Member, cut: Unclean, copies: int) -> Marke
     # If two of three copies doubted each other, the third could not be replaced (`safety`).
     if copies > 2 or (cluster.own.was_cut and not me.caught_up):
         return Marked.BEHIND
-    # A brick that blames another syncs each name (patches/posix-synced-marks.patch): it lost contents only.
+    # A brick that blames another syncs each name (patches/posix-sync-metadata.patch): it lost contents only.
     return Marked.CONTENTS
 
 

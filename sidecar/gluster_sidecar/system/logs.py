@@ -1,4 +1,4 @@
-"""Rotates GlusterFS's logs, which would otherwise grow for years in a container. Debian's package leaves that
+"""Rotates GlusterFS's logs, which would otherwise grow for years in a container. GlusterFS leaves that
 to logrotate, which is not in the image."""
 
 from __future__ import annotations
