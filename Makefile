@@ -1,6 +1,6 @@
 # Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
 .PHONY: up down status env shell check lint types layers unit test real prepare thorough
-.PHONY: chaos browser mutants bench posix reference format help venv
+.PHONY: source rebuild series chaos browser mutants bench posix reference format help venv
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
 # The tests start our programs thousands of times, and each start would compile them.
@@ -55,6 +55,15 @@ prepare: venv
 
 thorough: prepare ## All tests, for hours, or one part of them: PART=NAME
 	@$(PYTHON) -m tests.parts '$(PART)'
+
+source: venv ## GlusterFS in build/glusterfs, with a commit for each patch (sidecar/patches/README.md)
+	@$(PYTHON) -m lab.glusterfs source
+
+rebuild: venv ## Compiles what has changed there into an image for the lab and the tests
+	@$(PYTHON) -m lab.glusterfs rebuild
+
+series: venv ## Writes those commits back into sidecar/patches
+	@$(PYTHON) -m lab.glusterfs series
 
 MINUTES ?= 10
 SEED ?=

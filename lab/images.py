@@ -26,6 +26,8 @@ from lab.waiting import wait_for
 
 SIDECAR: Final = CHECKOUT / "sidecar"
 PRODUCT: Final = "docker.io/library/gluster-stack:dev"
+OTHER_BUILD: Final = "LAB_GLUSTERFS"
+"""Environment variable with a package from `make rebuild`, which replaces the build of the series."""
 PAUSE: Final = "docker.io/library/pause:lab"
 NAMESPACE: Final = "k8s.io"
 """The containerd namespace that the kubelet uses."""
@@ -52,19 +54,29 @@ def ensure(tools: Tools, say: Say) -> Images:
     return obtain(tools.pause, say)
 
 
-def obtain(pause: Path, say: Say) -> Images:
-    """Like `ensure`, for a caller that has only the sandbox's program yet."""
+def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
+    """Like `ensure`, for a caller that has only the sandbox's program yet. `package` is as `OTHER_BUILD`."""
+    package = package or _other_build()
     sources: tuple[cache.Pin, ...] = (
         SIDECAR / "Dockerfile",
         SIDECAR / ".dockerignore",
-        SIDECAR / "image/bill_of_materials.py",
+        SIDECAR / "image",
         SIDECAR / "patches",
         SIDECAR / "gluster_sidecar",
+        package or "",
     )
     version = run(["containerd", "--version"])  # an older version may not read a newer one's data
     target = cache.folder("images", FORMAT, *sources, pause.parent.name, *debian.OPTIONS, version)
-    folder = cache.obtain(target, lambda draft: _make(draft, pause, say), keep_seconds=600)
+    folder = cache.obtain(target, lambda draft: _make(draft, pause, package, say), keep_seconds=600)
     return Images(folder / "template", folder / "gluster-stack.tar", folder / "pause.tar")
+
+
+def _other_build() -> Path | None:
+    if not (named := os.environ.get(OTHER_BUILD)):
+        return None
+    if not Path(named).is_file():
+        raise LabError(f"{OTHER_BUILD}={named} is no file: run `make rebuild`, or unset it")
+    return Path(named)
 
 
 def build(context: Path, name: str, archive: Path, say: Say) -> None:
@@ -100,17 +112,21 @@ def clone(template: Path, target: Path) -> None:
     draft.rename(target)
 
 
-def _make(draft: Path, pause: Path, say: Say) -> None:
+def _make(draft: Path, pause: Path, package: Path | None, say: Say) -> None:
     buildah.check_base(SIDECAR / "Dockerfile")
     store = buildah.store(say)
     progress = Progress("image gluster-stack:dev", say)
     images = {PRODUCT: draft / "gluster-stack.tar", PAUSE: draft / "pause.tar"}
     with cache.locked(store.folder), work_folder() as work:
         configuration = debian.configuration(work)
-        for stage in buildah.stages(SIDECAR / "Dockerfile"):
+        if package:
+            (work / "patched/out").mkdir(parents=True)
+            shutil.copyfile(package, work / "patched/out/glusterfs.deb")
+            store.build(PRODUCT, SIDECAR, progress, configuration, replaced={"patched": work / "patched"})
+        else:
             # A tagged stage survives pruning, so it is not rebuilt when only the code changes.
-            store.build(f"{PRODUCT}-{stage}", SIDECAR, progress, configuration, stage)
-        store.build(PRODUCT, SIDECAR, progress, configuration)
+            store.build(f"{PRODUCT}-patched", SIDECAR, progress, configuration, "patched")
+            store.build(PRODUCT, SIDECAR, progress, configuration)
         store.build(PAUSE, _pause_context(work / "pause", pause), progress)
         for name, archive in images.items():
             progress.show("exporting")

@@ -27,7 +27,11 @@ _OPAQUE: Final = ".wh..wh..opq"
 def ensure(tools: Tools, say: Say) -> Path:
     """Returns a folder with the image's file system, which stays as long as this process lives. Do not write
     to it; mount an overlay on top."""
-    image = images.ensure(tools, say)
+    return of(images.ensure(tools, say))
+
+
+def of(image: images.Images) -> Path:
+    """Like `ensure`, for an image that is built."""
     target = cache.folder("rootfs", image.archive.parent.name)
     return cache.hold(cache.obtain(target, lambda draft: unpack(image.archive, draft), keep_seconds=600))
 

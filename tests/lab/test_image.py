@@ -13,7 +13,9 @@ from pathlib import Path
 import pytest
 from gluster_sidecar import __version__
 
-from lab import images, tools
+from lab import images, rootfs, tools
+from lab.glusterfs import series
+from lab.run import run
 from tests.lab.image_files import Image
 
 SIDECAR = Path(__file__).resolve().parents[2] / "sidecar"
@@ -27,15 +29,16 @@ UNWANTED = re.compile(
     r"|etc/ssh/.+|var/lib/glusterd/glusterd.info|usr/share/gluster-stack/glusterd.d/glusterd.info"
     r"|etc/apt/apt.conf.d/50build|etc/apt/sources.list.d/build.list"
 )
-REBUILT = re.compile(
-    r"usr/sbin/glusterfsd|.*/rpc-transport/socket\.so|.*/xlator/(cluster/(afr|dht)|features/locks|mgmt/glusterd|mount/fuse|performance/(io-threads|md-cache)|protocol/(client|server)|storage/posix)\.so"
-)
 
 
 @pytest.fixture(scope="module")
 def image() -> Iterator[Image]:
     with closing(Image(images.ensure(tools.ensure(print), print).archive)) as image:
         yield image
+
+
+def is_elf(file):
+    return not file.is_symlink() and file.is_file() and file.read_bytes()[:4] == b"\x7fELF"
 
 
 def upstream(version: str) -> str:
@@ -72,7 +75,7 @@ def test_it_holds_no_private_key(image: Image) -> None:
 
 
 @pytest.mark.lab
-def test_every_file_of_a_package_is_as_debian_made_it_but_for_the_rebuilt_ones(image: Image) -> None:
+def test_every_file_is_as_its_package_has_it(image: Image) -> None:
     lists = [name for name, _ in image.files() if re.fullmatch(r"var/lib/dpkg/info/.+\.md5sums", name)]
     different = []
     for line in "".join(image.read(name).decode() for name in lists).splitlines():
@@ -83,8 +86,26 @@ def test_every_file_of_a_package_is_as_debian_made_it_but_for_the_rebuilt_ones(i
             continue  # manuals and translations are left out
         if hashlib.md5(content).hexdigest() != digest:
             different.append(path)
-    assert len(different) == 12, different
-    assert all(REBUILT.fullmatch(path) for path in different), different
+    assert different == []
+
+
+@pytest.mark.lab
+def test_all_of_glusterfs_is_one_build_and_finds_its_libraries():
+    root = rootfs.image()
+    listed = run(
+        ["chroot", str(root), "dpkg-query", "--show", "--showformat", "${source:Package} ${Package}\n"]
+    )
+    assert [line for line in listed.splitlines() if line.startswith("glusterfs ")] == ["glusterfs glusterfs"]
+    names = (root / "var/lib/dpkg/info/glusterfs.list").read_text().splitlines()
+    files = {name: Path(f"{root}{name}") for name in names}
+    programs = [name for name, file in files.items() if is_elf(file)]
+    assert {"libglusterfs.so.0.0.1", "gluster", "glfsheal", "afr.so"} <= {
+        Path(name).name for name in programs
+    }
+    assert [name for name in programs if b".debug_info" in files[name].read_bytes()] == []
+    loader = next(root.glob("usr/lib/*/ld-linux*")).relative_to(root)
+    for name in programs:
+        assert "libc.so" in run(["chroot", str(root), f"/{loader}", "--list", name])
 
 
 @pytest.mark.lab
@@ -97,9 +118,9 @@ def test_the_bill_of_materials_has_every_package(image: Image) -> None:
     installed = {(r["Package"], r["Version"]) for r in records if r["Status"] == "install ok installed"}
     assert len(installed) > 100
     assert listed == installed
-    (glusterfs,) = [c for c in bill["components"] if c["name"] == "glusterfs-common"]
-    patches = {Path(patch["diff"]["url"]).name for patch in glusterfs["pedigree"]["patches"]}
-    assert patches == {path.name for path in (SIDECAR / "patches").glob("*.patch")}
+    (glusterfs,) = [c for c in bill["components"] if c["name"] == "glusterfs"]
+    patches = [Path(patch["diff"]["url"]).name for patch in glusterfs["pedigree"]["patches"]]
+    assert patches == [patch.name for patch in series.read()]
     for name in patches:
         assert image.read(f"usr/share/gluster-stack/patches/{name}")
 

@@ -1,0 +1,1 @@
+"""Work on GlusterFS itself: the patch series as a git repository, and builds of it."""
