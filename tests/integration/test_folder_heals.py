@@ -110,6 +110,25 @@ def test_a_file_that_was_written_on_the_blamed_copy_alone_is_kept(tmp_path: Path
         assert [(brick / "folder/file").read_text() for brick in (first, second)] == 2 * ["synced\n"]
 
 
+@pytest.mark.parametrize("durability", DURABILITY)
+def test_a_copy_that_blames_itself_and_the_other_keeps_its_files(tmp_path, durability):
+    """AFR ignores the blame of a copy that blames itself, but takes it as a reason to merge."""
+    with bare(tmp_path, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, **DURABILITY[durability], DAEMON: "off"})
+        mount(pool, 1, bricks=2)
+        pool.shell(1, "mkdir /m/folder && touch /m/folder/first /m/folder/second && umount /m")
+        first, second = (pool.files(node) / "data/brick" for node in (1, 2))
+        (first / "folder/second").unlink()
+        (second / "folder/first").unlink()
+        blame(str(first), "/folder", LACKS["names"], ["data-client-1"])
+        blame(str(second), "/folder", LACKS["names"], ["data-client-0", "data-client-1"])
+        pool.gluster(1, "volume", "set", "data", DAEMON, "on")
+        heal(pool, 1, 2)
+        for brick in (first, second):
+            assert sorted(os.listdir(brick / "folder")) == ["first", "second"]
+
+
 def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Path) -> None:
     """Fails without posix-unstable-paths.patch. The heal asks the stale copy for each name. If the brick
     looks at the folder's old path and finds nothing, the heal has nothing to delete, and clears the mark."""

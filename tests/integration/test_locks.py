@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.integration.bare import bare, become_peers, start_volume
+from tests.integration.bare import bare, become_peers, heal, start_volume
 from tests.integration.commands import PATIENCE, wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
@@ -139,6 +139,30 @@ def test_a_lock_holds_while_each_copy_is_away_in_turn(pool: Pool, call: str) -> 
         holder.begins(call, call, "LOCK_UN")
         assert holder.hears()
         assert other.finds_free(call)
+
+
+@pytest.mark.thorough
+def test_with_strict_locks_no_lock_is_taken_again(pool):
+    """The option asks that a holder who lost its bricks fails, and keeps nobody out."""
+
+    def choose(value):
+        changes = "grep -c 'Volume file changed' /var/log/glusterfs/m.log || true"
+        before = pool.shell(HOLDER, changes)
+        pool.gluster(1, "volume", "set", "data", "client.strict-locks", value)
+        wait_for("the client has the option", lambda: pool.shell(HOLDER, changes) != before)
+
+    choose("on")
+    with application(pool, HOLDER) as holder, application(pool, OTHER) as other:
+        pool.shell(HOLDER, "touch /m/strict")
+        leaves(pool, 1)
+        assert holder.asks("LOCK_EX", "strict")
+        comes_back(pool, locks_of=None)
+        heal(pool, *COPIES)
+        leaves(pool, 2)
+        assert other.finds_free("strict")
+    comes_back(pool, locks_of=None)
+    heal(pool, *COPIES)
+    choose("off")
 
 
 def test_a_lock_of_a_file_that_was_opened_while_a_copy_was_away(pool: Pool) -> None:

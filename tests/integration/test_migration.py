@@ -94,6 +94,20 @@ def test_an_append_after_a_chmod_is_not_lost(folder: Misplaced) -> None:
     folder.run(CLIENT, f"rm {folder.file}")
 
 
+@pytest.mark.thorough
+def test_the_source_stays_if_its_copy_is_removed(folder):
+    """Another node's rebalance daemon took the copy for a stale link file: dht-keep-source.patch."""
+    folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > $F && echo tail >> $F && sync $F")
+    copies = [place / folder.file for place in folder.copies("a")]
+    with stopped_move(folder, MOVER, lambda: _has_data(copies[0]), then=signal.SIGCONT):
+        for copy in copies:
+            gfid = UUID(bytes=os.getxattr(copy, "trusted.gfid"))
+            (copy.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
+            copy.unlink()
+    assert data_files(folder) == {f"b/{folder.file}": b"tail\n"}
+    folder.run(MOVER, "rm $F")
+
+
 def test_a_deleted_name_does_not_come_back(folder: Misplaced) -> None:
     """A client with an old layout leaves the link file of a name that it deletes."""
     for place in folder.copies("a"):
