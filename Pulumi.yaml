@@ -102,7 +102,8 @@ config:
     type: object
     default: {}
     description: >-
-      Options of the GlusterFS volume; they win over those of the profile. Set one by `pulumi config set --path 'volumeOptions["network.ping-timeout"]' 10`
+      Options of the GlusterFS volume; they win over those of the profile. Set one by `pulumi config set --path 'volumeOptions["network.ping-timeout"]' 10`.
+      cluster.nufa, cluster.switch and storage.gfid2path must keep their defaults, which the image's patches rely on
   durability:
     type: string
     default: synced

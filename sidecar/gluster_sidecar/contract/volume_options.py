@@ -95,3 +95,13 @@ PROFILES: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
         "large-files": MappingProxyType({"cluster.data-self-heal-algorithm": "full"}),
     }
 )
+
+_OTHER_DISTRIBUTION: Final = "its translator lacks the patches that finish interrupted moves and renames"
+UNSUPPORTED: Final[Mapping[str, tuple[bool, str]]] = MappingProxyType(
+    {
+        "cluster.nufa": (True, _OTHER_DISTRIBUTION),
+        "cluster.switch": (True, _OTHER_DISTRIBUTION),
+        "storage.gfid2path": (False, "a rebalance needs it to give a moved file exactly its names"),
+    }
+)
+"""Switches that do not work with the image's patches: the position that is refused, and why."""

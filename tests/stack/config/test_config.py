@@ -228,7 +228,11 @@ RIGHT: dict[str, list[Any]] = {
     "brickName": ["data", "bricks.1"],
     "profile": [*PROFILES],
     "durability": [*DURABILITY],
-    "volumeOptions": [{}, {"network.ping-timeout": 5, "performance.nl-cache": True}],
+    "volumeOptions": [
+        {},
+        {"network.ping-timeout": 5, "performance.nl-cache": True},
+        {"cluster.nufa": "disable", "storage.gfid2path": True},
+    ],
     "diskSizeGb": [10, 65536],
     "diskType": ["pd-ssd", "hyperdisk-balanced"],
     "diskKey": ["", "projects/a.b:c/locations/global/keyRings/r_1/cryptoKeys/k-1"],
