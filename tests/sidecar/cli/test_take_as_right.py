@@ -16,8 +16,8 @@ from gluster_sidecar.kube.access import Changed, Kubectl, Unavailable
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.reader import Reader
 
-from tests.sidecar.gluster.test_pending_index import one_copy_in_doubt, three_with_a_lost_disk_and_no_memory
 from tests.sidecar.objects import Object, Written
+from tests.sidecar.planner.test_evidence import one_copy_in_doubt, three_with_a_lost_disk_and_no_memory
 from tests.sidecar.planner.test_failures import formed, lose_disk
 from tests.sidecar.planner.test_unproven import half_replaced_beside_a_restarted_copy
 from tests.sidecar.world import NAMESPACE, brick, process
