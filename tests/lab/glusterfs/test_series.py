@@ -26,7 +26,7 @@ def test_the_patches_of_a_part_stand_together():
 
 @pytest.mark.parametrize("patch", PATCHES, ids=lambda patch: patch.name)
 def test_a_header_has_symptom_cause_and_tests_that_exist(patch):
-    assert re.findall(r"^ (\w+): ", patch.field("Description"), re.MULTILINE) == [
+    assert re.findall(r"^ ([A-Z]\w+): ", patch.field("Description"), re.MULTILINE) == [
         "Symptom",
         "Cause",
         "Change",
