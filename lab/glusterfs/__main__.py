@@ -20,17 +20,20 @@ TREE: Final = Worktree(PLACE / "glusterfs")
 say = partial(print, file=sys.stderr, flush=True)
 
 
-def source() -> None:
+def _prepare() -> None:
     if TREE.exists():
         TREE.resume()
     else:
         TREE.create(builder.toolchain(say) / "src")
+
+
+def source() -> None:
+    _prepare()
     say(f"{TREE.folder} has Debian's source at the tag `stock`, and a commit for each patch")
 
 
 def rebuild() -> None:
-    if not TREE.exists():
-        source()
+    _prepare()
     say(
         "compiling what has changed" if (PLACE / "objects").exists() else "compiling all, which takes minutes"
     )
@@ -43,7 +46,11 @@ def rebuild() -> None:
 def series() -> None:
     if not TREE.exists():
         raise LabError(f"{TREE.folder} is no work tree: `make source` makes it")
-    say(f"{TREE.patches} has {len(TREE.export())} patches")
+    before = {file.name for file in TREE.patches.glob("*.patch")}
+    after = {patch.name for patch in TREE.export()}
+    for name in sorted(before ^ after):
+        say(f"{'added' if name in after else 'dropped'} {name}")
+    say(f"{TREE.patches} has {len(after)} patches")
 
 
 def main() -> int:
@@ -55,6 +62,9 @@ def main() -> int:
     except LabError as error:
         say(f"lab: {error}")
         return 1
+    except KeyboardInterrupt:
+        say("lab: interrupted; the same command goes on from here")
+        return 130
     return 0
 
 

@@ -16,6 +16,7 @@ from lab.paths import CHECKOUT
 PATCHES: Final = CHECKOUT / "sidecar/patches"
 FIELDS: Final = ("Description", "Origin", "Forwarded", "Test", "Untested")
 NAME: Final = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*\.patch")
+_NO_TEXT: Final = re.compile(r"^(old mode |Binary files |new file mode (?!100644\n--- ))", re.MULTILINE)
 _TABLE: Final = "| patch | part | what it does |\n|---|---|---|\n"
 
 
@@ -40,14 +41,22 @@ class Patch:
 
     def check(self) -> None:
         """Raises LabError if the patch is not fit for the series."""
+        if self.name.startswith(("fixup!", "squash!", "amend!")):
+            raise LabError(
+                f"{self.name!r} is still a commit of its own: run `git rebase -i --autosquash stock`"
+            )
         if not NAME.fullmatch(self.name):
             raise LabError(f"{self.name!r} is no name of a patch: use one such as afr-lost-copies.patch")
         if missing := [name for name in FIELDS if not self.field(name)]:
-            raise LabError(f"{self.name} lacks {', '.join(missing)} in its header: see patches/README.md")
+            raise LabError(
+                f"{self.name} lacks {', '.join(missing)} in its header, which ends at the first empty line"
+            )
         if not self.title[1]:
             raise LabError(f"{self.name} names no part: begin as in `Description: cluster/afr: sync first`")
         if not self.diff:
             raise LabError(f"{self.name} changes nothing: drop it")
+        if _NO_TEXT.search(self.diff):
+            raise LabError(f"{self.name} has a mode, or a binary or empty file: a patch keeps only text")
 
 
 def read(folder: Path = PATCHES) -> list[Patch]:

@@ -19,6 +19,7 @@ from lab.tools import cache
 from lab.trees import remove_tree
 
 BASE: Final = "stock"
+BRANCH: Final = "patched"
 GENERATED: Final = (
     "Makefile.in /configure /aclocal.m4 /config.h.in /autom4te.cache /.pc *~ "
     "__pycache__ eventtypes.h eventtypes.py /tests/env.rc"
@@ -42,40 +43,38 @@ class Worktree:
         remove_tree(draft.folder)
         self.folder.parent.mkdir(parents=True, exist_ok=True)
         run(["cp", "-a", str(source), str(draft.folder)])  # with the times, which make compares
-        draft.git("init", "--quiet", "--initial-branch=patched")
+        draft.git("init", "--quiet", f"--initial-branch={BRANCH}")
         (draft.folder / ".git/info").mkdir(exist_ok=True)
         (draft.folder / ".git/info/exclude").write_text(GENERATED.replace(" ", "\n") + "\n")
         draft._commit("Debian's source")
         draft.git("tag", BASE)
         draft._known.write_text(self._digest())
+        draft._unfinished.write_text("")
         draft.folder.rename(self.folder)
-        self._apply(series.read(self.patches))
+        self.resume()
 
     def resume(self) -> None:
-        """Goes on after a patch that did not apply, if there is one. Raises LabError."""
-        if not self._stuck.exists():
+        """Applies the patches that an interrupted or failed `create` has left. Raises LabError."""
+        self._check_series()
+        if not self._unfinished.exists():
             return
-        if rejected := sorted(self.folder.rglob("*.rej")):
-            raise LabError(
-                f"{rejected[0]} is still there: make its changes by hand, delete it, and try again"
-            )
-        patches = series.read(self.patches)
-        at = [patch.name for patch in patches].index(self._stuck.read_text())
-        self._commit(f"{patches[at].name}\n\n{patches[at].header}")
-        self._stuck.unlink()
-        self._apply(patches[at + 1 :])
+        for patch in series.read(self.patches)[int(self.git("rev-list", "--count", f"{BASE}..")) :]:
+            if self._unfinished.read_text() != patch.name:
+                self._apply(patch)
+            elif rejected := sorted(self.folder.rglob("*.rej")):
+                raise LabError(f"{rejected[0]} is still there: make its changes, delete it, and try again")
+            self._commit(f"{patch.name}\n\n{patch.header}")
+        self._unfinished.unlink()
 
     def export(self) -> list[Patch]:
         """Writes the commits as the series, and returns it. Raises LabError, and then writes nothing."""
-        if self._stuck.exists() or any(self.folder.glob(".git/rebase-*")):
-            raise LabError(f"{self.folder} lacks patches: finish `make source` or the rebase first")
+        if self._unfinished.exists() or self.git("branch", "--show-current").strip() != BRANCH:
+            raise LabError(
+                f"{self.folder} may lack patches: finish `make source` or your rebase, or switch to {BRANCH}"
+            )
         if changed := self.git("status", "--porcelain").splitlines():
             raise LabError(f"{self.folder / changed[0][3:]} is in no commit: commit it, or take it back")
-        if self._known.read_text() != self._digest():
-            raise LabError(
-                f"{self.patches} has changed since `make source`, and that would be lost:"
-                f" move {self.folder} away, run `make source`, and cherry-pick your commits"
-            )
+        self._check_series()
         patches = [self._patch(one) for one in self.git("rev-list", "--reverse", f"{BASE}..").split()]
         series.write(patches, self.patches)
         self._known.write_text(self._digest())
@@ -102,24 +101,31 @@ class Worktree:
         return self.folder / ".git/series-digest"
 
     @property
-    def _stuck(self) -> Path:
-        """Has the name of the patch that did not apply."""
-        return self.folder / ".git/stuck-patch"
+    def _unfinished(self) -> Path:
+        """Exists until all patches are commits. Has the name of the last one that did not apply, if any."""
+        return self.folder / ".git/unfinished"
+
+    def _check_series(self) -> None:
+        if self._known.read_text() != self._digest():
+            raise LabError(
+                f"{self.patches} has changed since `make source`: move {self.folder.parent} away,"
+                " run `make source`, and cherry-pick the commits that you have not written back"
+            )
 
     def _digest(self) -> str:
         return cache.digest(self.patches / "series", *sorted(self.patches.glob("*.patch")))
 
-    def _apply(self, patches: list[Patch]) -> None:
-        for patch in patches:
-            try:
-                self.git("apply", "--reject", "--whitespace=nowarn", str(self.patches / patch.name))
-            except LabError as error:
-                self._stuck.write_text(patch.name)
-                raise LabError(
-                    f"{patch.name} does not apply: make the changes of the *.rej files in {self.folder}"
-                    " by hand, delete those files, and run `make source` again"
-                ) from error
-            self._commit(f"{patch.name}\n\n{patch.header}")
+    def _apply(self, patch: Patch) -> None:
+        if self.git("status", "--porcelain"):  # an interrupt came between a patch and its commit
+            self.git("stash", "--include-untracked")
+        try:
+            self.git("apply", "--reject", "--whitespace=nowarn", str(self.patches / patch.name))
+        except LabError as error:
+            self._unfinished.write_text(patch.name)
+            raise LabError(
+                f"{patch.name} does not apply: make the changes of the *.rej files in {self.folder}"
+                " by hand, delete those files, and run `make source` again"
+            ) from error
 
     def _commit(self, message: str) -> None:
         self.git("add", "--all")

@@ -30,8 +30,9 @@ def tree(tmp_path):
     return Worktree(tmp_path / "tree", tmp_path / "patches")
 
 
-def commit(tree, message):
-    (tree.folder / "new.c").write_text(message)
+def commit(tree, message, content=b"new\n", mode=0o644):
+    (tree.folder / "new.c").write_bytes(content)
+    (tree.folder / "new.c").chmod(mode)
     tree.git("add", "new.c")
     tree.git("commit", "--message", message)
 
@@ -63,6 +64,11 @@ def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tm
     ("mistake", "said"),
     [
         (lambda tree: commit(tree, "Fix it"), "'Fix it' is no name of a patch"),
+        (lambda tree: commit(tree, "fixup! one.patch"), "git rebase -i --autosquash"),
+        (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", mode=0o755), "keeps only text"),
+        (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", content=b""), "keeps only text"),
+        (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", content=b"\0"), "keeps only text"),
+        (lambda tree: tree.git("checkout", "stock"), "or switch to patched"),
         (lambda tree: commit(tree, "../out.patch"), "is no name of a patch"),
         (
             lambda tree: commit(tree, "new.patch\n\nDescription: a: b"),
@@ -86,7 +92,7 @@ def test_a_patch_that_needs_fuzz_stops_until_it_is_made_by_hand(tree, source):
     (source / "a.c").write_text("first\nstock\nnewer\n")
     with pytest.raises(LabError, match=r"one\.patch does not apply"):
         tree.create(source)
-    with pytest.raises(LabError, match="lacks patches"):
+    with pytest.raises(LabError, match="may lack patches"):
         tree.export()
     with pytest.raises(LabError, match=r"a\.c\.rej is still there"):
         tree.resume()
@@ -97,3 +103,22 @@ def test_a_patch_that_needs_fuzz_stops_until_it_is_made_by_hand(tree, source):
         ("one.patch", True),
         ("two.patch", False),
     ]
+
+
+def test_an_interrupt_loses_no_patch(tree, source, monkeypatch):
+    before, commit_all = cache.digest(tree.patches), Worktree._commit
+
+    def interrupted(self, message):
+        if message.startswith("two.patch"):
+            raise KeyboardInterrupt
+        commit_all(self, message)
+
+    with monkeypatch.context() as patched:
+        patched.setattr(Worktree, "_commit", interrupted)
+        with pytest.raises(KeyboardInterrupt):
+            tree.create(source)
+    with pytest.raises(LabError, match="finish `make source`"):
+        tree.export()
+    tree.resume()
+    tree.export()
+    assert cache.digest(tree.patches) == before
