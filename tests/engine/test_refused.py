@@ -74,7 +74,9 @@ def test_a_destroy_names_the_command_that_lets_it_end_without_sidecars(four: Pro
     assert four.plane
     four.add_kubectl()
     # Pulumi shows the outputs of the stack's last step, and with a refresh that is not always the deletion.
+    four.variables["PULUMI_SKIP_CONFIRMATIONS"] = "false"
     preview = four.run("destroy", "--preview-only", "--refresh=false")
+    del four.variables["PULUMI_SKIP_CONFIRMATIONS"]
     preview.ok()
     with four.refused("no-release"):
         with four.start("destroy", "--skip-preview") as process:
