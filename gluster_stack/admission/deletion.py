@@ -19,7 +19,7 @@ from pulumi_kubernetes.rbac import v1 as rbac
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.admission_policy import declare_policy, only_in, rule
+from gluster_stack.resources.admission_policy import declare_policy, matching, rule
 from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import allow_everywhere
 
@@ -45,11 +45,8 @@ def declare_guard(
     guarded = f"{HOLDS_DATA} && {NOT_LOST}" if args.storage_class else HOLDS_DATA
     spec = admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule([*GUARDED], ["DELETE"])],
-            match_policy="Equivalent",
-            namespace_selector=only_in(args.namespace),
-            object_selector=meta.LabelSelectorArgs(match_labels=layout.cluster_selector(args.cluster_name)),
+        match_constraints=matching(
+            args.namespace, [rule([*GUARDED], ["DELETE"])], layout.cluster_selector(args.cluster_name)
         ),
         match_conditions=[admission.MatchConditionArgs(name="holds-data", expression=guarded)],
         validations=[

@@ -20,7 +20,7 @@ from gluster_stack.resources import rbac
 from gluster_stack.resources.admission_policy import (
     METADATA,
     declare_policy,
-    only_in,
+    matching,
     require,
     rule,
     unchanged,
@@ -69,16 +69,15 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
     )
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[
+        match_constraints=matching(
+            args.namespace,
+            [
                 rule(["configmaps"], ["CREATE", "UPDATE", "DELETE"]),
                 rule(["pods"], ["DELETE"]),
                 rule([*GUARDED], ["UPDATE"]),
                 rule(["persistentvolumes"], ["UPDATE"], "Cluster"),
                 rule(["leases"], ["CREATE", "UPDATE"], group="coordination.k8s.io"),
             ],
-            match_policy="Equivalent",
-            namespace_selector=only_in(args.namespace),
         ),
         match_conditions=[
             admission.MatchConditionArgs(
@@ -114,11 +113,7 @@ def _of_node_pods(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPoli
     allowed = f"request.operation == 'CREATE' ? {by_its_controller} : {unchanged(label, name)}"
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule(["pods", "pods/status"], ["CREATE", "UPDATE"])],
-            match_policy="Equivalent",
-            namespace_selector=only_in(args.namespace),
-        ),
+        match_constraints=matching(args.namespace, [rule(["pods", "pods/status"], ["CREATE", "UPDATE"])]),
         match_conditions=[admission.MatchConditionArgs(name="labelled-as-a-node", expression=labelled)],
         # Some small distributions run their controllers as an administrator.
         validations=[

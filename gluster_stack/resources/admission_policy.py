@@ -32,9 +32,22 @@ def declare_policy(
     return policy, binding
 
 
-def only_in(namespace: str) -> meta.LabelSelectorArgs:
-    """Selects that namespace, by the label that the API server gives it."""
-    return meta.LabelSelectorArgs(match_labels={"kubernetes.io/metadata.name": namespace})
+def matching(
+    namespace: str,
+    rules: list[admission.NamedRuleWithOperationsArgs],
+    labels: dict[str, str] | None = None,
+) -> admission.MatchResourcesArgs:
+    """Matches these requests in one namespace, for objects with these labels.
+
+    It states the defaults too. The API server compares this field as a whole, so an `up` that adopts the
+    policy would conflict with the stored one.
+    """
+    return admission.MatchResourcesArgs(
+        resource_rules=rules,
+        match_policy="Equivalent",
+        namespace_selector=meta.LabelSelectorArgs(match_labels={"kubernetes.io/metadata.name": namespace}),
+        object_selector=meta.LabelSelectorArgs(match_labels=labels),
+    )
 
 
 def rule(

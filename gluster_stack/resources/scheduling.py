@@ -13,7 +13,7 @@ from pulumi_kubernetes.policy import v1 as policy
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.admission_policy import declare_policy, only_in, rule
+from gluster_stack.resources.admission_policy import declare_policy, matching, rule
 from gluster_stack.values.outputs import when_known
 
 BUDGET_NAME: Final = "gluster"
@@ -131,11 +131,8 @@ def _no_preemption(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPol
     outdated = when_known("object.spec.?priorityClassName.orValue('') != '{}'".format, priority_class(args))
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule(["pods/status"], ["UPDATE"])],
-            match_policy="Equivalent",
-            namespace_selector=only_in(args.namespace),
-            object_selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
+        match_constraints=matching(
+            args.namespace, [rule(["pods/status"], ["UPDATE"])], dict(layout.shared_labels(args.environment))
         ),
         match_conditions=[admission.MatchConditionArgs(name="of-another-class", expression=outdated)],
         validations=[

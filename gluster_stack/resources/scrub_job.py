@@ -26,7 +26,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
     METADATA,
     declare_policy,
-    only_in,
+    matching,
     require,
     rule,
     unchanged,
@@ -101,10 +101,8 @@ def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpec
     by_the_scrub = f"request.userInfo.username == 'system:serviceaccount:{args.namespace}:{SCRUB}'"
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=admission.MatchResourcesArgs(
-            resource_rules=[rule(["pods/exec"], ["CONNECT"]), rule(["configmaps"], ["UPDATE"])],
-            match_policy="Equivalent",
-            namespace_selector=only_in(args.namespace),
+        match_constraints=matching(
+            args.namespace, [rule(["pods/exec"], ["CONNECT"]), rule(["configmaps"], ["UPDATE"])]
         ),
         match_conditions=[admission.MatchConditionArgs(name="by-the-scrub", expression=by_the_scrub)],
         validations=[
