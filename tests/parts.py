@@ -11,6 +11,8 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from tests import sanitizer
+
 ROOT = Path(__file__).resolve().parents[1]
 STORM_SHARES = 20
 
@@ -20,6 +22,8 @@ class Part:
     files: list[str]
     options: tuple[str, ...] = ("-m", "lab")
     environment: dict[str, str] = field(default_factory=dict)
+    sanitized: bool = False
+    """Whether GlusterFS is built with AddressSanitizer."""
 
 
 def files(*patterns):
@@ -45,6 +49,17 @@ PARTS = {
         {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000"},
     ),
     "patches": Part(WITHOUT_SIDECARS, SIDE_BY_SIDE),
+    **{
+        f"sanitizer-{half + 1}": Part(WITHOUT_SIDECARS[half::2], SIDE_BY_SIDE, sanitized=True)
+        for half in range(2)
+    },
+    **{
+        f"upstream-{options}": Part(
+            files("upstream/test_upstream.py"), ("-s", "-k", f"{options} or each_listed")
+        )
+        for options in ("default", "product")
+    },
+    "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
     "controller": Part([file for file in INTEGRATION if file not in WITHOUT_SIDECARS], SIDE_BY_SIDE),
     "alerts": Part(ALERTS, SIDE_BY_SIDE),
     "engine-refusals": Part(REFUSALS, SIDE_BY_SIDE),
@@ -97,7 +112,8 @@ def run(name):
     """Returns whether the part passed, and a line about it."""
     part, began = PARTS[name], time.monotonic()
     command = [sys.executable, "-m", "pytest", "--durations=10", *part.options, *part.files]
-    passed = subprocess.run(command, cwd=ROOT, env=os.environ | part.environment).returncode == 0
+    environment = os.environ | part.environment | (sanitizer.environment() if part.sanitized else {})
+    passed = subprocess.run(command, cwd=ROOT, env=environment).returncode == 0
     return passed, f"{name}: {'passed' if passed else 'FAILED'} in {(time.monotonic() - began) / 60:.1f} min"
 
 

@@ -39,6 +39,7 @@ from gluster_sidecar.contract.settings import Settings
 
 from lab import rootfs
 from lab import tools as lab_tools
+from tests import sanitizer
 from tests.integration import api
 from tests.integration.commands import run, start, wait_for
 from tests.integration.machines import (
@@ -236,6 +237,7 @@ def unstarted(
         yield pool
     finally:
         pool.stop()
+        sanitizer.check(folder)
 
 
 @contextmanager

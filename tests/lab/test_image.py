@@ -47,7 +47,7 @@ def upstream(version: str) -> str:
 
 
 def test_the_tested_packages_are_those_that_the_dockerfile_names() -> None:
-    last = DOCKERFILE.rpartition("FROM ")[2]
+    last = re.sub("#.*", "", DOCKERFILE.rpartition("FROM ")[2])
     listed = last.partition("--no-install-recommends")[2].partition("&&")[0].replace("\\", " ").split()
     assert sorted(TESTED) == listed
 
