@@ -11,6 +11,7 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from lab.glusterfs import series
 from tests import sanitizer
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -37,7 +38,14 @@ def e2e(*names):
 SIDE_BY_SIDE = ("-m", "lab", "-n", "4", "--dist", "loadfile")
 STORM, ALERTS = files("engine/test_storm.py"), files("integration/test_alerts_*.py")
 INTEGRATION = [file for file in files("integration/test_*.py") if file not in ALERTS]
-WITHOUT_SIDECARS = [file for file in INTEGRATION if "integration.bare" in (ROOT / file).read_text()]
+NAMED_BY_PATCHES = " ".join(patch.field("Test") for patch in series.read())
+OF_GLUSTERFS = [
+    file
+    for file in INTEGRATION
+    if file in NAMED_BY_PATCHES or "integration.bare" in (ROOT / file).read_text()
+]
+# Python cannot load a library with AddressSanitizer.
+SANITIZED = [file for file in OF_GLUSTERFS if "libgfapi" not in (ROOT / file).read_text()]
 REFUSALS = files("engine/test_refused.py", "engine/test_guards.py")
 CHANGES = files("engine/test_life.py", "engine/test_interrupted.py")
 SETBACKS = "cannot_go_on or going_back"
@@ -48,11 +56,8 @@ PARTS = {
         ("-m", "not lab and not browser", "-n", "auto", "--dist", "worksteal"),
         {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000"},
     ),
-    "patches": Part(WITHOUT_SIDECARS, SIDE_BY_SIDE),
-    **{
-        f"sanitizer-{half + 1}": Part(WITHOUT_SIDECARS[half::2], SIDE_BY_SIDE, sanitized=True)
-        for half in range(2)
-    },
+    "patches": Part(OF_GLUSTERFS, SIDE_BY_SIDE),
+    **{f"sanitizer-{half + 1}": Part(SANITIZED[half::2], SIDE_BY_SIDE, sanitized=True) for half in range(2)},
     **{
         f"upstream-{options}": Part(
             files("upstream/test_upstream.py"), ("-s", "-k", f"{options} or each_listed")
@@ -60,7 +65,7 @@ PARTS = {
         for options in ("default", "product")
     },
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
-    "controller": Part([file for file in INTEGRATION if file not in WITHOUT_SIDECARS], SIDE_BY_SIDE),
+    "controller": Part([file for file in INTEGRATION if file not in OF_GLUSTERFS], SIDE_BY_SIDE),
     "alerts": Part(ALERTS, SIDE_BY_SIDE),
     "engine-refusals": Part(REFUSALS, SIDE_BY_SIDE),
     "engine-changes": Part(CHANGES, SIDE_BY_SIDE),

@@ -11,11 +11,10 @@ from typing import Final
 
 from lab import images, rootfs
 from lab.errors import LabError
-from lab.glusterfs import series
 from lab.glusterfs.worktree import Worktree
 from lab.tools import apt, cache, debian
 from lab.tools.progress import DIES_WITH_US, Say
-from lab.trees import OWN_MOUNTS, remove_tree, work_folder
+from lab.trees import OWN_MOUNTS, work_folder
 
 SCRIPT: Final = images.SIDECAR / "image/build-glusterfs"
 SANITIZER: Final = ("--enable-asan", "--disable-mempool")
@@ -98,19 +97,17 @@ def warnings(log: str, changed: Mapping[str, Collection[int]]) -> list[tuple[str
 
 
 def sanitized(say: Say) -> Path:
-    """Returns a package of the series with AddressSanitizer; builds it once. Raises LabError."""
-
-    def make(draft: Path) -> None:
-        say("GlusterFS with AddressSanitizer: building")
-        tree = Worktree(draft / "source")
-        tree.create(source / "src")
-        build(tree, draft, say, SANITIZER)
-        for name in ("source", "objects", "out/debug"):
-            remove_tree(draft / name)
-
+    """Returns a package of the series with AddressSanitizer. Raises LabError."""
+    say("GlusterFS with AddressSanitizer: compiling what has changed")
     source = toolchain(say)
-    diffs = (patch.diff for patch in series.read())
-    return (
-        cache.obtain(cache.folder("asan", source.name, SCRIPT, *diffs, *SANITIZER), make)
-        / "out/glusterfs.deb"
-    )
+    place = cache.obtain(cache.folder("asan", source.name, SCRIPT, *SANITIZER), lambda _: None)
+    kept = Worktree(place / "source")
+    with cache.locked(place), work_folder(cache.root()) as work:
+        fresh = Worktree(work / "source")
+        fresh.create(source / "src")
+        if kept.exists():  # git touches only the files that differ
+            kept.git("fetch", str(fresh.folder))
+            kept.git("reset", "--hard", "FETCH_HEAD")
+        else:
+            fresh.folder.rename(kept.folder)
+        return build(kept, place, say, SANITIZER)
