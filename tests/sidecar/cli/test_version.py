@@ -66,7 +66,8 @@ def test_the_context_has_all_that_the_dockerfile_copies() -> None:
     with tarfile.open(fileobj=archive) as opened:
         packed = set(opened.getnames())
     lines = map(str.split, (SIDECAR / "Dockerfile").read_text().splitlines())
-    patterns = [words[1] for words in lines if words[:1] == ["COPY"] and not words[1].startswith("--from")]
+    copies = [words for words in lines if words[:1] == ["COPY"] and not words[1].startswith("--from")]
+    patterns = [pattern for words in copies for pattern in words[1:-1]]
     files = (file for pattern in patterns for top in SIDECAR.glob(pattern) for file in (top, *top.rglob("*")))
     copied = {str(file.relative_to(SIDECAR)) for file in files if file.is_file() and file.suffix != ".pyc"}
     assert packed == {"Dockerfile", *copied}
