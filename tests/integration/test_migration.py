@@ -71,6 +71,13 @@ def _has_data(file: Path) -> bool:
         return any(opened.read(64))
 
 
+def _remove_with_handle(file: Path) -> None:
+    """Removes a file of a top folder from its brick."""
+    gfid = UUID(bytes=os.getxattr(file, "trusted.gfid"))
+    file.unlink()
+    (file.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
+
+
 def data_files(folder: Misplaced) -> dict[str, bytes]:
     """Returns the end of each file on the bricks, by set and name. Leaves out DHT's link files."""
     found = {}
@@ -101,9 +108,7 @@ def test_the_source_stays_if_its_copy_is_removed(folder):
     copies = [place / folder.file for place in folder.copies("a")]
     with stopped_move(folder, MOVER, lambda: _has_data(copies[0]), then=signal.SIGCONT):
         for copy in copies:
-            gfid = UUID(bytes=os.getxattr(copy, "trusted.gfid"))
-            (copy.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
-            copy.unlink()
+            _remove_with_handle(copy)
     assert data_files(folder) == {f"b/{folder.file}": b"tail\n"}
     folder.run(MOVER, "rm $F")
 
@@ -150,9 +155,7 @@ def test_the_search_for_link_files_needs_no_permission(pool: Pool) -> None:
 def test_a_link_file_never_looks_like_a_file_while_it_heals(folder: Misplaced) -> None:
     """Fails without afr-unmarked-links.patch. A listing from that copy has the name twice."""
     good, healing = (place / folder.file for place in folder.copies("a"))
-    gfid = UUID(bytes=os.getxattr(healing, "trusted.gfid"))
-    healing.unlink()
-    (healing.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
+    _remove_with_handle(healing)
     blame(str(good.parents[1]), f"/{folder.name}", LACKS["names"], ["data-client-1"])
     marks = good.parents[1] / ".glusterfs/indices/xattrop"
     seen = set[bool]()
