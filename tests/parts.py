@@ -74,7 +74,7 @@ PARTS = {
     ),
     "life": Part(e2e("life", "random_faults")),
     "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions", "neighbours", "offers", "pods")]),
-    "posix": Part(e2e("posix")),
+    "posix": Part(e2e("posix", "sharing")),
     "security": Part(e2e("rights", "scrub", "tls")),
     "install": Part(
         [*files("package/test_*.py"), *e2e("disk_type", "installed", "tutorial", "yaml_program")]

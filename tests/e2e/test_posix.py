@@ -1,4 +1,4 @@
-"""POSIX through the claim, for each profile. The known failures are the table in docs/clients.md.
+"""POSIX through the claim, for each profile. The known failures are the table in docs/sharing.md.
 
 pjdfstest calls each system call in many ways, most of them invalid. fsx writes, truncates, maps and reads one
 file at random.
@@ -18,7 +18,7 @@ from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
-IN_VOLFILE = {"small-files": "performance/nl-cache", "large-files": "data-self-heal-algorithm full"}
+IN_VOLFILE = {"small-files": "md-cache-timeout 600", "large-files": "data-self-heal-algorithm full"}
 """A text that only the clients of this profile have in their volume file."""
 SETTINGS = """
 [features]

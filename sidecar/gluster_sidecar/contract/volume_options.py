@@ -1,10 +1,6 @@
 """Volume options: those that every volume gets, and those that profiles and durability add. Pure.
 
-The user's `volumeOptions` override both. They were chosen with `make bench` on glusterfs 11.1, with two sets
-of two copies and a client without a brick. Speed relative to stock for small files: stat after 4 s 6.1,
-lookups of missing names 4.2, rereading 2.7, appending 1.3, all else 0.8 to 1.2. One client sees another's
-writes no later than with stock. For large files, nothing tried beat stock I/O. The full table is in
-docs/performance.md.
+The user's `volumeOptions` override both. They were chosen with `make bench`: see docs/performance.md.
 """
 
 from __future__ import annotations
@@ -24,6 +20,8 @@ COMMON: Final[Mapping[str, str]] = MappingProxyType(
         # ("no subvolume in layout", ESTALE) during and right after a rebalance. Seen in two of two lab runs
         # on 11.1, and not with it off. The cause is unknown.
         "cluster.lookup-optimize": "off",
+        # Backups by hard links and package stores need more than the default of 100.
+        "storage.max-hardlinks": "10000",
     }
 )
 
@@ -79,8 +77,8 @@ _SMALL_FILES: Final = {
     "network.inode-lru-limit": "200000",
     "performance.cache-invalidation": "on",
     "performance.md-cache-timeout": "600",
-    "performance.nl-cache": "on",
-    "performance.nl-cache-timeout": "600",
+    # It would call a file missing that another machine has just created.
+    "performance.nl-cache": "off",
     # Contents are cached too, and without this they are validated against cached attributes: after another
     # client rewrote a file with the same length, reads kept returning the old contents.
     "performance.quick-read-cache-invalidation": "on",

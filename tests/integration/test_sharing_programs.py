@@ -1,0 +1,89 @@
+"""Real programs take turns on two machines."""
+
+from pathlib import Path
+
+import pytest
+
+from lab import rootfs
+from lab.glusterfs import builder
+from tests.integration.commands import wait_for
+from tests.integration.sharing import CLIENTS, LAYOUTS, shared_volume
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+PROGRAMS = (
+    "RUN apt-get update && apt-get install --yes --no-install-recommends --download-only"
+    " -o Dir::Cache::archives=/tmp git postgresql rsync"
+    ' && for file in /tmp/*.deb; do dpkg-deb --extract "$file" / || exit 1; done\n'
+)
+"""Unpacked and not installed, because PostgreSQL's package would set up a server."""
+A, B = CLIENTS
+TREE = "/usr/lib/python3/dist-packages/gluster_sidecar"
+GIT = "git -c user.name=test -c user.email=test@example.org -c init.defaultBranch=main"
+
+
+@pytest.fixture(scope="module", params=LAYOUTS)
+def pool(tmp_path_factory, request):
+    layers = Path(
+        f"{rootfs.image()}:{builder.toolchain(print, PROGRAMS)}"
+    )  # the machines' overlay takes both
+    with shared_volume(tmp_path_factory.mktemp("programs"), request.param, rootfs=layers) as pool:
+        yield pool
+
+
+def test_git_pushes_in_turns(pool):
+    pool.shell(A, f"{GIT} init --quiet --bare /m/repo")
+    for client in CLIENTS:
+        pool.shell(client, f"{GIT} clone --quiet /m/repo /work")
+    for turn in range(12):
+        pull = "git pull --quiet --ff-only origin main" if turn else "true"
+        commit = f"echo {turn} >> turns && git add . && {GIT} commit --quiet --message {turn}"
+        pack = "git -C /m/repo gc --quiet" if turn % 5 == 4 else "true"
+        pool.shell(
+            CLIENTS[turn % 2], f"cd /work && {pull} && {commit} && git push --quiet origin main && {pack}"
+        )
+    for client in CLIENTS:
+        assert pool.shell(client, "git -C /m/repo fsck --strict --no-progress 2>&1") == ""
+        assert pool.shell(client, "git -C /m/repo show main:turns").split() == [str(n) for n in range(12)]
+
+
+def test_rsync_and_tar_read_what_the_other_machine_wrote(pool):
+    pool.shell(
+        A,
+        f"cd / && tar --create --directory {TREE} --file /m/tree.tar . && rsync --archive {TREE}/ /m/synced",
+    )
+    assert (
+        pool.shell(B, f"cd / && rsync --archive --checksum --dry-run --itemize-changes {TREE}/ /m/synced")
+        == ""
+    )
+    pool.shell(B, "mkdir /m/unpacked && tar --extract --directory /m/unpacked --file /m/tree.tar")
+    assert pool.shell(A, "tar --compare --directory /m/unpacked --file /m/tree.tar 2>&1") == ""
+    pool.shell(B, "cd / && echo changed > /tmp/new && rsync --inplace /tmp/new /m/unpacked/__init__.py")
+    assert pool.shell(A, "cat /m/unpacked/__init__.py") == "changed\n"
+
+
+def postgres(pool, client, script):
+    user = "setpriv --reuid nobody --regid nogroup --clear-groups"
+    places = "PATH=$(echo /usr/lib/postgresql/*/bin):$PATH PGDATA=/m/pg PGHOST=/tmp PGDATABASE=postgres"
+    (pool.files(client) / "tmp/script").write_text(script)
+    return pool.shell(client, f"cd /tmp && {places} {user} sh -e /tmp/script")
+
+
+def test_postgresql_is_killed_and_starts_on_the_other_machine(pool):
+    start = "pg_ctl start --silent --timeout=800 --log=/tmp/log --options='-k /tmp'"
+    ask = "psql --tuples-only --no-align --command='{}'".format
+    history = ask("select count(*) from pgbench_history")
+    pool.shell(A, "install --directory --owner=nobody --mode=700 /m/pg")
+    postgres(pool, A, f"initdb --data-checksums --no-sync; {start}; pgbench --initialize --quiet 2>&1")
+    postgres(pool, A, ask("create extension amcheck"))
+    for here, there in (CLIENTS, CLIENTS[::-1]):  # the second has pages from before
+        before = int(postgres(pool, here, history))
+        postgres(pool, here, "pgbench --client=4 --time=800 --no-vacuum >/tmp/bench 2>&1 &")
+        wait_for("transactions", lambda on=here, least=before + 300: int(postgres(pool, on, history)) > least)
+        committed = int(postgres(pool, here, history))
+        pool.shell(here, "while pkill -9 -x postgres; do sleep 0.1; done")
+        postgres(pool, there, f"rm -f /m/pg/postmaster.pid /tmp/.s.PGSQL*; {start}")
+        assert int(postgres(pool, there, history)) >= committed
+        sums = ask("select sum(abalance) from pgbench_accounts union select sum(delta) from pgbench_history")
+        assert len(postgres(pool, there, sums).split()) == 1
+        assert postgres(pool, there, "pg_amcheck --heapallindexed --parent-check 2>&1") == ""

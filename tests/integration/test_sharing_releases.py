@@ -1,0 +1,55 @@
+"""Clients and bricks of the last release share a volume with today's, as during an upgrade."""
+
+import pytest
+from gluster_sidecar.contract.volume_options import COMMON
+
+from lab import releases, rootfs
+from tests.integration.bare import bare, become_peers, mount, power_on, start_volume
+from tests.integration.sharing import applications
+from tests.sharing import promises
+from tests.sharing.programs import lines_of
+from tests.sharing.remote import together
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+OLD_NODE, NEW_NODE, OLD_CLIENT, NEW_CLIENTS = 1, 2, 3, (4, 5)
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    old = tmp_path_factory.mktemp("release")
+    rootfs.unpack(releases.image_archive(releases.RELEASES[-1], print), old)
+    with bare(tmp_path_factory.mktemp("mixed"), NEW_NODE, *NEW_CLIENTS) as pool:
+        pool.rootfs = old
+        power_on(pool, OLD_NODE, OLD_CLIENT)
+        become_peers(pool, OLD_NODE, NEW_NODE)
+        start_volume(pool, OLD_NODE, NEW_NODE, options=COMMON)
+        for client in (OLD_CLIENT, *NEW_CLIENTS):
+            mount(pool, client, bricks=2)
+        yield pool
+
+
+@pytest.fixture
+def start(pool):
+    with applications(pool, (*NEW_CLIENTS, OLD_CLIENT)) as start:
+        yield start
+
+
+class TestNewClientsWithAnOldBrick(promises.Locks):
+    test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine
+
+
+def test_a_new_client_sees_what_an_old_one_has_closed(start):
+    new, old = start(0), start(2)
+    for number in range(10):
+        for text in ("one", "two"):
+            old.write(f"f{number}", text, 1)
+            assert new.read(f"f{number}") == text
+
+
+def test_the_appends_of_an_old_and_a_new_client_are_kept(start):
+    new, old = start(0), start(2)
+    new.write("log", "")
+    # An old client cuts the line at the end of a page, so the log stays shorter than one.
+    together((new, "append", "log", "new", 20, "open"), (old, "append", "log", "old", 20, "open"))
+    assert sorted(new.read("log").splitlines()) == sorted(lines_of("new", 20) + lines_of("old", 20))

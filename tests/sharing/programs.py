@@ -1,0 +1,225 @@
+"""What applications do with files. `remote` runs this file elsewhere, with nothing but Python's library."""
+
+import collections
+import contextlib
+import ctypes
+import errno
+import fcntl
+import json
+import mmap
+import os
+import sqlite3
+import sys
+import time
+from pathlib import Path
+
+LOCKS = {"fcntl": fcntl.lockf, "flock": fcntl.flock}
+LINE = 100
+"""The length of a line of a log. Pages end in the middle of lines."""
+
+
+def call(name, *arguments):
+    """Calls a function of `os`."""
+    return getattr(os, name)(*arguments)
+
+
+def write(name, text, mtime=None):
+    """Overwrites the start of a file. With `mtime`, the file's date does not show the change."""
+    fd = os.open(name, os.O_WRONLY | os.O_CREAT)
+    os.write(fd, text.encode())
+    if mtime is not None:
+        os.utime(fd, (mtime, mtime))
+    os.close(fd)
+
+
+def read(name):
+    return Path(name).read_text()
+
+
+def pread(fd):
+    return os.pread(fd, 1 << 20, 0).decode()
+
+
+def pwrite(fd, text, offset=0):
+    os.pwrite(fd, text.encode(), offset)
+
+
+def stat(file):
+    found = os.stat(file)
+    return {name: getattr(found, f"st_{name}") for name in ("size", "mode", "mtime", "ino", "nlink")}
+
+
+def attribute(file, text):
+    os.setxattr(file, "user.note", text.encode())
+    return os.getxattr(file, "user.note").decode()
+
+
+def lock(kind, fd, how):
+    LOCKS[kind](fd, getattr(fcntl, how))
+
+
+def resume_upload(name, text):
+    """Returns the length that it found."""
+    with open(name, "r+b") as file:
+        length = file.seek(0, os.SEEK_END)
+        file.write(text.encode())
+    return length
+
+
+def count(kind, name, steps, keep_open):
+    """Adds one to the number in a file, under a lock and without a sync. The number grows in length."""
+    fd = os.open(name, os.O_RDWR)
+    for _ in range(steps):
+        lock(kind, fd, "LOCK_EX")
+        pwrite(fd, str(int(pread(fd)) + 1))
+        if keep_open:
+            lock(kind, fd, "LOCK_UN")
+        else:
+            os.close(fd)
+            fd = os.open(name, os.O_RDWR)
+    os.close(fd)
+
+
+def commit_rows(name, who, rows):
+    database = sqlite3.connect(name, timeout=600, isolation_level=None)
+    database.execute("create table if not exists rows (who, number, filler)")
+    for number in range(rows):
+        database.execute("insert into rows values (?, ?, randomblob(2000))", (who, number))
+    database.close()
+
+
+def query(name, sql):
+    with contextlib.closing(sqlite3.connect(name)) as database:
+        return database.execute(sql).fetchall()
+
+
+def lines_of(who, lines):
+    return [f"{who} {number}".ljust(LINE - 1, ".") for number in range(lines)]
+
+
+def append(name, who, lines, how):
+    """`how` is "open" to keep the file open, "reopen" for each line, or "fcntl" to ask for O_APPEND late."""
+    flags = os.O_WRONLY | (0 if how == "fcntl" else os.O_APPEND)
+    fd = os.open(name, flags)
+    fcntl.fcntl(fd, fcntl.F_SETFL, os.O_APPEND)
+    for line in lines_of(who, lines):
+        os.write(fd, f"{line}\n".encode())
+        if how == "reopen":
+            os.close(fd)
+            fd = os.open(name, flags)
+        time.sleep(0.002)
+    os.close(fd)
+
+
+def follow(fd, length):
+    """Reads as `tail -f` does, and returns all that it saw."""
+    seen = b""
+    while len(seen) < length:
+        seen += os.read(fd, 1 << 16)
+        time.sleep(0.001)
+    return seen.decode()
+
+
+def write_mapped(name, text):
+    with open(name, "a+b") as file, mmap.mmap(file.fileno(), 0) as pages:
+        pages[: len(text)] = text.encode()
+        pages.flush()
+
+
+def hold_lock_file(who, turns):
+    """Takes turns with a lock file that its holder deletes. Returns how often it met another holder."""
+    met = 0
+    while turns:
+        fd = os.open("lock", os.O_RDWR | os.O_CREAT, 0o600)
+        fcntl.flock(fd, fcntl.LOCK_EX)
+        try:
+            is_holder = os.stat("lock").st_ino == os.fstat(fd).st_ino
+        except FileNotFoundError:
+            is_holder = False
+        if is_holder:
+            write("holder", who)
+            time.sleep(0.005)
+            met += read("holder") != who
+            os.unlink("lock")
+            turns -= 1
+        os.close(fd)
+    return met
+
+
+def replace_often(name, times):
+    for number in range(times):
+        write("draft", f"{number:06}")
+        os.rename("draft", name)
+
+
+def read_until(name, last):
+    """Opens and reads again and again. Returns the different texts, in order."""
+    seen = [read(name)]
+    while seen[-1] != last:
+        if (text := read(name)) != seen[-1]:
+            seen.append(text)
+    return seen
+
+
+def data_and_hole(name, offset):
+    fd = os.open(name, os.O_RDWR | os.O_CREAT)
+    for part in range(8):
+        pwrite(fd, "x" * 4096, offset + part * 4096)
+    found = os.lseek(fd, 0, os.SEEK_DATA), os.lseek(fd, offset, os.SEEK_HOLE)
+    os.close(fd)
+    return found
+
+
+def link_often(name, names):
+    for number in range(names):
+        os.link(name, f"{name}-{number}".ljust(255 if number % 10 == 0 else 0, "n"))
+
+
+def rename2(old, new, flags=1):
+    """By default with RENAME_NOREPLACE."""
+    libc, here = ctypes.CDLL(None, use_errno=True), -100
+    if libc.renameat2(here, old.encode(), here, new.encode(), flags):
+        raise OSError(ctypes.get_errno(), f"{old} to {new}")
+
+
+def claim_names(who, names, how):
+    """Tries to put a file of its own at each name, in step with others. Returns the names that it got."""
+    won = []
+    for name in names:
+        (os.mkdir if how == "folder" else Path.touch)(Path(f"{who}-{name}"))
+        if how == "rename":
+            write(f"{who}-{name}", who)
+        time.sleep(-time.monotonic() % 0.1)
+        with contextlib.suppress(FileExistsError):
+            if how == "create":
+                with open(name, "x") as file:
+                    file.write(who)
+            else:
+                rename2(f"{who}-{name}", name)
+            won.append(name)
+    return won
+
+
+def repeat(steps, seconds):
+    """Repeats calls of `os` that may fail. Returns how often each result came."""
+    results = collections.Counter()
+    end = time.monotonic() + seconds
+    while not results or time.monotonic() < end:
+        for name, *arguments in steps:
+            try:
+                write(*arguments, "x") if name == "write" else call(name, *arguments)
+                results["done"] += 1
+            except OSError as error:
+                results[errno.errorcode[error.errno]] += 1
+    return results
+
+
+if __name__ == "__main__":
+    os.makedirs(sys.argv[1], exist_ok=True)
+    os.chdir(sys.argv[1])
+    for request in sys.stdin:
+        function, given = json.loads(request)
+        try:
+            print(json.dumps([0, globals()[function](*given)]), flush=True)
+        except OSError as failure:
+            print(json.dumps([failure.errno, f"{function}: {failure}"]), flush=True)
