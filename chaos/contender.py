@@ -2,6 +2,9 @@
 
     python3 -m chaos.contender FOLDER LOG SEED
 
+Whoever holds the lock reads and rewrites the lock file, through a descriptor that stays open. It also reads
+and rewrites a note, which it opens each time. Nothing is synced.
+
 All contenders work in the same folders. Every few seconds they switch to new names, timed by the monotonic
 clock that a lab's machines share, so a checker can judge each round separately. The log has one JSON line per
 event: `ask` before an operation, `answer` after it. On SIGTERM the contender finishes its operation and
@@ -16,6 +19,7 @@ import random
 import signal
 import sys
 import time
+from contextlib import suppress
 from typing import Final, NamedTuple
 
 from chaos.scan import name_of
@@ -30,23 +34,36 @@ REST_AFTER_ERROR: Final = 0.5
 """An operation with an unknown result may take effect at any later time. Many would fit any history."""
 NAMES: Final = "abcdefghijkl"
 LOCK: Final = "lock"
-KINDS: Final = {"make": 4, "take": 2, "drop": 1, "move": 2, "lock": 2}
+NOTE: Final = "note"
+DIGITS: Final = 10
+"""All contents have this length, so that no size betrays a change."""
+KINDS: Final = {"make": 4, "take": 2, "drop": 1, "move": 2, "lock": 3}
 """The relative frequency of each operation."""
 REFUSED: Final = ("EEXIST", "ENOENT", "EAGAIN")
 """These are valid results, not failures: another contender was faster."""
 
 
 class Asked(NamedTuple):
-    """One system call."""
+    """One operation."""
 
     number: int
     """Counts a contender's operations."""
     round: int
     kind: str
     """make: creates a file, which must be new. take: renames it to a name that nobody else uses. drop:
-    deletes it. move: renames it to another of the names. lock, unlock: for writing, without waiting."""
+    deletes it. move: renames it to another of the names. lock: for writing, without waiting. get: reads a
+    number. put: overwrites it with `to`. replace: does so by a rename. unlock: puts, then releases."""
     name: str
     to: str = ""
+
+
+def number_in(contents: bytes) -> int:
+    """Returns 0 for an empty file, and a number that nobody writes for a damaged one.
+
+    >>> [number_in(contents) for contents in (b"", b"        12", bytes(DIGITS))]
+    [0, 12, -1]
+    """
+    return int(contents) if contents.strip().isdigit() else -1 if contents else 0
 
 
 class Contender:
@@ -55,6 +72,8 @@ class Contender:
         self.chance = random.Random(me)
         self.touched: dict[str, float] = {}
         """When this contender last used each name. Its machine may cache that state for a moment."""
+        self.opened: tuple[int, int] | None = None
+        """A round, and the descriptor of its lock file."""
         self.stopped = False
 
     def run(self) -> None:
@@ -121,10 +140,10 @@ class Contender:
         return 0
 
     def locks(self, number: int, now: int) -> int:
-        """Tries to take the lock, and releases it after a moment. Returns the last operation number."""
+        """Tries to take the lock, and works under it. Returns the last operation number."""
         self.log.say(ask=Asked(number, now, "lock", LOCK))
         try:
-            file = os.open(self.path(now, LOCK), os.O_CREAT | os.O_RDWR, 0o644)
+            file = self.lock_file(now)
         except OSError as error:
             self.failed(error, refused=())  # the lock was never attempted
             return number
@@ -132,20 +151,60 @@ class Contender:
             fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:
             self.failed(error)
-        else:
-            self.log.say(answer="done", inode=0)
-            time.sleep(self.chance.random() * REST)
+            if name_of(error) not in REFUSED:
+                self.close()
+            return number
+        self.log.say(answer="done", inode=0)
+        time.sleep(self.chance.random() * REST)
+        note, left = (str(self.chance.randrange(1, 1 << 31)) for _ in range(2))
+        steps = (
+            ("get", LOCK, ""),
+            ("get", NOTE, ""),
+            (self.chance.choice(("put", "replace")), NOTE, note),
+            ("unlock", LOCK, left),
+        )
+        for kind, name, text in steps:
             number += 1
-            self.log.say(ask=Asked(number, now, "unlock", LOCK))
+            self.log.say(ask=(asked := Asked(number, now, kind, name, text)))
             try:
-                fcntl.lockf(file, fcntl.LOCK_UN)
+                self.log.say(answer="done", inode=self.under_lock(asked, file))
             except OSError as error:
-                self.failed(error)
-            else:
-                self.log.say(answer="done", inode=0)
-        finally:
-            os.close(file)
+                self.close()
+                self.failed(error, refused=())
+                break
         return number
+
+    def lock_file(self, now: int) -> int:
+        """Returns the descriptor of that round's lock file. Raises OSError."""
+        if self.opened is None or self.opened[0] != now:
+            self.close()
+            self.opened = now, os.open(self.path(now, LOCK), os.O_CREAT | os.O_RDWR, 0o644)
+        return self.opened[1]
+
+    def close(self) -> None:
+        opened, self.opened = self.opened, None
+        if opened:
+            with suppress(OSError):  # the descriptor is gone all the same
+                os.close(opened[1])
+
+    def under_lock(self, asked: Asked, lock_file: int) -> int:
+        """Runs the operation. Returns the number that it read, or 0. Raises OSError."""
+        path, text = self.path(asked.round, NOTE), asked.to.rjust(DIGITS).encode()
+        if asked.kind == "unlock":
+            os.pwrite(lock_file, text, 0)
+            fcntl.lockf(lock_file, fcntl.LOCK_UN)
+        elif asked.name == LOCK:
+            return number_in(os.pread(lock_file, DIGITS + 1, 0))
+        elif asked.kind == "get":
+            with suppress(FileNotFoundError), open(path, "rb") as note:
+                return number_in(note.read())
+        else:
+            draft = path if asked.kind == "put" else f"{path}-{asked.to}"
+            with open(os.open(draft, os.O_CREAT | os.O_WRONLY, 0o644), "wb") as file:
+                file.write(text)
+            if draft != path:
+                os.rename(draft, path)
+        return 0
 
     def failed(self, error: OSError, refused: tuple[str, ...] = REFUSED) -> None:
         name = name_of(error)

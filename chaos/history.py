@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 
 from chaos import journal
-from chaos.contender import LOCK, NAMES, ROUNDS_PER_FOLDER, Asked
+from chaos.contender import LOCK, NAMES, NOTE, ROUNDS_PER_FOLDER, Asked
 from chaos.scan import Tree, parse
 
 DONE, REFUSED, UNKNOWN = "done", "refused", "unknown"
@@ -15,7 +15,9 @@ NOBODY_KNOWS = -1
 """Stands for any file whose creation was not acknowledged."""
 LOST = -2
 """Stands for a missing file. No operation creates a file with this number."""
-PLACES = (*NAMES, LOCK)
+LOCKED = "contents of the lock file"
+PLACES = (*NAMES, LOCK, LOCKED, NOTE)
+UNDER_LOCK = ("get", "put", "replace")
 
 Periods = Sequence[tuple[float, float]]
 Round = dict[str, object]
@@ -34,19 +36,31 @@ class Answered:
     """None after an error or without an answer: the operation may have taken effect, or may do so later."""
     answer: str = UNKNOWN
     inode: int = 0
-    """The inode of the file that the operation created."""
+    """The inode of the file that the operation created, or the number that it read."""
 
 
 def read(contender: int, text: str) -> Iterator[Answered]:
     """Parses one contender's log. A lock whose unlock is missing or has failed may have ended at any time,
     because it ends with its process or its client."""
-    logged = _answered(contender, journal.lines(text))
-    answered = [one for one in logged if one.asked.kind != "unlock" or one.answer != UNKNOWN]
+    logged = list(_answered(contender, journal.lines(text)))
+    yield from _contents(logged)
+    rest = [one for one in logged if one.asked.kind not in UNDER_LOCK]
+    answered = [one for one in rest if one.asked.kind != "unlock" or one.answer != UNKNOWN]
     for one, following in zip_longest(answered, answered[1:]):
         yield one
         holds = one.asked.kind == "lock" and one.answer != REFUSED
         if holds and not (following and following.asked.kind == "unlock"):
             yield Answered(contender, one.asked._replace(kind="unlock"), one.since)
+
+
+def _contents(logged: Iterable[Answered]) -> Iterator[Answered]:
+    """Yields what was read as `see`, and what was written as `set`, each with its number in `inode`."""
+    for one in logged:
+        name = LOCKED if one.asked.name == LOCK else NOTE
+        if one.asked.kind == "get" and one.answer == DONE:
+            yield replace(one, asked=one.asked._replace(kind="see", name=name))
+        elif one.asked.kind in (*UNDER_LOCK, "unlock") and one.asked.to:
+            yield replace(one, asked=one.asked._replace(kind="set", name=name), inode=int(one.asked.to))
 
 
 def _answered(contender: int, lines: Iterable[dict[str, object]]) -> Iterator[Answered]:
@@ -149,15 +163,17 @@ def _operations(
         kind, answer, file = one.asked.kind, one.answer, 0
         if kind == "make":
             file = makers.get(one.inode, NOBODY_KNOWS)
+        elif kind in ("see", "set"):
+            file = one.inode
         elif kind == "take" and answer != REFUSED:
             taken = files.get(f"{number}-{one.asked.to}")
             if answer == UNKNOWN and taken is None:
                 continue  # it was not done
             answer, file = DONE, LOST if taken is None else taken
         elif kind == "move" and answer == DONE and any(_links(other, one) for other in operations):
-            answer = UNKNOWN  # both succeed, and the file is renamed once (docs/clients.md)
+            answer = UNKNOWN  # both succeed, and the file is renamed once (docs/sharing.md)
         elif kind == "lock" and answer == REFUSED and any(_withdrew(other, one) for other in operations):
-            continue  # both are refused (docs/clients.md)
+            continue  # both are refused (docs/sharing.md)
         elif kind in ("lock", "unlock"):
             kind, file = "make" if kind == "lock" else "take", one.contender
         yield {

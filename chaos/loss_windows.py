@@ -1,4 +1,4 @@
-"""The periods whose changes may be lost under docs/failures.md ("When power goes") and docs/clients.md.
+"""The periods whose changes may be lost under docs/failures.md ("When power goes") and docs/sharing.md.
 
 Every other acknowledged change must survive. Pure.
 """

@@ -26,7 +26,7 @@ from chaos.scan import Tree, name_of, scan
 REST = 0.02
 """The longest pause between operations in seconds, twice the average. It leaves time for other work."""
 STALE = 1.5
-"""Seconds for which a client may show stale names and attributes (docs/clients.md)."""
+"""Seconds for which a client may show stale names and attributes (docs/sharing.md)."""
 PATIENCE = 60.0
 """Seconds after which the writer goes on although some of its folder cannot be read."""
 

@@ -30,7 +30,7 @@ def log(*operations: Said, start: float = 100.0) -> str:
         lines.append({"at": at, "ask": Asked(number, ROUND, kind, name, to)})
         done = isinstance(answer, int)
         said = {"answer": "done" if done else answer, "inode": answer if done else 0}
-        lines += [{"at": at + 0.5, **said}] if answer else []
+        lines += [{"at": at + 0.5, **said}] if answer != "" else []
     return "\n".join(json.dumps(line) for line in lines)
 
 
@@ -45,6 +45,8 @@ MADE: Said = ("make", "a", "", 11)
 LOCKED: Said = ("lock", "lock", "", 1)
 UNLOCKED: Said = ("unlock", "lock", "", 1)
 TAKEN: Said = ("lock", "lock", "", "refused")
+LEFT: Said = ("unlock", "lock", "5", 0)
+NOTED: Said = ("put", "note", "6", 0)
 
 
 @pytest.mark.parametrize(
@@ -66,6 +68,10 @@ TAKEN: Said = ("lock", "lock", "", "refused")
         # The process was killed, so its lock is eventually released.
         ([log(LOCKED), log(LOCKED, start=105)], {}),
         ([log(("lock", "lock", "", "")), log(LOCKED, start=105)], {}),
+        # The next holder reads what the last one wrote, or may have written.
+        ([log(LOCKED, NOTED, LEFT), log(("get", "lock", "", 5), ("get", "note", "", 6), start=104)], {}),
+        ([log(LOCKED, ("unlock", "lock", "5", "EIO")), log(("get", "lock", "", 5), start=104)], {}),
+        ([log(("replace", "note", "6", "EIO")), log(("get", "note", "", 0), start=104)], {}),
         # Two machines tried the lock at the same time.
         ([log(TAKEN), log(TAKEN, start=100.2)], {}),
         # Two machines did the same rename at the same time.
@@ -81,6 +87,9 @@ def test_linearizable_histories_pass(logs: list[str], found: dict[str, int]) -> 
     [
         ([log(MADE)], {}),
         ([log(MADE)], {"a": 12}),
+        ([log(LOCKED, LEFT), log(("get", "lock", "", 0), start=104)], {}),
+        ([log(NOTED, ("replace", "note", "7", 0)), log(("get", "note", "", 6), start=104)], {}),
+        ([log(NOTED), log(("get", "note", "", -1), start=104)], {}),
         ([log(TAKEN), log(TAKEN, start=102)], {}),
         ([log(MADE), log(("make", "a", "", 12))], {"a": 12}),
         ([log(MADE, ("take", "a", "1-2", 1))], {}),
@@ -138,3 +147,4 @@ def test_contenders_on_a_local_folder(tmp_path: Path) -> None:
     assert result == Judgement(rounds=result.rounds)
     assert result.rounds > 0
     assert {one.answer for one in operations if one.asked.kind != "unlock"} >= {"done", "refused"}
+    assert {one.asked.name for one in operations if one.asked.kind == "see"} == {history.LOCKED, "note"}

@@ -20,13 +20,14 @@ import (
 // Of one round. A search may take exponential time.
 const patience = 20 * time.Second
 
-// A state: the file that each name leads to, or 0. A lock is a name, too: it leads to who holds it.
+// A state: the file that each name leads to, or 0. A lock is a name, too: it leads to who holds it. So are a
+// file's contents: they lead to the number that was written last.
 type names [16]int
 
 type change struct {
-	Kind     string // make, take, drop, move or see
+	Kind     string // make, take, drop, move, set or see
 	Name, To int    // places among the names; To is the new name of a move
-	File     int    // what the name leads to after a make and before a take; what was seen
+	File     int    // what the name leads to after a make or a set, and before a take; what was seen
 }
 
 type operation struct {
@@ -64,6 +65,9 @@ func (c change) on(state names) (names, bool) {
 		state[c.Name] = 0
 		state[c.To] = there
 		return state, there != 0
+	case "set":
+		state[c.Name] = c.File
+		return state, true
 	case "see":
 		return state, there == c.File
 	}
