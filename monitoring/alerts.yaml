@@ -49,6 +49,15 @@ groups:
     annotations:
       summary: Some files have fewer good copies than they should, and heals do not change that.
       runbook: docs/runbooks/GlusterHealsStuck.md
+  - alert: GlusterRequestBlocked
+    expr: max by (namespace, path, machine, holder) (max_over_time(gluster_blocked_request[5m])) > 0
+    for: 1m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'An application on {{ $labels.machine }} hangs: it waits for a lock on {{ $labels.path
+        }} that {{ $labels.holder }} holds.'
+      runbook: docs/runbooks/GlusterRequestBlocked.md
   - alert: GlusterDiskFails
     expr: max by (namespace, gluster_node) (gluster_node_part_up{part="disk"}) == 0
     for: 5m
@@ -159,7 +168,7 @@ groups:
         one.'
       runbook: docs/runbooks/GlusterRollStuck.md
   - alert: GlusterNeedsOperator
-    expr: max by (namespace, kind) (max_over_time(gluster_troubles{kind!~"split_brain|unhealed|disk_full|disk_fails"}[5m]))
+    expr: max by (namespace, kind) (max_over_time(gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails"}[5m]))
       > 0
     for: 10m
     labels:

@@ -88,6 +88,13 @@ ALERTS: Final = (
         f"{_leader('gluster_volume_unhealable_entries')} > 0",
     ),
     Alert(
+        "GlusterRequestBlocked",
+        WARNING,
+        1,
+        "An application on {machine} hangs: it waits for a lock on {path} that {holder} holds.",
+        f"{_leader('gluster_blocked_request', 'path', 'machine', 'holder')} > 0",
+    ),
+    Alert(
         "GlusterDiskFails",
         CRITICAL,
         5,
@@ -174,7 +181,8 @@ ALERTS: Final = (
         WARNING,
         10,
         "The sidecars stopped before something that could cost data and need a decision: {kind}.",
-        _leader('gluster_troubles{kind!~"split_brain|unhealed|disk_full|disk_fails"}', "kind") + " > 0",
+        _leader('gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails"}', "kind")
+        + " > 0",
     ),
     Alert(
         "GlusterNoLeader",

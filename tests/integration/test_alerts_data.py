@@ -11,10 +11,19 @@ from tests.integration.commands import wait_for
 from tests.integration.observations import MOUNT, all_well, blame, fill, metrics, spread_over
 from tests.integration.pool import Pool, running
 from tests.integration.prometheus import watched
+from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 OUT_OF_SYNC = ("GlusterOneCopyLeft", "GlusterNoCopyInSync")
+HOLD = """
+import os, signal, sys
+os.write(os.open('/run/holder/f3', os.O_WRONLY | os.O_SYNC), b'1')
+os.kill(int(sys.argv[1]), signal.SIGSTOP)
+open('/run/held', 'w')
+signal.pause()
+"""
+"""Stops the client in the time for which AFR keeps its lock after a write."""
 
 
 @pytest.fixture(scope="module")
@@ -48,6 +57,28 @@ def test_split_brain(pool: Pool) -> None:
             blame(pool, node, "/data/brick/f1", other)
         prometheus.fires("GlusterSplitBrain", may=OUT_OF_SYNC)
         kubectl_gluster(pool, "split-brain", "/f1", "--keep", "2")
+
+
+def test_a_client_hangs_while_it_holds_a_lock(pool: Pool) -> None:
+    server = f"{host(1)}:/data"
+    for machine in ("holder", "waiter"):
+        named = f"echo {machine} > /proc/sys/kernel/hostname; mount -t glusterfs {server} /run/{machine}"
+        pool.shell(1, f"mkdir /run/{machine}; unshare --uts sh -c '{named}'")
+    client = "$(pgrep -f '^[^ ]*glusterfs .* /run/holder$')"
+    said = "machine waiter has waited for over a minute for a lock on /f3 that machine holder holds"
+    pool.gluster(1, "volume", "set", "data", "cluster.post-op-delay-secs", "60")
+    with watched(pool) as prometheus:
+        pool.shell(1, f'python3 -c "{HOLD}" {client} >&- 2>&- &')
+        wait_for("the lock is held", (pool.files(1) / "run/held").exists)
+        pool.shell(1, "(echo 2 > /run/waiter/f3; touch /run/written) >&- 2>&- &")
+        prometheus.fires("GlusterRequestBlocked", may=OUT_OF_SYNC)
+        assert 'gluster_blocked_request{holder="holder",machine="waiter",path="/f3"}' in metrics(pool, 1)
+        assert said in " ".join(kubectl_gluster(pool, "status", status=2).split())
+        wait_for("the Event", lambda: said in pool.kubectl("get", "events"))
+        pool.shell(1, f"kill -9 {client}")
+        wait_for("the write has ended", (pool.files(1) / "run/written").exists)
+    pool.shell(1, "umount -l /run/holder /run/waiter")
+    pool.gluster(1, "volume", "reset", "data", "cluster.post-op-delay-secs")
 
 
 def leave_free(pool: Pool, percent: int) -> None:

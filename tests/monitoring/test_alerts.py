@@ -83,6 +83,13 @@ CASES: Final = (
     case("GlusterSplitBrain", ("gluster_volume_split_brain_entries", always(2))),
     case("GlusterHealsStuck", ("gluster_volume_unhealable_entries", always(2))),
     case(
+        "GlusterRequestBlocked",
+        ('gluster_blocked_request{path="/a",machine="kn1",holder="kn2"}', always(1)),
+        path="/a",
+        machine="kn1",
+        holder="kn2",
+    ),
+    case(
         "GlusterDiskFails",
         ('gluster_node_part_up{gluster_node="2",part="disk"}', always(0)),
         gluster_node="2",

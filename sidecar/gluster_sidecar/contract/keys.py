@@ -40,6 +40,9 @@ class MemberKey(StrEnum):
     line."""
     UNMOVED = "unmoved"
     """A few files that the last rebalance or brick removal left on this node, and why, one per line."""
+    LOCK_WAITS = "lockWaits"
+    """A few requests that have been waiting for a minute for an internal lock of the node's brick, one per
+    line: the path, the machine that waits, and the one that holds the lock."""
     STRANDED = "stranded"
     """For a node that was replaced while it was unreachable: the number of entries on its old brick with
     writes that no other copy has, and the first few names (see `format_left`). Empty if there are none."""

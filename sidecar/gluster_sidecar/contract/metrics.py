@@ -88,6 +88,10 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_troubles": _of_cluster(
         "What needs an operator, by kind, as `trouble` in gluster-status", "kind"
     ),
+    "gluster_blocked_request": _of_cluster(
+        "1 for each of a few requests that have waited for a minute for an internal lock of a brick",
+        *("path", "machine", "holder"),
+    ),
     # a node
     "gluster_node_ready": _of_node("1 if the node's brick serves and is in sync, or it has none yet, else 0"),
     "gluster_node_part_up": _of_node(

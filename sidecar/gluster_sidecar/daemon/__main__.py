@@ -50,6 +50,7 @@ from .disk_probe import DiskProbe
 from .glusterd import Running, configuration, end_bricks, supervise
 from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
+from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state
 from .profile import Profile
 from .rebalance_failures import Unmoved, log_of
@@ -144,6 +145,8 @@ def main() -> int:
         keep_on("what only old bricks have", stranded.run, stop, lambda: None)
     left = Unmoved(log_of(settings.volume_name))
     keep_on("what did not move", left.run, stop, lambda: None)
+    waits = LockWaits(liveness.parts)
+    keep_on("what waits for a lock", waits.run, stop, lambda: None)
     keep_on("what a power cut cannot undo", durable.run, stop, lambda: None)
     keep_on("the record of changes", partial(change_log.keep_trimmed, disk), stop, lambda: None)
     keep_on("the brick's profile", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)

@@ -8,6 +8,7 @@ from datetime import datetime
 from functools import cached_property
 
 from gluster_sidecar.contract import Marked, MemberState, Stage
+from gluster_sidecar.contract.lock_waits import LockWait
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +76,8 @@ class Member:
     """As `MemberKey.UNHEALED`."""
     unmoved: tuple[str, ...] = ()
     """As `MemberKey.UNMOVED`."""
+    lock_waits: tuple[LockWait, ...] = ()
+    """As `MemberKey.LOCK_WAITS`."""
     stranded: Mapping[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
     """As `MemberKey.STRANDED`, by brick folder."""
     unclean: Unclean | None = None

@@ -125,6 +125,8 @@ class Own:
     """As `MemberKey.UNHEALED`, of this node's bricks."""
     unmoved: tuple[str, ...] = ()
     """As `MemberKey.UNMOVED`."""
+    lock_waits: tuple[str, ...] = ()
+    """As `MemberKey.LOCK_WAITS`."""
     oldest_heal: float | None = None
     """Seconds that the oldest entry on its bricks has blamed another brick; None: none, or not known."""
     writable: bool | None = None

@@ -56,6 +56,7 @@ def own_member(
         MemberKey.MARKED: format_marked(marked(cluster)),
         MemberKey.UNHEALED: "\n".join(map(shown, cluster.own.unhealed)),
         MemberKey.UNMOVED: "\n".join(map(shown, cluster.own.unmoved)),
+        MemberKey.LOCK_WAITS: "\n".join(map(shown, cluster.own.lock_waits)),
         MemberKey.STRANDED: format_left(found) if (found := stranded(cluster)) else "",
         MemberKey.MAX_OP_VERSION: max_op_version,
         MemberKey.PLACE: place or "",

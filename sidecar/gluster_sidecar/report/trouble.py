@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from gluster_sidecar.contract import CLIENT, OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, amounts, member_name
 from gluster_sidecar.contract.lists import clipped
+from gluster_sidecar.contract.lock_waits import LockWait
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.model import Brick, Cluster, Volume
 from gluster_sidecar.model.disk_usage import is_full
@@ -34,6 +35,7 @@ class Kind(StrEnum):
     DIFFERENCES = "copies_differ"
     UNREADABLE = "unreadable_object"
     UNHEALED = "unhealed"
+    LOCK_WAIT = "lock_wait"
     COPY_IN_DOUBT = "copy_in_doubt"
     NO_COPY = "no_copy_left"
     STRANDED = "stranded_writes"
@@ -65,6 +67,7 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
         (Kind.DIFFERENCES, _differences(cluster)),
         (Kind.UNREADABLE, _unreadable(cluster)),
         (Kind.UNHEALED, _unhealed(cluster, volume)),
+        (Kind.LOCK_WAIT, _lock_waits(cluster)),
         (Kind.COPY_IN_DOUBT, _copies_in_doubt(cluster, volume)),
         (Kind.NO_COPY, _no_copy_left(cluster, volume)),
         (Kind.STRANDED, _stranded(cluster)),
@@ -164,6 +167,22 @@ def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             f"{clipped(name, NAMES_BYTES)} has waited for minutes to be healed by {queries.the_nodes(nodes)}:"
             " a large file takes long, else the reason is in glustershd.log there; see"
             f" `gluster volume heal {volume.name} info`"
+        )
+
+
+def lock_waits(cluster: Cluster) -> list[LockWait]:
+    """Returns a few long waits, of bricks that are up: a node that has died cannot take its report back."""
+    volume = cluster.pool.volume if cluster.pool else None
+    up = {brick.node for brick in volume.bricks if brick.online} if volume else set()
+    found = {wait for node, member in cluster.members.items() if node in up for wait in member.lock_waits}
+    return [wait._replace(path=clipped(wait.path, NAMES_BYTES)) for wait in sorted(found)[:NAMED]]
+
+
+def _lock_waits(cluster: Cluster) -> Iterator[str]:
+    for path, machine, holder in lock_waits(cluster):
+        yield (
+            f"machine {machine} has waited for over a minute for a lock on {path} that machine {holder}"
+            " holds: see docs/runbooks/GlusterRequestBlocked.md"
         )
 
 

@@ -64,6 +64,9 @@ UNMOVED_FILE: Final = f"{_FOLDER}/unmoved.json"
 """From the daemon: files that the last move of data left on this node, and why: a list of sentences. Only its
 container has the log."""
 
+LOCK_WAITS_FILE: Final = f"{_FOLDER}/lock-waits.json"
+"""From the daemon: `MemberKey.LOCK_WAITS`, as a list."""
+
 STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
 """From the daemon: `Own.stranded`, formatted by `format_left`."""
 

@@ -47,6 +47,7 @@ def of(
     if planner.is_leader(cluster):
         found |= dict(_of_cluster(cluster))
         found |= {("gluster_troubles", kind): n for kind, n in kinds.items()}
+        found |= {("gluster_blocked_request", *wait): 1 for wait in trouble.lock_waits(cluster)}
     first = {
         "ready": ready,
         "pending_heals": pending,

@@ -36,6 +36,7 @@ from gluster_sidecar.system.run_files import (
     BLAMES_FILE,
     BRICKS_FILE,
     END_FILE,
+    LOCK_WAITS_FILE,
     MARKED_FILE,
     PROBLEM_FILE,
     RESTART_FILE,
@@ -118,6 +119,7 @@ class Observer:
             UNCLEAN_FILE,
             MARKED_FILE,
             UNMOVED_FILE,
+            LOCK_WAITS_FILE,
             STRANDED_FILE,
         )
         certificate_ends = f"{ENCRYPTION_FOLDER}/{secrets.ENDS}"
@@ -220,6 +222,7 @@ class Observer:
             was_cut=unclean is not None if stopped else None,
             marked=parse_marked(daemon_note(self.run_directory, MARKED_FILE) or ""),
             unmoved=tuple(json.loads(daemon_note(self.run_directory, UNMOVED_FILE) or "[]")),
+            lock_waits=tuple(json.loads(daemon_note(self.run_directory, LOCK_WAITS_FILE) or "[]")),
             stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),
             service=served,
             end_asked=daemon_note(self.run_directory, END_FILE) or "",

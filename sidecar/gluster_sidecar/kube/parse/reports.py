@@ -18,6 +18,7 @@ from gluster_sidecar.contract import (
     parse_marked,
 )
 from gluster_sidecar.contract.lists import parse_ranges
+from gluster_sidecar.contract.lock_waits import parse_lock_waits
 from gluster_sidecar.model import Blame, Member, Unclean
 
 from .values import Unreadable, count_of, stage_of
@@ -67,6 +68,7 @@ def member(item: Object) -> Member | None:
         blames=_blames(data.get(MemberKey.BLAMES, "")),
         unhealed=tuple(data.get(MemberKey.UNHEALED, "").splitlines()),
         unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
+        lock_waits=parse_lock_waits(data.get(MemberKey.LOCK_WAITS, "")),
         stranded=parse_left(data.get(MemberKey.STRANDED, "")) or {},
         unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
         marked=parse_marked(data.get(MemberKey.MARKED, "")),

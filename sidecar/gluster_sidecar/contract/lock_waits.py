@@ -1,0 +1,29 @@
+"""A line of `MemberKey.LOCK_WAITS`. Pure."""
+
+from __future__ import annotations
+
+import re
+from typing import Final, NamedTuple
+
+_LINE: Final = re.compile(r"(.+): (\S+) waits for (\S+)")
+
+
+class LockWait(NamedTuple):
+    """A request that is blocked on an internal lock of a brick."""
+
+    path: str
+    machine: str
+    holder: str
+    """The machine that has the lock."""
+
+    def __str__(self) -> str:
+        return f"{self.path}: {self.machine} waits for {self.holder}"
+
+
+def parse_lock_waits(text: str) -> tuple[LockWait, ...]:
+    """Skips lines of another form.
+
+    >>> parse_lock_waits("/a: b waits for c: kn1 waits for kn2\\ndamaged")
+    (LockWait(path='/a: b waits for c', machine='kn1', holder='kn2'),)
+    """
+    return tuple(LockWait(*found.groups()) for found in map(_LINE.fullmatch, text.splitlines()) if found)
