@@ -79,7 +79,7 @@ mutants: venv ## Puts known mistakes into the code; a test must fail for each
 bench: venv ## Measures speed, and judges nothing (docs/performance.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m bench
 
-posix: venv ## pjdfstest and fsx in a pod, for each profile (docs/clients.md)
+posix: venv ## pjdfstest and fsx in a pod, for each profile (docs/sharing.md)
 	$(PYTHON) -m pytest -s tests/e2e/test_posix.py
 
 reference: venv ## Writes docs/reference and the alert rules from the code
