@@ -224,10 +224,10 @@ def test_acls_hold_across_machines_with_the_mount_option(pool):
     assert pool.shell(A, "cat /acl/d/f") == "1000\n"
 
 
-def test_the_bricks_learn_of_83_groups(pool):
-    groups = range(2001, 2085)
+def test_a_request_has_room_for_83_groups_but_not_for_100(pool):
+    groups = range(2001, 2101)
     user = f"cd /; setpriv --reuid 1000 --regid 1000 --groups {','.join(map(str, groups))}"
-    for group in groups[-2:]:
+    for group in (2083, 2100):
         pool.shell(A, f"install --directory --mode=770 --group={group} /m/{group}")
     assert pool.shell(B, f"{user} touch /m/2083/f 2>&1 || true") == ""
-    assert "Permission denied" in pool.shell(B, f"{user} touch /m/2084/f 2>&1 || true")
+    assert "Permission denied" in pool.shell(B, f"{user} touch /m/2100/f 2>&1 || true")

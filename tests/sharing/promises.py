@@ -68,10 +68,17 @@ class CloseToOpen:
             a.write("f", "here")
             assert b.read("f") == "here"
             a.call("unlink", "f")
-        a.write("f", "here")
-        b.stat("f")
-        a.call("unlink", "f")
-        b.call("open", "f", os.O_CREAT | os.O_EXCL)
+
+    def test_an_exclusive_create_sees_that_a_name_has_gone(self, start):
+        a, b = start(0), start(1)
+        for name in "fgh":
+            a.write(name, "")
+            a.call("link", name, f"{name}-too")
+            for one in (name, f"{name}-too"):  # the kernel caches only the first
+                b.stat(one)
+            for one in (f"{name}-too", name):
+                a.call("unlink", one)
+                b.call("open", one, os.O_CREAT | os.O_EXCL)
 
     def test_a_file_that_is_replaced_all_the_time_can_always_be_read(self, start):
         a, b = start(0), start(1)
