@@ -130,19 +130,18 @@ def hold_lock_file(who, turns):
     """Takes turns with a lock file that its holder deletes. Returns how often it met another holder."""
     met = 0
     while turns:
-        fd = os.open("lock", os.O_RDWR | os.O_CREAT, 0o600)
-        fcntl.flock(fd, fcntl.LOCK_EX)
-        try:
-            is_holder = os.stat("lock").st_ino == os.fstat(fd).st_ino
-        except FileNotFoundError:
-            is_holder = False
-        if is_holder:
-            write("holder", who)
-            time.sleep(0.005)
-            met += read("holder") != who
-            os.unlink("lock")
-            turns -= 1
-        os.close(fd)
+        with open(os.open("lock", os.O_RDWR | os.O_CREAT, 0o600)) as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            try:
+                is_holder = os.stat("lock").st_ino == os.fstat(file.fileno()).st_ino
+            except FileNotFoundError:
+                is_holder = False
+            if is_holder:
+                write("holder", who)
+                time.sleep(0.005)
+                met += read("holder") != who
+                os.unlink("lock")
+                turns -= 1
     return met
 
 
