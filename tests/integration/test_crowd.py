@@ -1,7 +1,7 @@
 """Four clients create, rename, delete and lock the same few names at the same time.
 
-On stock GlusterFS 11.1 they deadlock within seconds (`locks-waiting-removals.patch`), and they still see names
-that were renamed or deleted (`dht-replaced-names.patch`, `md-cache-old-names.patch`).
+On stock GlusterFS 11.1 they deadlock within seconds (`locks-waiting-removals.patch`), and they still see
+names that were renamed or deleted (`dht-replaced-names.patch`, `md-cache-old-names.patch`).
 """
 
 from __future__ import annotations

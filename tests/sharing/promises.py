@@ -14,8 +14,8 @@ from tests.sharing.remote import together
 SIZES = pytest.mark.parametrize("size", [10, 200_000], ids=["small", "large"])
 """A small file comes with the answer to a lookup, and has a cache of its own."""
 KINDS = pytest.mark.parametrize("kind", ["fcntl", "flock"])
-FUTURE = 4_000_000_000
-"""A date in 2096."""
+FUTURE = 2_500_000_000
+"""A date in 2049. GlusterFS takes a date more than 68 years ahead for a past one."""
 
 
 class CloseToOpen:
@@ -23,8 +23,9 @@ class CloseToOpen:
         a, b = start(0), start(1)
         a.write("upload", "")
         whole = ""
-        for number, side in enumerate([a, b] * 5):
+        for number, (side, other) in enumerate([(a, b), (b, a)] * 5):
             part = str(number) * 30_000
+            other.stat("upload")  # its caches then have the old length
             assert side.resume_upload("upload", part) == len(whole)
             whole += part
         assert a.read("upload") == b.read("upload") == whole
