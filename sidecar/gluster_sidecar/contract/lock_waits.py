@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import Final, NamedTuple
+from dataclasses import dataclass
+from typing import Final
 
 _LINE: Final = re.compile(r"(.+): (\S+) waits for (\S+)")
 
 
-class LockWait(NamedTuple):
+@dataclass(frozen=True, order=True)
+class LockWait:
     """A request that is blocked on an internal lock of a brick."""
 
     path: str

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import timedelta
 from enum import StrEnum
 from typing import Final, NamedTuple
@@ -175,14 +176,14 @@ def lock_waits(cluster: Cluster) -> list[LockWait]:
     volume = cluster.pool.volume if cluster.pool else None
     up = {brick.node for brick in volume.bricks if brick.online} if volume else set()
     found = {wait for node, member in cluster.members.items() if node in up for wait in member.lock_waits}
-    return [wait._replace(path=clipped(wait.path, NAMES_BYTES)) for wait in sorted(found)[:NAMED]]
+    return [replace(wait, path=clipped(wait.path, NAMES_BYTES)) for wait in sorted(found)[:NAMED]]
 
 
 def _lock_waits(cluster: Cluster) -> Iterator[str]:
-    for path, machine, holder in lock_waits(cluster):
+    for wait in lock_waits(cluster):
         yield (
-            f"machine {machine} has waited for over a minute for a lock on {path} that machine {holder}"
-            " holds: see docs/runbooks/GlusterRequestBlocked.md"
+            f"machine {wait.machine} has waited for over a minute for a lock on {wait.path} that machine"
+            f" {wait.holder} holds: see docs/runbooks/GlusterRequestBlocked.md"
         )
 
 

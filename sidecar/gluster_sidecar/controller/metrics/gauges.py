@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import astuple
 
 from gluster_sidecar import planner
 from gluster_sidecar.model import Brick, Cluster, Pool, TaskState, Volume
@@ -47,7 +48,7 @@ def of(
     if planner.is_leader(cluster):
         found |= dict(_of_cluster(cluster))
         found |= {("gluster_troubles", kind): n for kind, n in kinds.items()}
-        found |= {("gluster_blocked_request", *wait): 1 for wait in trouble.lock_waits(cluster)}
+        found |= {("gluster_blocked_request", *astuple(wait)): 1 for wait in trouble.lock_waits(cluster)}
     first = {
         "ready": ready,
         "pending_heals": pending,
