@@ -66,11 +66,15 @@ def folder(cluster: Stack, app: App, request: pytest.FixtureRequest) -> Iterator
     cluster.set(profile=profile)
     cluster.up()
 
-    def in_use() -> bool:
-        volfile = app.shell(f"cat {PLACE}/.meta/graphs/active/volfile")
-        return all((text in volfile) == (name == profile) for name, text in IN_VOLFILE.items())
+    def volfile() -> str:
+        return app.shell(f"cat {PLACE}/.meta/graphs/active/volfile")
 
-    wait_for(f"the client uses the profile {profile}", in_use)
+    # A client shows its options only as they were when a translator last came or went.
+    cluster.gluster("volume", "set", "data", "performance.read-ahead", "on")
+    wait_for("the client has a new graph", lambda: "read-ahead" in volfile())
+    cluster.gluster("volume", "reset", "data", "performance.read-ahead")
+    wait_for("the client has the plain graph", lambda: "read-ahead" not in volfile())
+    assert {name for name, text in IN_VOLFILE.items() if text in volfile()} == IN_VOLFILE.keys() & {profile}
     path = f"{PLACE}/posix-{profile}"
     app.shell(f"mkdir {path}")
     yield path
