@@ -107,7 +107,7 @@ def append(name, who, lines, how):
         if how == "reopen":
             os.close(fd)
             fd = os.open(name, flags)
-        time.sleep(0.002)
+        time.sleep(0.002)  # so that the machines alternate
     os.close(fd)
 
 
@@ -116,7 +116,7 @@ def follow(fd, length):
     seen = b""
     while len(seen) < length:
         seen += os.read(fd, 1 << 16)
-        time.sleep(0.001)
+        time.sleep(0.001)  # the interval of the poll
     return seen.decode()
 
 
@@ -138,7 +138,7 @@ def hold_lock_file(who, turns):
                 is_holder = False
             if is_holder:
                 write("holder", who)
-                time.sleep(0.005)
+                time.sleep(0.005)  # gives a second holder time to show
                 met += read("holder") != who
                 os.unlink("lock")
                 turns -= 1
@@ -188,7 +188,7 @@ def claim_names(who, names, how):
         (os.mkdir if how == "folder" else Path.touch)(Path(f"{who}-{name}"))
         if how == "rename":
             write(f"{who}-{name}", who)
-        time.sleep(-time.monotonic() % 0.1)
+        time.sleep(-time.monotonic() % 0.1)  # both machines then try at the same tick
         with contextlib.suppress(FileExistsError):
             if how == "create":
                 with open(name, "x") as file:
