@@ -103,7 +103,7 @@ class Agent:
         return set(json.loads(file.read_text())) if file.exists() else set()
 
     def keep(self, nodes: set[int]) -> None:
-        draft = self.folder.parent / f"{VOLUME}.new"
+        draft = self.folder.parent / f"{VOLUME}.{os.getpid()}"  # a test may run one agent for each cluster
         draft.write_text(json.dumps(sorted(nodes)))
         draft.rename(self.folder.parent / VOLUME)
 
