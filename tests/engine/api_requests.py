@@ -24,7 +24,6 @@ from typing import Any
 from gluster_sidecar import contract
 from gluster_sidecar.contract import Kind, MemberKey
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.controller.election import Lease
 from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.csi import hold
@@ -32,6 +31,7 @@ from gluster_sidecar.errors import ApiError
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.kube.informer import Mirror

@@ -142,10 +142,10 @@ INVARIANTS: Final = (
     ),
     mutant(
         "one-leader: the lease",
-        "controller/election",
+        "kube/election",
         "return now - self._renewed_at < DURATION_SECONDS - RENEW_SECONDS / 2",
         "return now - self._renewed_at < 2 * DURATION_SECONDS",
-        "controller/test_election.py::test_an_unrenewed_lease_expires_for_its_holder_before_a_takeover",
+        "kube/test_election.py::test_an_unrenewed_lease_expires_for_its_holder_before_a_takeover",
     ),
     mutant(
         "blank-never-leads: a disk of another life",
@@ -331,10 +331,10 @@ INVARIANTS: Final = (
     ),
     mutant(
         "one-leader: a long step lets the lease run out",
-        "controller/election",
+        "kube/election",
         "self._lease.renew(self._clock())",
         "pass",
-        "controller/test_election.py::test_the_lease_is_kept_during_a_slow_step",
+        "kube/test_election.py::test_the_lease_is_kept_during_a_slow_step",
     ),
     mutant(
         "telemetry wakes every sidecar",

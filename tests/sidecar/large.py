@@ -22,7 +22,6 @@ from gluster_sidecar.contract import Kind
 from gluster_sidecar.contract.lists import format_bricks, format_ranges
 from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.contract.volume_options import COMMON
-from gluster_sidecar.controller.election import Lease
 from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.controller.loop import Loop
 from gluster_sidecar.controller.observe.observer import Observer
@@ -31,11 +30,12 @@ from gluster_sidecar.controller.publish.announcer import Announcer
 from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.system import disk, hosts
 
-from tests.sidecar.controller.test_election import OneLease
+from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.world import START, brick, host, process
 
 RECORDED = Path(__file__).with_name("recorded") / "glusterfs-11.1"

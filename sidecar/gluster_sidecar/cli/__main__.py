@@ -29,7 +29,7 @@ from gluster_sidecar.status.view import EXIT, View
 from gluster_sidecar.tools.inventory import Question
 
 from .arguments import parser
-from .commands import abandon, image_context, split_brain, take_as_right, version
+from .commands import abandon, claims, image_context, split_brain, take_as_right, version
 from .commands.bundle import Bundle, observed
 from .commands.locate import client_pods, path_of, sets_with
 from .commands.scrub_repair import Repair
@@ -135,6 +135,31 @@ def _who(options: argparse.Namespace) -> int:
         _tell(f"which set holds it is not known: {error}")
     _tell(*of_path(view, known, using, path, held))
     return 0 if held else UNKNOWN
+
+
+def _claims(options: argparse.Namespace) -> int:
+    reader = _reader(options)
+    if (options.verb in ("restore", "discard")) != bool(options.what):
+        raise Unavailable("`restore` and `discard` take one claim or ID, and the lists take none")
+    if options.verb == "list":
+        _tell(*claims.overview(reader, as_json=bool(options.output)))
+        return 0
+    if (report := reader.report()) is None:
+        raise Unavailable(
+            f"no storage cluster in namespace {reader.source.namespace} provisions claims: see -n"
+        )
+    if not options.what:
+        _tell(*claims.leftovers(report, options.verb, as_json=bool(options.output)))
+        return 0
+    entry = claims.chosen(report, options.what)
+    if options.verb == "restore":
+        _tell(f"Restored {entry.id} as claim {claims.restore(reader.source, entry, options.name)}")
+    elif options.yes or _agrees(shown(f"Discard the files of {entry.title or entry.id}?")):
+        claims.ask(reader.source, "discard", identity=entry.id)
+        _tell(f"Discarded {entry.id}")
+    else:
+        return 1
+    return 0
 
 
 def _split_brain(options: argparse.Namespace) -> int:
@@ -281,6 +306,7 @@ RUN: Final[Mapping[str, Callable[[argparse.Namespace], int]]] = {
     "explain": _explain,
     "can-i": _can_i,
     "who": _who,
+    "claims": _claims,
     "split-brain": _split_brain,
     "scrub": _scrub,
     "take-as-right": _take,

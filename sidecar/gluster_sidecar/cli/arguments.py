@@ -45,6 +45,22 @@ def parser() -> argparse.ArgumentParser:
     finds.add_argument(
         "what", nargs="?", default="", metavar="CLAIM|MACHINE|/PATH", help="limit the answer to this"
     )
+    claims = commands.add_parser(
+        "claims", parents=[shared], help="list claims with their usage, or restore a deleted one"
+    )
+    claims.add_argument(
+        "verb",
+        nargs="?",
+        default="list",
+        choices=["list", "trash", "orphans", "restore", "discard"],
+        help="list the claims, the deleted ones, or folders that Kubernetes does not know; bring one of these"
+        " back; or move an orphan to the trash, or remove a claim from there",
+    )
+    claims.add_argument("what", nargs="?", default="", metavar="CLAIM|ID", help="what to restore or discard")
+    claims.add_argument(
+        "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore under this name"
+    )
+    claims.add_argument("-o", "--output", choices=["json"], help="print a list as JSON, for programs")
     lists = commands.add_parser(
         "split-brain",
         parents=[shared],
@@ -86,7 +102,7 @@ def parser() -> argparse.ArgumentParser:
     abandons = commands.add_parser(
         "abandon", parents=[shared], help="let a destroy delete all data although no sidecar runs"
     )
-    for final in (takes, abandons):
+    for final in (claims, takes, abandons):
         final.add_argument("-y", "--yes", action="store_true", help="do not ask for confirmation")
     opens = commands.add_parser("page", parents=[shared], help="show the status and its history in a browser")
     opens.add_argument("--port", type=_port, default=0, help="local port (default: any free port)")

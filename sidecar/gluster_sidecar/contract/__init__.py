@@ -16,10 +16,12 @@ ConfigMap (settled)       `gluster-settled`: whether the cluster matches the pla
 ConfigMap (status)        `gluster-status`: the whole cluster in one document, for people
 ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people. It has
                           no `KIND_LABEL`, so no sidecar watches it
-Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file; also Endpoints
-Secret                    `gluster-authority`, `gluster-client-certificate`: keys for encrypted connections
-Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster
-========================  =====================================================================
+ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned claims. No sidecar watches
+it Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file; also Endpoints Secret
+`gluster-authority`, `gluster-client-certificate`: keys for encrypted connections Lease
+`gluster-actor`: held by the leader, the only sidecar that may change the cluster Deployment + Lease
+`gluster-controller`: provisions claims, while it holds the Lease ========================
+=====================================================================
 
 The stack owns the keys it declares (`MemberKey.NODE`, `PlanKey.NODES`, ...); the sidecars own the
 rest and write them as field manager `FIELD_MANAGER`, so neither sees the other's fields as drift.
@@ -83,8 +85,12 @@ from .objects import (
     BRICK_PORT_FIRST,
     BRICK_PORT_LAST,
     BRICKS_ANNOTATION,
+    CLAIMS_ANNOTATION,
+    CLAIMS_NAME,
     CLUSTER_DOMAIN,
     CLUSTER_LABEL,
+    CONTROLLER,
+    CONTROLLER_PORT,
     DATA_ANNOTATION,
     DATA_CONTAINER,
     DIFFERENCES_ANNOTATION,
@@ -97,12 +103,14 @@ from .objects import (
     KIND_LABEL,
     KNOCK_PORT,
     LEASE_NAME,
+    LIMITS_ANNOTATION,
     NODE_LABEL,
     OBSERVED_NAME,
     OVERRIDE_ANNOTATION,
     PAGE,
     PAGE_PORT,
     PLAN_NAME,
+    REMOUNTED_REASON,
     RUN_DIRECTORY,
     SCRUBBED_ANNOTATION,
     SETTLED_NAME,
@@ -128,12 +136,16 @@ __all__ = [
     "BRICK_PORT_FIRST",
     "BRICK_PORT_LAST",
     "CERTIFICATE",
+    "CLAIMS_ANNOTATION",
+    "CLAIMS_NAME",
     "CLIENT",
     "CLIENT_CERTIFICATE",
     "CLIENT_CONTAINER",
     "CLIENT_FOLDER",
     "CLUSTER_DOMAIN",
     "CLUSTER_LABEL",
+    "CONTROLLER",
+    "CONTROLLER_PORT",
     "DATA_ANNOTATION",
     "DATA_CONTAINER",
     "DECLARED",
@@ -156,6 +168,7 @@ __all__ = [
     "KUBELET_FOLDER",
     "LEASE_NAME",
     "LEFT_NAMES",
+    "LIMITS_ANNOTATION",
     "MACHINE_VARIABLE",
     "MEMBER_TELEMETRY",
     "NODE_LABEL",
@@ -166,6 +179,7 @@ __all__ = [
     "PAGE_PORT",
     "PLAN_NAME",
     "PLUGIN_HEALTH_PORT",
+    "REMOUNTED_REASON",
     "RUN_DIRECTORY",
     "SCRUBBED_ANNOTATION",
     "SETTLED_NAME",

@@ -20,10 +20,11 @@ Tally = Counter[tuple[str, ...]]
 
 
 class Reporter(StrEnum):
-    """Which sidecar exposes a metric."""
+    """Who exposes a metric."""
 
     NODE = "each node, about itself"
     LEADER = "the leader, about the cluster"
+    CONTROLLER = "the controller, about provisioned claims"
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +46,15 @@ def _of_node(text: str, *labels: str) -> Metric:
 
 def _of_cluster(text: str, *labels: str) -> Metric:
     return Metric(text, labels, Reporter.LEADER)
+
+
+def _of_claims(text: str) -> Metric:
+    return Metric(text, (), Reporter.CONTROLLER)
+
+
+def _of_claim(text: str) -> Metric:
+    """Not `namespace`, which scrapers set to that of the controller."""
+    return Metric(text, ("claim_namespace", "claim"), Reporter.CONTROLLER)
 
 
 def _replaced_by(name: str, teller: Reporter = Reporter.NODE) -> Metric:
@@ -138,6 +148,16 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_sidecar_api_requests_total": Metric(
         "Requests to Kubernetes; a watch is one for its whole life", ("verb",)
     ),
+    # provisioned claims
+    "gluster_claim_size_bytes": _of_claim("The limit of a claim"),
+    "gluster_claim_used_bytes": _of_claim("The lengths of its files, and 4 KiB for each name"),
+    "gluster_claim_snapshots": _of_claim("Number of its snapshots"),
+    "gluster_claims_promised_bytes": _of_claims("The sizes of all claims, and the usage of their snapshots"),
+    "gluster_claims_allowed_bytes": _of_claims("The most that may be promised; absent without a bound"),
+    "gluster_claims_trashed_bytes": _of_claims(
+        "The usage of deleted claims and snapshots that are still there"
+    ),
+    "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
     # the first release's names
     "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),
     "gluster_sidecar_actor": _replaced_by("gluster_sidecar_leader"),

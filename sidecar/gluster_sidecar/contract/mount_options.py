@@ -44,11 +44,25 @@ FLAGS: Final = (
 )
 """Options without a value."""
 
-IGNORED: Final = ("_netdev", "defaults", "rw", "nofail", "noauto", "x-systemd.automount")
-"""Options that matter only in fstab."""
+IGNORED: Final = (
+    *("_netdev", "defaults", "rw", "nofail", "auto", "noauto", "nouser", "x-systemd.automount"),
+    *("nosuid", "nodev", "exec", "async"),
+    *("noatime", "nodiratime", "relatime", "norelatime", "lazytime", "nolazytime"),
+)
+"""Options that matter only in fstab, or that every mount has: reading never changes a file's times."""
+IMPOSSIBLE: Final[Mapping[str, str]] = {
+    **dict.fromkeys(("suid", "dev"), "it would let root in one pod become root on every machine"),
+    **dict.fromkeys(("atime", "diratime", "strictatime"), "reading never changes a file's times"),
+    **dict.fromkeys(("sync", "dirsync"), "use fsync, O_SYNC, or the setting `durability`"),
+}
 
+NO_EXEC: Final = "noexec"
 READ_ONLY: Final = "ro"
 DEFAULTS: Final[Mapping[str, str]] = {"log-level": "WARNING"}
+
+
+def split(flags: Iterable[str]) -> list[str]:
+    return [option.strip() for text in flags for option in text.split(",") if option.strip()]
 
 
 def normal(flags: Iterable[str]) -> tuple[tuple[str, ...], bool]:
@@ -59,14 +73,16 @@ def normal(flags: Iterable[str]) -> tuple[tuple[str, ...], bool]:
     >>> normal(["acl,entry-timeout=5", "_netdev", "ro"])
     (('acl', 'entry-timeout=5'), True)
     """
-    wanted = [option for text in flags for option in text.split(",") if option]
-    kept = {option for option in wanted if option not in (*IGNORED, READ_ONLY)}
+    wanted = split(flags)
+    kept = {option for option in wanted if option not in (*IGNORED, READ_ONLY, NO_EXEC)}
     for option in sorted(kept):
+        if option in IMPOSSIBLE:
+            raise invalid(f"mountOptions: {option} cannot be had: {IMPOSSIBLE[option]}")
         name, equals, value = option.partition("=")
         if not equals and name in FLAGS:
             continue
         if name not in VALUED:
-            known = ", ".join(sorted((*VALUED, *FLAGS, READ_ONLY)))
+            known = ", ".join(sorted((*VALUED, *FLAGS, READ_ONLY, NO_EXEC)))
             raise invalid(f"mountOptions: {option} is not known; known are {known}")
         if not re.fullmatch(VALUED[name], value):
             raise invalid(f"mountOptions: {option} has a value that {name} cannot take ({VALUED[name]})")

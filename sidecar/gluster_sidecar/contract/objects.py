@@ -59,6 +59,14 @@ DATA_ANNOTATION: Final = f"{DOMAIN}/data"
 """On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
 values of `StatusKey.TOLD`. Absent if too many machines can mount the volume."""
 
+CLAIMS_ANNOTATION: Final = f"{DOMAIN}/claims"
+"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the provisioned claims and snapshots that exist.
+While it is set, the API server refuses to delete that ConfigMap, which stops a destroy."""
+LIMITS_ANNOTATION: Final = f"{DOMAIN}/limits"
+"""On a client pod, written by the stack: its clients keep claims within their limits."""
+REMOUNTED_REASON: Final = "StorageRemounted"
+"""The reason of the Event that a holder puts on a pod whose client it has restarted."""
+
 FIELD_MANAGER: Final = "gluster-sidecar"
 """The sidecars' field manager. It must not begin with `kubectl`, because the Pulumi provider takes over the
 fields of such managers."""
@@ -78,6 +86,11 @@ PAGE: Final = "gluster-page"
 PAGE_PORT: Final = 9809
 """Serves the status page only to connections from within its pod, such as those of `kubectl port-forward`.
 /healthz is open to all."""
+
+CONTROLLER: Final = "gluster-controller"
+"""The Deployment that provisions claims, its ServiceAccount, its Lease and its own claim."""
+CONTROLLER_PORT: Final = 9810
+"""The controller's /healthz and /metrics, on its pod's own address."""
 
 DATA_CONTAINER: Final = "glusterd"
 SIDECAR_CONTAINER: Final = "sidecar"
@@ -138,6 +151,7 @@ PLAN_NAME: Final = "gluster-plan"
 SETTLED_NAME: Final = "gluster-settled"
 STATUS_NAME: Final = "gluster-status"
 OBSERVED_NAME: Final = "gluster-observed"
+CLAIMS_NAME: Final = "gluster-claims"
 LEASE_NAME: Final = "gluster-actor"
 
 

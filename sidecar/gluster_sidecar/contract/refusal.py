@@ -22,6 +22,8 @@ class Code(StrEnum):
     """Another call for the same target or client is in progress. The kubelet retries."""
     UNAVAILABLE = "UNAVAILABLE"
     """The cluster, or the holder on this machine, does not respond. The kubelet retries."""
+    RESOURCE_EXHAUSTED = "RESOURCE_EXHAUSTED"
+    OUT_OF_RANGE = "OUT_OF_RANGE"
     UNIMPLEMENTED = "UNIMPLEMENTED"
     INTERNAL = "INTERNAL"
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, field, fields
 from typing import Any, Final
 
-from . import mount_options
+from . import claims, mount_options
 from .refusal import Code, Refusal, invalid
 
 VOLUME: Final = "volume"
@@ -30,6 +30,7 @@ _TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     "make_directory": (bool,),
     "options": (list,),
     "read_only": (bool,),
+    "no_exec": (bool,),
     "group": (int, type(None)),
     "pod": (str,),
 }
@@ -52,6 +53,7 @@ class Use:
     pod: str = field(default="", compare=False)
     """The pod as `NAMESPACE/NAME/UID`; empty if not known. The plugin sends it in a separate call, because an
     older holder refuses a Use with an unknown field."""
+    no_exec: bool = False
 
     def words(self) -> str:
         """Returns a description for logs and error messages."""
@@ -131,14 +133,16 @@ def read(
         raise invalid(f"volumeAttributes: {MAKE_DIRECTORY}={make!r} must be true or false")
     if group and not _GROUP.fullmatch(group):
         raise invalid(f"volume_mount_group: {group!r} is no number of a group")
-    chosen, says_read_only = mount_options.normal(flags)
+    asked = mount_options.split(flags)
+    chosen, says_read_only = mount_options.normal(asked)
     return Use(
         volume_id=volume_id,
         volume=volume,
         directory=_directory(own.get(DIRECTORY, "")),
         make_directory=make == "true",
         options=chosen,
-        read_only=read_only or says_read_only,
+        read_only=read_only or says_read_only or claims.READ_ONLY_ATTRIBUTE in attributes,
+        no_exec=mount_options.NO_EXEC in asked,
         group=int(group) if group else None,
     )
 

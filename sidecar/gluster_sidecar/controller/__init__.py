@@ -1,5 +1,5 @@
 """The sidecar of each node: a loop that observes, plans, executes and publishes.
 
 `loop` runs the cycle. `observe` builds one `Cluster` value, `planner` decides, `execute` carries the steps
-out, and `publish` and `metrics` report. `election` holds the leader's Lease.
+out, and `publish` and `metrics` report.
 """

@@ -17,6 +17,7 @@ from gluster_sidecar.contract import STATUS_NAME, MemberKey, Stage, member_name
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ActionError, ApiError, Conflict, ObservationError, SidecarError
+from gluster_sidecar.kube.election import Keeper, Lease
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.actions import Action, Note, Wait
 from gluster_sidecar.planner.crash_recovery import may_start, to_mark
@@ -28,7 +29,6 @@ from gluster_sidecar.system import clock, disk, hosts
 from gluster_sidecar.system.run_files import MARK_FILE, RANKED_FILE, REPLACED_FILE, START_FILE, put
 
 from . import resync
-from .election import Keeper, Lease
 from .execute import Executor
 from .memory import Memory
 from .metrics import gauges

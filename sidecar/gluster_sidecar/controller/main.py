@@ -18,6 +18,7 @@ from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.kube.informer import Mirror
@@ -27,7 +28,6 @@ from gluster_sidecar.tls.secrets import NodeKeys
 from gluster_sidecar.tls.stage import Encryption
 
 from . import node_watcher, released_volumes
-from .election import Lease
 from .execute import Executor
 from .loop import Loop
 from .metrics import scrape

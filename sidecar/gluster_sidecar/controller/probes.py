@@ -9,8 +9,7 @@ from typing import Final
 
 from gluster_sidecar.contract.metrics import Samples, Tally
 from gluster_sidecar.report import Readiness
-
-from .metrics import exposition
+from gluster_sidecar.system import exposition
 
 STUCK_SECONDS: Final = 600
 """A cycle may last several gluster commands of 120 s each; beyond this the loop hangs."""

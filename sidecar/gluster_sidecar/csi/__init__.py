@@ -1,4 +1,6 @@
-"""A node-only CSI driver: any pod of the cluster can mount the GlusterFS volume through a claim.
+"""The CSI driver: any pod of the cluster can mount the GlusterFS volume through a claim.
+
+The `controller` provisions claims. Without it, existing ones keep working.
 
 Every machine runs two separate pods, because the main complaint about earlier drivers was that mounts died
 with the driver.

@@ -21,6 +21,7 @@ SOCKET: Final = "holder.sock"
 """The socket's name in the driver's folder on the host."""
 CALL_SECONDS: Final = 110
 """Less than the two minutes that the kubelet gives the plugin."""
+HOLDER: Final = "the pod that holds this machine's mounts"
 PING: Final = "ping"
 PING_SECONDS: Final = 4
 """Shorter than the kubelet's probe timeout. Otherwise repeated probes would use up the plugin's workers."""
@@ -30,7 +31,7 @@ Method = Callable[..., Any]
 """Takes the fields of a request as keyword arguments and returns a JSON value. Raises Refusal."""
 
 
-def call(path: Path, method: str, /, **words: Any) -> Any:
+def call(path: Path, method: str, whom: str = HOLDER, /, **words: Any) -> Any:
     """Calls a method of the holder. Raises the holder's Refusal, or UNAVAILABLE if it does not respond."""
     try:
         with socket.socket(socket.AF_UNIX) as connection:
@@ -40,9 +41,7 @@ def call(path: Path, method: str, /, **words: Any) -> Any:
             with connection.makefile("rb") as lines:
                 answer = json.loads(lines.readline(_LINE))
     except (OSError, ValueError) as error:
-        raise Refusal(
-            Code.UNAVAILABLE, f"the pod that holds this machine's mounts does not answer at {path}: {error}"
-        ) from error
+        raise Refusal(Code.UNAVAILABLE, f"{whom} does not answer at {path}: {error}") from error
     if "code" in answer:
         raise Refusal(Code(answer["code"]), answer["message"])
     return answer["result"]

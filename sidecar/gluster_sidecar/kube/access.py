@@ -49,6 +49,9 @@ class Source(Protocol):
         """Merges `change` into an object of the namespace. A `resourceVersion` in `change` prevents it from
         overwriting concurrent writes. Raises Changed, Unavailable."""
 
+    def create(self, path: str, body: Object) -> None:
+        """Posts an object to a collection. Raises Unavailable."""
+
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
         """Yields an item per existing object, then one per change, until the server ends the watch. Raises
         Unavailable."""
@@ -107,6 +110,9 @@ class Kubectl:
                 raise Changed(str(error)) from error
             raise
 
+    def create(self, path: str, body: Object) -> None:
+        _run(("kubectl", *self.options, "create", "--raw", path, "--filename=-"), given=json.dumps(body))
+
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
         command = self._command(path, {**query, "watch": "true"})
         null = subprocess.DEVNULL
@@ -139,16 +145,19 @@ class Kubectl:
         return ("kubectl", *self.options, "get", "--raw", f"{path}?{urlencode(query)}" if query else path)
 
 
-def _run(command: tuple[str, ...], seconds: float = ANSWER_SECONDS) -> str:
+def _run(command: tuple[str, ...], seconds: float = ANSWER_SECONDS, given: str = "") -> str:
     """Runs a command and returns its output. Raises Unavailable.
 
     Avoids `system.processes.run`, which needs system features that an operator's machine may lack (macOS). It
     would also take the terminal away from a kubectl plugin that prompts for a password.
     """
     try:
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        stdin = subprocess.PIPE if given else None
+        with subprocess.Popen(
+            command, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+        ) as process:
             try:
-                output, errors = process.communicate(timeout=seconds)
+                output, errors = process.communicate(given.encode() or None, seconds)
             except subprocess.TimeoutExpired:
                 process.kill()
                 raise Unavailable(f"kubectl has not answered for {seconds:.0f} s") from None
@@ -204,6 +213,9 @@ class InPod:
             self.api.merge(f"/api/v1/namespaces/{self.namespace}/{kind}/{name}", change)
         except Conflict as error:
             raise Changed(str(error)) from error
+
+    def create(self, path: str, body: Object) -> None:
+        raise Unavailable("a pod of the storage may not create objects: run this where kubectl is")
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
         yield from self.api.watch(path, query)

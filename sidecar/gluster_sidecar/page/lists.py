@@ -9,14 +9,17 @@ from itertools import groupby
 from typing import Final
 from xml.etree.ElementTree import Element
 
+from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.claims import Report
 from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.status.claims import Listed, listed, summary
 from gluster_sidecar.status.clients import promised_to, promised_words
 from gluster_sidecar.status.render import copy_words
 from gluster_sidecar.status.users import User
-from gluster_sidecar.status.view import Happened, Idle, Set, Volume
+from gluster_sidecar.status.view import Happened, Idle, Provisioned, Set, Volume
 
 from .drawing import mark
-from .html import moment, prose, tag
+from .html import Child, moment, prose, tag
 
 MOST_RECENT: Final = 12
 """The number of events shown initially. Older ones are collapsed."""
@@ -34,6 +37,8 @@ class Use:
     users: tuple[User, ...] = ()
     hidden: Mapping[str, str] = field(default_factory=dict)
     """Maps a namespace to the reason why its pods are not known."""
+    report: Report | None = None
+    provisioned: Provisioned | None = None
     unknown: str = ""
     """Why the claims could not be read."""
 
@@ -119,17 +124,29 @@ def claims(use: Use, sets: int, volume: Volume | None) -> Iterator[Element]:
     spread = f"all {sets} sets" if sets > 1 else "one set"
     yield tag("p", f"Files of every claim are spread over {spread}.") if sets else tag("p")
     yield tag("p", f"{promised_words(promised_to(use.claims), volume)}.")
-    lines = [_claim(claim, by_claim.get(claim, []), use.hidden) for claim in use.claims[:MOST_CLAIMS]]
+    yield from (
+        tag("p", *prose(f"{line}.")) for line in (summary(use.provisioned) if use.provisioned else ())
+    )
+    rows = {row.claim: row for row in listed(use.report, use.claims, ())}
+    lines = [
+        _claim(claim, rows[claim.title], by_claim.get(claim, []), use.hidden)
+        for claim in use.claims[:MOST_CLAIMS]
+    ]
     yield tag("ul", *lines, class_="rows")
     if len(use.claims) > MOST_CLAIMS:
         yield tag("p", f"and {len(use.claims) - MOST_CLAIMS} more: `kubectl gluster who`")
 
 
-def _claim(claim: Claim, users: Sequence[User], hidden: Mapping[str, str]) -> Element:
+def _claim(claim: Claim, row: Listed, users: Sequence[User], hidden: Mapping[str, str]) -> Element:
     pods = [tag("li", user.pod, " ", tag("small", user.machine or "no machine yet")) for user in users]
     if len(pods) > MOST_PODS:
         pods[MOST_PODS:] = [tag("li", f"and {len(pods) - MOST_PODS} more pods")]
-    shows = ("folder ", tag("code", claim.folder)) if claim.folder else ("the whole volume",)
+    shows: tuple[Child, ...] = (
+        ("folder ", tag("code", claim.folder)) if claim.folder else ("the whole volume",)
+    )
+    if claim.id:
+        snapshots = f"; snapshots: {', '.join(row.snapshots[:MOST_PODS])}" if row.snapshots else ""
+        shows = (f"{size(row.size or 0)}, used: {row.usage}{snapshots}",)
     none = "its pods are not known" if claim.namespace in hidden else "no pod uses it"
     using = tag("ul", *pods) if pods else tag("span", none, title=hidden.get(claim.namespace))
     return tag("li", tag("strong", claim.title), tag("span", *shows), using)

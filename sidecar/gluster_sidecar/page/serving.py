@@ -56,7 +56,7 @@ def _read_more(reader: Reader, board: Board, stop: threading.Event) -> None:
         board.recall(*remembered(observations, board.shown.view))
     while not stop.is_set():
         try:
-            use = Use(*reader.users())
+            use = Use(*reader.users(), *reader.provisioned())
         except (SidecarError, *NONSENSE) as error:
             use = Use(unknown=str(error))
         board.use(use)

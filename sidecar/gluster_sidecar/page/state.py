@@ -82,7 +82,14 @@ class Board:
             version, age = f'"{self._name}-{self._changes}"', int(self.clock() - self._read_at)
             if path:
                 body = json.dumps(
-                    document(replace(self.shown.view, clients=self._clients, promised=self._promised)),
+                    document(
+                        replace(
+                            self.shown.view,
+                            clients=self._clients,
+                            promised=self._promised,
+                            provisioned=self.shown.use.provisioned,
+                        )
+                    ),
                     indent=2,
                 ).encode()
                 return Answer("application/json", body, version, age)

@@ -36,14 +36,14 @@ def client_words(clients: Clients) -> str:
 
 
 def promised_to(claims: Iterable[Claim]) -> Promised | None:
-    sizes = [claim.capacity for claim in claims]
+    sizes = [claim.capacity for claim in claims if not claim.id]
     return None if None in sizes else Promised(len(sizes), sum(filter(None, sizes)))
 
 
 def promised_words(promised: Promised | None, volume: Volume | None) -> str:
     if promised is None:
-        return "Promised to claims: not known"
+        return "Promised to static claims: not known"
     room = volume.room if volume else None
     over = ", more than the volume holds" if room and promised.bytes > room.used + room.free else ""
-    claims = count(promised.claims, "claim", "claims")
+    claims = count(promised.claims, "static claim", "static claims")
     return f"Promised to {claims}: {size(promised.bytes)}{over} (not reserved, and not a limit)"

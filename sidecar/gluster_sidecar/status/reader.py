@@ -14,6 +14,7 @@ from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import (
+    CLAIMS_NAME,
     FIELD_MANAGER,
     KIND_LABEL,
     LEASE_NAME,
@@ -22,6 +23,7 @@ from gluster_sidecar.contract import (
     Kind,
     ObservedKey,
 )
+from gluster_sidecar.contract.claims import Report
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import NONSENSE, SidecarError
 from gluster_sidecar.kube import Object
@@ -29,11 +31,12 @@ from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims
 from gluster_sidecar.report.observed import Observation, unpack
 
+from .claims import parse_report, provisioned
 from .clients import by_machine, promised_to
 from .objects import Objects
 from .phrases import parse_time
 from .users import User, users
-from .view import Clients, Promised, View
+from .view import Clients, Promised, Provisioned, View
 
 RENEWED: Final = timedelta(seconds=20)
 """The leader renews its lease every five seconds. If a renewal is this far in the past or the future, the
@@ -69,7 +72,7 @@ class Reader:
     """How far the local clock is ahead of the leader's."""
     _dead: datetime | None = None
     """The last renewal time of a lease that proved to be abandoned."""
-    _clients: tuple[datetime, Clients, Promised | None] | None = None
+    _clients: tuple[datetime, Clients, Promised | None, Provisioned | None] | None = None
 
     def read(self) -> Objects:
         """Reads the cluster's objects, and records failures in `Objects.missing`."""
@@ -129,6 +132,20 @@ class Reader:
         skipped = "`kubectl gluster who` reads all namespaces"
         return known, users(pods, known), {s: hidden.get(s, skipped) for s in spaces if s not in pods}
 
+    def report(self) -> Report | None:
+        """Returns the controller's report; None if the stack provisions no claims. Raises SidecarError."""
+        path = f"/api/v1/namespaces/{self.source.namespace}/configmaps"
+        found = _items(self.source.get(path, {"fieldSelector": f"metadata.name={CLAIMS_NAME}"}))
+        return next((parse_report(item) for item in found if item["metadata"]["name"] == CLAIMS_NAME), None)
+
+    def provisioned(self) -> tuple[Report | None, Provisioned | None]:
+        """Returns the report, and its summary or why there is none."""
+        try:
+            report = self.report()
+        except (SidecarError, *NONSENSE) as error:
+            return None, Provisioned(unknown=str(error))
+        return report, provisioned(report, self.clock() - self._ahead) if report else None
+
     def with_clients(self, view: View) -> View:
         """Adds clients and claims. Does nothing without a volume, because Kubernetes may be unreachable."""
         if view.volume is None:
@@ -139,8 +156,10 @@ class Reader:
                 found, promised = by_machine(using, hidden), promised_to(known)
             except SidecarError as error:
                 found, promised = Clients(unknown=str(error)), None
-            self._clients = self.clock(), found, promised
-        return replace(view, clients=self._clients[1], promised=self._clients[2])
+            self._clients = self.clock(), found, promised, self.provisioned()[1]
+        return replace(
+            view, clients=self._clients[1], promised=self._clients[2], provisioned=self._clients[3]
+        )
 
     def follow(self) -> Generator[Objects]:
         """Yields the objects now and after each change. The caller must close it to end the watches."""

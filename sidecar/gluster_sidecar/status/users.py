@@ -6,10 +6,11 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
+from gluster_sidecar.contract.claims import is_provisioned
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.kube.parse.claims import Claim, claims_of
 from gluster_sidecar.report.replicas import CopyState
 
 from .phrases import state_of
@@ -37,8 +38,7 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
         for item in pods.get(claim.namespace, ()):
             try:
                 spec, phase = item["spec"], (item.get("status") or {}).get("phase")
-                sources = [v.get("persistentVolumeClaim") or {} for v in spec.get("volumes") or ()]
-                named = [source.get("claimName") for source in sources]
+                named = claims_of(item).values()
                 if claim.name in named and phase not in ("Succeeded", "Failed"):
                     pod = f"{claim.namespace}/{item['metadata']['name']}"
                     found.append(User(pod, str(spec.get("nodeName") or ""), claim))
@@ -88,6 +88,7 @@ def of_path(
     elif sets:
         yield f"/{path} is a folder: its files are spread over {numbers(sets, view.sets)}"
     seen = [(claim, rest) for claim in known if (rest := _within(path, claim.folder)) is not None]
+    seen = [(claim, rest) for claim, rest in seen if claim.folder or not is_provisioned(path)]
     for claim, rest in seen:
         yield f"claim {claim.title} shows it as {rest or 'its root'}"
         yield from _pods(user for user in using if user.claim == claim)

@@ -165,10 +165,28 @@ class Clients:
 
 @dataclass(frozen=True, slots=True)
 class Promised:
-    """The capacity that the volume's claims show in Kubernetes."""
+    """The capacity that the volume's static claims show in Kubernetes."""
 
     claims: int
     bytes: int
+
+
+@dataclass(frozen=True, slots=True)
+class Provisioned:
+    """The claims of the StorageClass and their snapshots. Amounts are in bytes, and None if not known."""
+
+    claims: int = 0
+    snapshots: int = 0
+    promised: int | None = None
+    used: int | None = None
+    allowed: int | None = None
+    """The most that may be promised; None also without a bound."""
+    trashed: int | None = None
+    orphans: int = 0
+    without_limits: tuple[str, ...] = ()
+    """The machines whose clients are too old for limits."""
+    unknown: str = ""
+    """Why this is missing or old."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -237,3 +255,5 @@ class View:
     """None if they were not read."""
     promised: Promised | None = None
     """None if the claims were not read, or if a capacity is not known."""
+    provisioned: Provisioned | None = None
+    """None if the claims were not read, or if the stack provisions none."""

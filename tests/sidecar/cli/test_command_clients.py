@@ -100,11 +100,11 @@ def test_who_names_the_client_pod(shell: Shell) -> None:
 
 
 def test_status_adds_up_what_the_claims_were_promised(shell: Shell) -> None:
-    assert "Promised to 1 claim: 50 GiB (not" in shell.run("status")
+    assert "Promised to 1 static claim: 50 GiB (not" in shell.run("status")
     shell.volumes = [volume("web", f"c{n}") for n in range(9)]
-    assert "Promised to 9 claims: 450 GiB, more than the volume holds" in shell.run("status")
+    assert "Promised to 9 static claims: 450 GiB, more than the volume holds" in shell.run("status")
     shell.volumes[0]["spec"]["capacity"] = {"storage": "much"}
-    assert "Promised to claims: not known" in shell.run("status")
+    assert "Promised to static claims: not known" in shell.run("status")
 
 
 def test_an_api_outage_is_not_reported_as_an_unknown_node_name(shell: Shell) -> None:

@@ -13,13 +13,12 @@ from gluster_sidecar.contract import MemberState
 from gluster_sidecar.contract.metrics import METRICS, Reporter, Tally
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.controller import probes
-from gluster_sidecar.controller.metrics import exposition
 from gluster_sidecar.controller.metrics.gauges import of as gauges_of
 from gluster_sidecar.controller.probes import Health
 from gluster_sidecar.model import Blame, Cluster, Service
 from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import disk, exposition
 from gluster_sidecar.system.http_server import serve_text
 
 from tests.sidecar.planner.test_failures import formed

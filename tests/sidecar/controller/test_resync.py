@@ -14,7 +14,6 @@ from gluster_sidecar import planner
 from gluster_sidecar.contract import KIND_LABEL, MEMBER_TELEMETRY, STATUS_TELEMETRY, Kind, MemberKey
 from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.controller import resync
-from gluster_sidecar.controller.election import DURATION_SECONDS, RENEW_SECONDS, Lease
 from gluster_sidecar.controller.loop import Loop
 from gluster_sidecar.controller.observe.observer import Seen
 from gluster_sidecar.controller.probes import Health
@@ -22,6 +21,7 @@ from gluster_sidecar.controller.publish.announcer import Announcer
 from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import parse
+from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS, Lease
 from gluster_sidecar.kube.event_recorder import Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.model import Blame, Cluster, Service
@@ -29,7 +29,7 @@ from gluster_sidecar.model.disk_usage import Usage, is_full
 from gluster_sidecar.report import trouble
 from gluster_sidecar.system import disk, hosts
 
-from tests.sidecar.controller.test_election import OneLease
+from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.planner.test_failures import formed
 from tests.sidecar.world import brick, host, process
 

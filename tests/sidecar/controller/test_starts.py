@@ -16,7 +16,6 @@ import pytest
 from gluster_sidecar import contract, planner, report
 from gluster_sidecar.contract import MemberState
 from gluster_sidecar.contract.settings import Identity, Settings
-from gluster_sidecar.controller.election import Lease
 from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.controller.loop import Loop
 from gluster_sidecar.controller.memory import Memory
@@ -27,6 +26,7 @@ from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.daemon import glusterd
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.gluster.cli import Cli
+from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.model import Cluster, Peer
@@ -35,9 +35,9 @@ from gluster_sidecar.planner.local_rules import start_asked
 from gluster_sidecar.system import hosts, run_files
 
 from lab.waiting import wait_for
-from tests.sidecar.controller.test_election import OneLease
 from tests.sidecar.controller.test_resync import NoObjects
 from tests.sidecar.daemon.test_daemon import glusterd_that
+from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.planner.test_failures import formed, lose_disk, silence
 from tests.sidecar.world import World, host
 

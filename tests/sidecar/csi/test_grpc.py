@@ -14,9 +14,9 @@ from typing import Any
 import grpc
 import pytest
 from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.csi import rpc
-from gluster_sidecar.csi.plugin import grpc_server
-from gluster_sidecar.csi.plugin.node_server import Identity, Node
+from gluster_sidecar.csi import grpc_server, rpc
+from gluster_sidecar.csi.messages import Identity
+from gluster_sidecar.csi.plugin.node_server import Node
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 from gluster_sidecar.csi.proto import pluginregistration_pb2 as registration
 
@@ -114,7 +114,11 @@ def driver(tmp_path: Path, holder: Holder) -> Iterator[Driver]:
     def ask(method: str, **words: Any) -> Any:
         return rpc.call(tmp_path / rpc.SOCKET, method, **words)
 
-    services = grpc_server.csi_services(Identity("d.example", ask), Node("kn1", "data", ask))
+    node = Node("kn1", "data", ask)
+    services = {
+        grpc_server.IDENTITY: Identity("d.example", node.is_ready).methods(),
+        grpc_server.NODE: node.methods(),
+    }
     server = grpc_server.server(tmp_path / "csi.sock", services)
     client = Driver(tmp_path / "csi.sock")
     yield client
@@ -138,9 +142,13 @@ def test_the_driver_reports_its_identity(driver: Driver) -> None:
     assert info.vendor_version
 
 
-def test_it_offers_no_controller(driver: Driver) -> None:
+def test_it_offers_a_controller_and_online_expansion(driver: Driver) -> None:
     asked = csi.GetPluginCapabilitiesRequest()
-    assert not driver.call(grpc_server.IDENTITY, asked, csi.GetPluginCapabilitiesResponse).capabilities
+    service, expansion = driver.call(
+        grpc_server.IDENTITY, asked, csi.GetPluginCapabilitiesResponse
+    ).capabilities
+    assert service.service.type == service.Service.CONTROLLER_SERVICE
+    assert expansion.volume_expansion.type == expansion.VolumeExpansion.ONLINE
 
 
 def test_it_is_ready_with_its_holder_only(driver: Driver, holder: Holder) -> None:
@@ -278,7 +286,7 @@ def test_a_holder_that_hangs_is_not_waited_for_by_a_probe(
         def ask(method: str, **words: Any) -> Any:
             return rpc.call(tmp_path / rpc.SOCKET, method, **words)
 
-        assert not Identity("d.example", ask).probe(csi.ProbeRequest()).ready.value
+        assert not Node("kn1", "data", ask).is_ready()
 
 
 # --- unpublish and stats

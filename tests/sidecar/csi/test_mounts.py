@@ -273,6 +273,22 @@ def test_an_fsgroup_may_write_in_its_folder_and_nothing_below_is_touched(pods: A
     machine.shell(f"rm -r {whole.target}/groups")
 
 
+def test_a_new_folder_does_not_inherit_the_group_of_another_claim(pods: Any, machine: Machine) -> None:
+    made = {"makeDirectory": "true"}
+    first, second = (
+        pods().publish(
+            volume_context={"directory": folder, **made},
+            volume_capability=capability(volume_mount_group=group),
+        )
+        for folder, group in (("above", "1000"), ("above/below", "2000"))
+    )
+    assert (
+        as_group(second.container(), 2000, "touch /mnt/volume/new && stat -c %g /mnt/volume/new") == "2000\n"
+    )
+    assert machine.shell(f"stat -c %g {first.target}") == "1000\n"
+    machine.shell(f"rm -r {pods().publish().target}/above")
+
+
 # --- process failures
 
 

@@ -29,7 +29,10 @@ def volume(namespace: str, claim: str, driver: str = "default.gluster-stack.dev"
 
 
 def pod(name: str, claim: str, machine: str, phase: str = "Running") -> Any:
-    volumes = [{"emptyDir": {}}, {"persistentVolumeClaim": {"claimName": claim}}]
+    volumes = [
+        {"name": "tmp", "emptyDir": {}},
+        {"name": "files", "persistentVolumeClaim": {"claimName": claim}},
+    ]
     return {
         "metadata": {"name": name},
         "spec": {"nodeName": machine, "volumes": volumes},

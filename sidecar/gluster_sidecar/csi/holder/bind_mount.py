@@ -90,7 +90,9 @@ def _show(place: Path, target: str, use: Use, *, floor: bool) -> str:
             os.makedirs(target, mode=0o750, exist_ok=True)
             mounts.lay_floor(target)
         aside = place.with_name(f"{place.name}.aside")
-        mounts.bind(f"/proc/self/fd/{handle}", target, read_only=use.read_only, scratch=aside)
+        mounts.bind(
+            f"/proc/self/fd/{handle}", target, read_only=use.read_only, no_exec=use.no_exec, scratch=aside
+        )
     finally:
         os.close(handle)
     return note

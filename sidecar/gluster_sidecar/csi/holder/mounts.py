@@ -10,6 +10,7 @@ import contextlib
 import ctypes
 import os
 import re
+import stat
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -124,13 +125,14 @@ def clone(source: str, target: str) -> None:
     _mount(source, target, None, _BIND, None)
 
 
-def bind(source: str, target: str, *, read_only: bool, scratch: Path) -> None:
+def bind(source: str, target: str, *, read_only: bool, scratch: Path, no_exec: bool = False) -> None:
     """Bind-mounts `source` at `target`, on top of any existing mounts. Raises OSError.
 
-    A bind mount becomes read-only in a second call, but propagates to other pods in the first. So this makes
-    it read-only on `scratch` and binds it from there.
+    A bind mount gets its flags in a second call, but propagates to other pods in the first. So this sets them
+    on `scratch` and binds it from there.
     """
-    if not read_only:
+    flags = (_READ_ONLY if read_only else 0) | (_NOEXEC if no_exec else 0)
+    if not flags:
         _mount(source, target, None, _BIND, None)
         return
     aside = str(scratch)
@@ -138,7 +140,7 @@ def bind(source: str, target: str, *, read_only: bool, scratch: Path) -> None:
     scratch.mkdir(parents=True, exist_ok=True)
     _mount(source, aside, None, _BIND, None)
     try:
-        _mount("none", aside, None, _REMOUNT | _BIND | _READ_ONLY | _HARMLESS, None)
+        _mount("none", aside, None, _REMOUNT | _BIND | _HARMLESS | flags, None)
         _mount(aside, target, None, _BIND, None)
     finally:
         detach(aside)
@@ -166,9 +168,21 @@ def open_directory(root: str, path: str, *, make: bool) -> int:
         try:
             if make:
                 with contextlib.suppress(FileExistsError):
-                    os.mkdir(part, 0o755, dir_fd=here)
+                    _make(part, here, flags)
             below = os.open(part, flags, dir_fd=here)
         finally:
             os.close(here)
         here = below
     return here
+
+
+def _make(name: str, parent: int, flags: int) -> None:
+    """Creates a folder of root. It would inherit the fsGroup that a pod has given to its parent."""
+    os.mkdir(name, 0o755, dir_fd=parent)
+    made = os.open(name, flags, dir_fd=parent)
+    try:
+        if os.fstat(made).st_mode & stat.S_ISGID:
+            os.fchown(made, -1, 0)
+            os.fchmod(made, 0o755)
+    finally:
+        os.close(made)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 
-from gluster_sidecar.contract import DATA_ANNOTATION
+from gluster_sidecar.contract import DATA_ANNOTATION, REMOUNTED_REASON
 from gluster_sidecar.contract.data_state import WORDS, DataState
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
@@ -30,7 +30,7 @@ class Told:
         self._state: str | None = None
 
     def remounted(self, use: Use) -> None:
-        self._put(use.pod, "StorageRemounted", REMOUNTED.format(use.volume), warning=True)
+        self._put(use.pod, REMOUNTED_REASON, REMOUNTED.format(use.volume), warning=True)
 
     def refresh(self) -> None:
         """Emits Events if the state that the leader reports has changed. The first call only records the

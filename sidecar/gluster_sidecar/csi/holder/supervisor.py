@@ -20,7 +20,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 
 from .fuse_client import LOOK_SECONDS, START_SECONDS, STOP_SECONDS, Client, Servers
-from .targets import Targets, client_key
+from .targets import Targets, client_key, client_options
 
 log = logging.getLogger(__name__)
 
@@ -50,7 +50,7 @@ class Clients:
         key = client_key(use)
         with self._lock:
             if key not in self._clients:
-                self._clients[key] = Client(key, use.volume, use.options, self._place, self._logs)
+                self._clients[key] = Client(key, use.volume, client_options(use), self._place, self._logs)
             return self._clients[key]
 
     def with_device(self, device: str) -> Client | None:

@@ -21,6 +21,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Final
 
+from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
@@ -34,6 +35,15 @@ log = logging.getLogger(__name__)
 PUBLISHED: Final = r"pods/[^/]+/volumes/kubernetes\.io~csi/[^/]+/[^/]+"
 """The paths at which the kubelet publishes CSI volumes, relative to its folder. That folder also holds its
 keys and the pods' Secrets."""
+
+LIMITING: Final = "fuse.claims=limited"
+MANAGING: Final = (
+    "fuse.claims=managed",
+    # A snapshot needs its stamps and its contents from the same copy, and from no cache.
+    "*-replicate-*.read-hash-mode=0",
+    "*-replicate-*.choose-local=off",
+    "*-md-cache.pass-through=on",
+)
 
 
 class Targets:
@@ -123,9 +133,18 @@ class Targets:
         self.record.drop(target)
 
 
+def client_options(use: Use) -> tuple[str, ...]:
+    """Only a client of its own shows the folder of the provisioned claims."""
+    if use.directory == claims.FOLDER:
+        return *use.options, *(f"xlator-option={option}" for option in MANAGING)
+    return (
+        (*use.options, f"xlator-option={LIMITING}") if claims.is_provisioned(use.directory) else use.options
+    )
+
+
 def client_key(use: Use) -> str:
     """Returns the key of the FUSE process. Pods with the same volume and options share one."""
-    return hashlib.sha256("\0".join([use.volume, *use.options]).encode()).hexdigest()[:12]
+    return hashlib.sha256("\0".join([use.volume, *client_options(use)]).encode()).hexdigest()[:12]
 
 
 def is_ours(there: list[mounts.Mount]) -> bool:

@@ -24,15 +24,15 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.csi import leftovers, rpc
+from gluster_sidecar.csi import grpc_server, leftovers, rpc
 from gluster_sidecar.csi.leftovers import CSI_SOCKET
+from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import SettingsError
 from gluster_sidecar.firewall.exposure import keep_knocking
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.system.threads import keep_on
 
-from . import grpc_server
-from .node_server import Identity, Node
+from .node_server import Node
 
 log = logging.getLogger("gluster_sidecar.csi.plugin")
 
@@ -76,9 +76,13 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
             refused.append(error)
             stop.set()
 
-    identity, node = Identity(name, ask), Node(machine, settings.volume_name, ask)
+    node = Node(machine, settings.volume_name, ask)
+    services = {
+        grpc_server.IDENTITY: Identity(name, node.is_ready).methods(),
+        grpc_server.NODE: node.methods(),
+    }
     socket = folder / CSI_SOCKET
-    servers = [grpc_server.server(socket, grpc_server.csi_services(identity, node))]
+    servers = [grpc_server.server(socket, services)]
     health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
     registration = grpc_server.registration_services(name, str(socket), heard)
     announced = Path(registration_socket(settings.namespace, kubelet))

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from gluster_sidecar.contract import driver_name
+from gluster_sidecar.contract.claims import FOLDER, is_provisioned
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.errors import NONSENSE
 
@@ -22,7 +23,9 @@ class Claim:
     uid: str = ""
     """Empty before Kubernetes has bound it."""
     capacity: int | None = None
-    """The bytes that its PersistentVolume promises; None if not known. Nothing enforces them."""
+    """The bytes that its PersistentVolume promises; None if not known."""
+    id: str = ""
+    """The volume handle of a provisioned claim; empty for a static one, which has no limit."""
 
     @property
     def title(self) -> str:
@@ -30,7 +33,8 @@ class Claim:
 
 
 def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ...]:
-    """Returns the claims of the PersistentVolumes that use this cluster's driver. Skips malformed ones."""
+    """Returns the claims of the PersistentVolumes that use this cluster's driver. Skips malformed ones,
+    and the controller's own."""
     found = []
     for item in volumes:
         try:
@@ -40,7 +44,22 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
                 uid = str(owner.get("uid") or "")
                 amount = quantity(str((item["spec"].get("capacity") or {}).get("storage")))
                 capacity = None if amount is None else int(amount)
-                found.append(Claim(str(owner["namespace"]), str(owner["name"]), str(folder), uid, capacity))
+                handle = str(csi.get("volumeHandle") or "")
+                identity = handle if is_provisioned(folder) and "/" not in handle else ""
+                if folder != FOLDER:
+                    named = str(owner["namespace"]), str(owner["name"])
+                    found.append(Claim(*named, str(folder), uid, capacity, identity))
         except NONSENSE:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
+
+
+def claims_of(pod: dict[str, Any]) -> dict[str, str]:
+    """Returns the name of the claim behind each volume of the pod that has one. Raises one of `NONSENSE`."""
+    found = {}
+    for volume in pod["spec"].get("volumes") or ():
+        if "ephemeral" in volume:
+            found[volume["name"]] = f"{pod['metadata']['name']}-{volume['name']}"
+        elif source := volume.get("persistentVolumeClaim"):
+            found[volume["name"]] = source["claimName"]
+    return found

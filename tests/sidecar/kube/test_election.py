@@ -7,8 +7,8 @@ import threading
 from typing import Any
 
 import pytest
-from gluster_sidecar.controller.election import DURATION_SECONDS, RENEW_SECONDS, Keeper, Lease
 from gluster_sidecar.errors import ApiError, Conflict
+from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS, Keeper, Lease
 
 from lab.waiting import wait_for
 

@@ -12,39 +12,17 @@ import grpc
 
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.call_limits import WORKERS
-from gluster_sidecar.csi.proto import csi_pb2 as csi
 from gluster_sidecar.csi.proto import pluginregistration_pb2 as registration
-
-from .node_server import Identity, Node, unsupported
 
 log = logging.getLogger(__name__)
 
 IDENTITY: Final = "csi.v1.Identity"
+CONTROLLER: Final = "csi.v1.Controller"
 NODE: Final = "csi.v1.Node"
 REGISTRATION: Final = "pluginregistration.Registration"
 
 Method = tuple[Any, Callable[[Any], Any]]
 """The request's class and its handler."""
-
-
-def csi_services(identity: Identity, node: Node) -> dict[str, dict[str, Method]]:
-    return {
-        IDENTITY: {
-            "GetPluginInfo": (csi.GetPluginInfoRequest, identity.get_plugin_info),
-            "GetPluginCapabilities": (csi.GetPluginCapabilitiesRequest, identity.get_plugin_capabilities),
-            "Probe": (csi.ProbeRequest, identity.probe),
-        },
-        NODE: {
-            "NodeStageVolume": (csi.NodeStageVolumeRequest, unsupported),
-            "NodeUnstageVolume": (csi.NodeUnstageVolumeRequest, unsupported),
-            "NodePublishVolume": (csi.NodePublishVolumeRequest, node.node_publish_volume),
-            "NodeUnpublishVolume": (csi.NodeUnpublishVolumeRequest, node.node_unpublish_volume),
-            "NodeGetVolumeStats": (csi.NodeGetVolumeStatsRequest, node.node_get_volume_stats),
-            "NodeExpandVolume": (csi.NodeExpandVolumeRequest, unsupported),
-            "NodeGetCapabilities": (csi.NodeGetCapabilitiesRequest, node.node_get_capabilities),
-            "NodeGetInfo": (csi.NodeGetInfoRequest, node.node_get_info),
-        },
-    }
 
 
 def registration_services(
@@ -68,11 +46,11 @@ def registration_services(
     }
 
 
-def server(path: Path, services: Mapping[str, Mapping[str, Method]]) -> grpc.Server:
+def server(path: Path, services: Mapping[str, Mapping[str, Method]], workers: int = WORKERS) -> grpc.Server:
     """Starts a server at `path`, which runs until `stop`. Raises OSError or RuntimeError on failure."""
     path.parent.mkdir(parents=True, exist_ok=True)
     path.unlink(missing_ok=True)  # left by a predecessor; the kubelet takes note of the new one
-    made = grpc.server(ThreadPoolExecutor(max_workers=WORKERS, thread_name_prefix=path.name))
+    made = grpc.server(ThreadPoolExecutor(max_workers=workers, thread_name_prefix=path.name))
     for service, methods in services.items():
         handlers = {name: _handler(name, *method) for name, method in methods.items()}
         made.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(service, handlers),))

@@ -1,6 +1,7 @@
-"""The Lease `gluster-actor`: at most one sidecar changes the cluster at a time (invariant `one-leader`).
+"""A Lease: at most one sidecar changes the cluster at a time (invariant `one-leader`), and at most one
+controller the claims.
 
-The most senior node may hold it; this module only acquires, renews and releases it. Timestamps from other
+This module only acquires, renews and releases it. Timestamps from other
 machines are never compared with our clock: a lease counts as expired when WE have not seen it renewed for its
 whole duration (as in client-go's leader election).
 
@@ -28,10 +29,10 @@ RENEW_SECONDS: Final = 5
 
 
 class Lease:
-    """Our view of the one Lease; threads may share it. `now` arguments are seconds of a monotonic clock."""
+    """Our view of one Lease; threads may share it. `now` arguments are seconds of a monotonic clock."""
 
-    def __init__(self, api: Api, namespace: str, holder: str) -> None:
-        self._api = api
+    def __init__(self, api: Api, namespace: str, holder: str, name: str = LEASE_NAME) -> None:
+        self._api, self._name = api, name
         self._collection = f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
         self._namespace = namespace
         self._holder = holder
@@ -46,7 +47,7 @@ class Lease:
         return now - self._renewed_at < DURATION_SECONDS - RENEW_SECONDS / 2
 
     def contend(self, now: float) -> bool:
-        """For server1: renews the lease, or takes it if it is free or expired. Returns whether it is held.
+        """Renews the lease, or takes it if it is free or expired. Returns whether it is held.
 
         Raises ApiError if Kubernetes does not answer.
         """
@@ -95,7 +96,7 @@ class Lease:
     def _look(self, now: float) -> None:
         self._looked_at = now
         try:
-            found = self._api.get(f"{self._collection}/{LEASE_NAME}")
+            found = self._api.get(f"{self._collection}/{self._name}")
         except ApiError as error:
             if error.status != 404:
                 raise
@@ -113,7 +114,7 @@ class Lease:
         body: Object = {
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
-            "metadata": {"name": LEASE_NAME, "namespace": self._namespace},
+            "metadata": {"name": self._name, "namespace": self._namespace},
             "spec": {
                 "holderIdentity": holder,
                 "leaseDurationSeconds": DURATION_SECONDS,
@@ -126,7 +127,7 @@ class Lease:
                 self._seen = self._api.create(self._collection, body)
             else:
                 body["metadata"]["resourceVersion"] = self._seen["metadata"]["resourceVersion"]
-                self._seen = self._api.replace(f"{self._collection}/{LEASE_NAME}", body)
+                self._seen = self._api.replace(f"{self._collection}/{self._name}", body)
         except Conflict:
             return False  # another writer was faster; the next cycle retries
         if changed_hands and holder:

@@ -1,0 +1,63 @@
+"""Removes claims whose time in the trash is over, deleted snapshots, and copies that nobody waits for."""
+
+from __future__ import annotations
+
+import logging
+import time
+from datetime import datetime, timedelta
+from typing import Final
+
+from gluster_sidecar.contract.claims import State
+from gluster_sidecar.errors import SidecarError
+
+from .provisioner import Provisioner
+from .records import Record
+
+log = logging.getLogger(__name__)
+
+ABANDONED_SECONDS: Final = 900.0
+"""Kubernetes asks for an unfinished claim or snapshot several times a minute, for as long as it wants it."""
+
+
+def expiry(record: Record, trash_days: int) -> datetime | None:
+    return record.trashed and record.trashed + timedelta(days=trash_days)
+
+
+def tidy(provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS) -> None:
+    """Makes one round. A folder that fails is logged, and keeps no other from being removed."""
+    for record in provisioner.store.all():
+        if not provisioner.copies.leads():
+            return
+        try:
+            if _is_over(provisioner, record, trash_days, abandoned_seconds):
+                with provisioner.store.locked(record.id) as found:
+                    if found == record:
+                        record = provisioner.store.move(record, State.REMOVING)
+            if record.state is State.REMOVING:
+                _remove(provisioner, record)
+        except (OSError, SidecarError) as error:
+            log.warning("%s is not removed yet: %s", record.id, error)
+
+
+def _is_over(provisioner: Provisioner, record: Record, trash_days: int, abandoned_seconds: float) -> bool:
+    if record.state is State.CREATING:
+        asked = provisioner.asked.setdefault(record.id, time.monotonic())
+        return time.monotonic() - asked >= abandoned_seconds
+    end = expiry(record, trash_days)
+    return end is not None and provisioner.clock() >= end
+
+
+def _remove(provisioner: Provisioner, record: Record) -> None:
+    store = provisioner.store
+    if job := provisioner.copies.running(record.id):
+        job.cancelled.set()
+        return
+    # A damaged record may be that of a claim that shows this snapshot.
+    if any(other.needs == record.id for other in store.all()) or (record.is_snapshot and store.damaged()):
+        return
+    with store.locked(record.id) as found:
+        if found is None or found.state is not State.REMOVING:
+            return
+    store.remove(record)
+    provisioner.asked.pop(record.id, None)
+    log.info("%s (%s) is removed", record.id, record.title)

@@ -1,0 +1,115 @@
+"""Makes a copy show one instant of a claim whose pods keep writing.
+
+The proof is a survey that begins after all copying and finds each stamp as it was before its file was copied.
+Holding the writers only makes such a survey likely. So a writer that ignores the hold, such as an old client,
+can delay a snapshot but cannot tear it.
+"""
+
+from __future__ import annotations
+
+import math
+import secrets
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Final
+
+from gluster_sidecar.errors import SidecarError
+
+from .copier import Copier, Pace
+from .locks import Locks
+from .meter import Meter
+from .tree import Survey, survey
+
+NOTICE_SECONDS: Final = 0.5
+"""A client that keeps writing learns of a hold within this time."""
+RENEW_SECONDS: Final = 2.0
+TICK_SECONDS: Final = 0.02
+"""More than a tick of a brick's clock, so that a write after the copy cannot get the surveyed time."""
+MOST_PASSES: Final = 8
+PROGRESS: Final = 0.7
+"""Passes go on while each takes less than this share of the one before."""
+_HOLDS: Final = Locks()
+
+
+class Unsteady(SidecarError):
+    """No instant could be proven this time."""
+
+
+@dataclass(slots=True)
+class Instant:
+    copier: Copier
+    meter: Meter
+    """The source's."""
+    hold_seconds: float
+    clock: Callable[[], datetime]
+    paced: Pace
+    unpaced: Pace
+    """For the pass in which writers wait."""
+    latest: Survey | None = None
+    held: float = 0.0
+    """How long the writers were held in the last call."""
+
+    def copy(self) -> datetime:
+        """Returns the instant that the copy shows. Raises Unsteady; another call goes on from there."""
+        before, self.held = math.inf, 0.0
+        for number in range(1, MOST_PASSES + 1):
+            began = time.monotonic()
+            if instant := self._pass(self.paced):
+                return instant
+            took = time.monotonic() - began
+            if number > 1 and (took > PROGRESS * before or took < self.hold_seconds / 10):
+                break
+            before = took
+        if took + NOTICE_SECONDS > self.hold_seconds:
+            raise Unsteady(f"a pass over its changes takes {took:.0f} s, {self._ways()}")
+        with self._hold() as end:
+            time.sleep(NOTICE_SECONDS)
+            while time.monotonic() < end:
+                if instant := self._pass(self.unpaced):
+                    return instant
+        raise Unsteady(f"it kept changing while its writers were held, {self._ways()}")
+
+    def _pass(self, pace: Pace) -> datetime | None:
+        """Returns the instant if nothing has changed, and copies the changes otherwise."""
+        instant, found = self.clock(), survey(self.copier.source)
+        if not found.is_sure:
+            raise Unsteady("the volume is being healed or upgraded, so changes may go unseen; it waits")
+        if self.copier.has(found):
+            return instant
+        self.latest = found
+        time.sleep(TICK_SECONDS)
+        self.copier.update(found, pace)
+        return None
+
+    def _ways(self) -> str:
+        return (
+            f"and holdSeconds is {self.hold_seconds:.0f}: raise that parameter of the class, pause the"
+            " writers, or replace the old clients that `kubectl gluster status` names"
+        )
+
+    @contextmanager
+    def _hold(self) -> Iterator[float]:
+        """Holds the writers until the block ends, and at most until the time that it yields."""
+        done = threading.Event()
+
+        def renew(end: float) -> None:
+            with suppress(OSError):  # the clients end the hold by themselves
+                while not done.wait(min(RENEW_SECONDS, end - time.monotonic())) and time.monotonic() < end:
+                    self.meter.set(hold=secrets.randbits(62) + 1)
+                self.meter.set(hold=0)
+
+        with _HOLDS.of(self.meter):
+            began = time.monotonic()
+            self.meter.set(hold=secrets.randbits(62) + 1)
+            renewer = threading.Thread(target=renew, args=[began + self.hold_seconds], name="hold")
+            renewer.start()
+            try:
+                yield began + self.hold_seconds
+            finally:
+                done.set()
+                renewer.join()
+                self.held = min(time.monotonic() - began, self.hold_seconds)

@@ -1,0 +1,155 @@
+"""Creates, expands, deletes and restores claims and snapshots. Every operation can be repeated.
+
+Only the call that answers Kubernetes makes a record READY. So nobody has ever used a folder in the state
+CREATING, and `housekeeping` may remove one that nobody asks for.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import datetime
+
+from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.claims import DATA, OnDelete, State
+from gluster_sidecar.contract.refusal import Code, Refusal
+
+from . import records
+from .copies import Copies, Job
+from .locks import Locks
+from .meter import Meter
+from .records import Record
+from .store import LOCK_SECONDS, Store
+
+_LIVE = (State.CREATING, State.READY)
+
+
+class Provisioner:
+    """Thread-safe. Methods raise Refusal, Damaged or OSError. `overcommit` is in percent; 0 for no bound."""
+
+    def __init__(self, store: Store, copies: Copies, overcommit: int, clock: Callable[[], datetime]) -> None:
+        self.store, self.copies, self.clock, self._overcommit = store, copies, clock, overcommit
+        self._names, self._promises = Locks(), threading.Lock()
+        self.asked: dict[str, float] = {}
+        """When Kubernetes last asked for each ID to be created, by the monotonic clock."""
+
+    def allowed(self) -> int | None:
+        """The most bytes that may be promised."""
+        found = os.statvfs(self.store.root)
+        return found.f_blocks * found.f_frsize * self._overcommit // 100 if self._overcommit else None
+
+    def promised(self) -> int:
+        return sum(record.promised for record in self.store.all())
+
+    def ready(self, identity: str, *, is_snapshot: bool) -> Record:
+        with self.store.locked(identity) as record:
+            return _ready(identity, record, is_snapshot=is_snapshot)
+
+    def named(self, name: str, *, is_snapshot: bool) -> Record | None:
+        live = (one for one in self.store.all() if one.state in _LIVE and one.is_snapshot == is_snapshot)
+        return next((one for one in live if one.name == name), None)
+
+    def create(self, wanted: Record, seconds: float) -> Record:
+        """Returns the ready record of that name. Waits up to `seconds` for its copy, which then goes on."""
+        with self._names.of(wanted.name, LOCK_SECONDS):
+            identity = (self.named(wanted.name, is_snapshot=wanted.is_snapshot) or self._add(wanted)).id
+        self.asked[identity] = time.monotonic()
+        if isinstance(found := self._advance(identity), Job) and found.ended.wait(seconds):
+            found = self._advance(identity)
+        if isinstance(found, Record):
+            return found
+        # Kubernetes lets a user delete a snapshot in the making only after an error that is final.
+        raise Refusal(Code.FAILED_PRECONDITION if found.trouble else Code.ABORTED, found.progress())
+
+    def _add(self, wanted: Record) -> Record:
+        if not wanted.source:
+            return self._add_under_free_id(wanted)
+        with self.store.locked(wanted.source) as source:  # keeps it until the new record needs it
+            source = _ready(wanted.source, source, is_snapshot=wanted.source.startswith("snapshot-"))
+            used = Meter(self.store.folder(source.shown)).used()
+            return self._add_under_free_id(replace(wanted, origin=source.shown, copied=used))
+
+    def _add_under_free_id(self, wanted: Record) -> Record:
+        """A name may return while its former folder is in the trash."""
+        first = records.id_for(wanted.name, is_snapshot=wanted.is_snapshot)
+        for identity in itertools.chain([first], (f"{first}-{number}" for number in itertools.count(2))):
+            with self.store.locked(identity) as found:
+                if found is None:
+                    return self._promise(replace(wanted, id=identity), None)
+                if found.name == wanted.name and found.state in _LIVE:
+                    return found
+        raise AssertionError("numbers have no end")
+
+    def _promise(self, record: Record, before: Record | None) -> Record:
+        """Writes the record if the bound on overcommit allows it."""
+        more, allowed = record.promised - (before.promised if before else 0), self.allowed()
+        with self._promises:
+            if more and allowed is not None and (promised := self.promised()) + more > allowed:
+                raise Refusal(
+                    Code.RESOURCE_EXHAUSTED,
+                    f"{size(more)} more cannot be promised: {size(promised)} of {size(allowed)} are, with"
+                    f" overcommitPercent {self._overcommit}; delete claims or snapshots, add nodes or disk"
+                    " space, or raise that setting",
+                )
+            self.store.note(record)
+        return self.store.write(record)
+
+    def _advance(self, identity: str) -> Record | Job:
+        with self.store.locked(identity) as record:
+            if record is None or record.state not in _LIVE:
+                raise Refusal(Code.ABORTED, f"{identity} was deleted meanwhile")
+            if record.state is State.READY:
+                return record
+            data = self.store.folder(identity) / DATA
+            if not record.source:
+                data.mkdir(exist_ok=True)
+                os.chown(data, record.parameters.owner, record.parameters.group)
+                data.chmod(record.parameters.mode)
+                records.sync(data)
+            elif not record.is_view and not data.exists():
+                return self.copies.start(record, is_still=record.origin.startswith("snapshot-"))
+            Meter(data.parent).set(limit=record.size)
+            return self.store.move(record, State.READY)
+
+    def expand(self, identity: str, wanted: int) -> Record:
+        with self.store.locked(identity) as found:
+            record = _ready(identity, found, is_snapshot=False)
+            if wanted > record.size:
+                record = self._promise(replace(record, size=wanted), record)
+            Meter(self.store.folder(identity)).set(limit=record.size)
+            return record
+
+    def delete(self, identity: str, *, is_snapshot: bool) -> None:
+        """Moves a claim with files of its own to the trash, unless its class says otherwise."""
+        with self.store.locked(identity) as record:
+            if record is None or record.is_snapshot != is_snapshot or record.state not in _LIVE:
+                return
+            has_files = record.state is State.READY and not (record.is_snapshot or record.is_view)
+            if has_files and record.parameters.on_delete is OnDelete.TRASH:
+                self.store.move(record, State.TRASHED, self.clock())
+            else:
+                self.store.move(record, State.REMOVING)
+
+    def purge(self, identity: str) -> None:
+        """Ends a claim's time in the trash."""
+        with self.store.locked(identity) as record:
+            if record is not None and record.state is State.TRASHED:
+                self.store.move(record, State.REMOVING)
+
+    def restore(self, identity: str, title: str) -> Record:
+        """Takes a claim out of the trash. The bound on overcommit does not keep anybody from their files."""
+        with self.store.locked(identity) as record:
+            if record is not None and record.state is State.TRASHED:
+                record = self.store.move(record, State.READY)
+            record = _ready(identity, record, is_snapshot=False)
+            return record if record.title == title else self.store.write(replace(record, title=title))
+
+
+def _ready(identity: str, record: Record | None, *, is_snapshot: bool) -> Record:
+    if record is None or record.is_snapshot != is_snapshot or record.state is not State.READY:
+        raise Refusal(Code.NOT_FOUND, f"there is no {'snapshot' if is_snapshot else 'claim'} {identity!r}")
+    return record

@@ -1,0 +1,135 @@
+"""The record in the folder of a claim or a snapshot.
+
+Its state is the end of its name. So one rename changes the state, also on a full volume, and fails if another
+has changed it first. GlusterFS places all names of the form `.record.X` on the same set.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.contract.claims import DATA, Parameters, State
+from gluster_sidecar.errors import SidecarError
+
+ID: Final = re.compile(r"(pvc|snapshot)-[-a-z0-9]{1,80}")
+_NAME: Final = re.compile(r"\.record\.(creating|ready|trashed|removing)(?:-([0-9]{1,11}))?")
+_DRAFT: Final = ".record.draft"
+
+
+class Damaged(SidecarError):
+    """A folder has files of a claim, but no usable record. Nothing in it is removed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    name: str
+    """The name by which Kubernetes has asked for it."""
+    size: int
+    """The limit in bytes. A snapshot has that of its source."""
+    created: datetime
+    """For a copy, the instant that it shows."""
+    title: str = ""
+    is_snapshot: bool = False
+    parameters: Parameters = field(default_factory=Parameters)
+    modes: tuple[str, ...] = ()
+    """The access modes and, below, the mount options: a restore declares them again."""
+    options: tuple[str, ...] = ()
+    source: str = ""
+    """The ID that it was made from."""
+    origin: str = ""
+    """The ID of the folder that has the source's files."""
+    is_view: bool = False
+    """Whether it shows the files of the snapshot `origin`, and has none of its own."""
+    copied: int = 0
+    """The usage of the copy when it was made."""
+    id: str = ""
+    """The name of the folder. This and the following fields are not in the file."""
+    state: State = State.CREATING
+    trashed: datetime | None = None
+
+    @property
+    def file_name(self) -> str:
+        when = f"-{self.trashed.timestamp():.0f}" if self.state is State.TRASHED and self.trashed else ""
+        return f".record.{self.state}{when}"
+
+    @property
+    def shown(self) -> str:
+        """The ID of the folder with the files that its pods see."""
+        return self.origin if self.is_view else self.id
+
+    @property
+    def promised(self) -> int:
+        if self.is_view or self.state not in (State.CREATING, State.READY):
+            return 0
+        return self.copied if self.is_snapshot else self.size
+
+    @property
+    def needs(self) -> str:
+        """The ID of another folder that must stay for this one; empty for none."""
+        return (
+            self.origin
+            if self.state is State.CREATING or (self.is_view and self.state is State.READY)
+            else ""
+        )
+
+
+def id_for(name: str, *, is_snapshot: bool) -> str:
+    """Keeps the names that Kubernetes generates, so that a folder is called like its PersistentVolume.
+
+    >>> id_for("pvc-0a-1b", is_snapshot=False), id_for("../x", is_snapshot=True)[:13]
+    ('pvc-0a-1b', 'snapshot-d6b9')
+    """
+    prefix = "snapshot-" if is_snapshot else "pvc-"
+    if name.startswith(prefix) and ID.fullmatch(f"{name}-9999"):
+        return name
+    return prefix + hashlib.sha256(name.encode()).hexdigest()[:32]
+
+
+def read(folder: Path) -> Record | None:
+    """Returns None if there is no folder, or nothing in it yet. Raises Damaged."""
+    try:
+        names = os.listdir(folder)
+    except FileNotFoundError:
+        return None
+    found = [match for match in map(_NAME.fullmatch, names) if match]
+    if not found and DATA not in names:
+        return None
+    if len(found) != 1:
+        raise Damaged(f"folder {folder.name} has {len(found)} records instead of one")
+    try:
+        record = decode(Record, json.loads((folder / found[0][0]).read_bytes()))
+    except ValueError as error:
+        raise Damaged(f"the record of folder {folder.name} cannot be read: {error}") from error
+    trashed = datetime.fromtimestamp(int(found[0][2]), UTC) if found[0][2] else None
+    return replace(record, id=folder.name, state=State(found[0][1]), trashed=trashed)
+
+
+def write(folder: Path, record: Record) -> None:
+    """Creates the record, or replaces the one of the same state."""
+    with (folder / _DRAFT).open("w") as draft:
+        json.dump(encode(replace(record, id="", state=State.CREATING, trashed=None)), draft, indent=1)
+        draft.flush()
+        os.fsync(draft.fileno())
+    (folder / _DRAFT).rename(folder / record.file_name)
+    sync(folder)
+
+
+def change_state(folder: Path, before: Record, after: Record) -> None:
+    (folder / before.file_name).rename(folder / after.file_name)
+    sync(folder)
+
+
+def sync(folder: Path) -> None:
+    handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(handle)
+    finally:
+        os.close(handle)

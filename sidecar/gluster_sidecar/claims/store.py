@@ -1,0 +1,125 @@
+"""The records of all claims and snapshots, with a copy in memory for lists and sums."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from datetime import datetime
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.contract.claims import State
+
+from . import records
+from .locks import Locks
+from .records import Damaged, Record
+
+LOCK_SECONDS: Final = 10.0
+_ACLS: Final = ("system.posix_acl_default", "system.posix_acl_access")
+
+
+class Store:
+    """Thread-safe. Whoever changes a record holds it by `locked`, which reads it from the volume."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        self._records: dict[str, Record] = {}
+        self._damaged: dict[str, str] = {}
+        self._locks = Locks()
+
+    def load(self) -> None:
+        """Closes the folder to other users, and reads all records."""
+        for name in _ACLS:  # inherited from the volume's root
+            try:
+                os.removexattr(self.root, name)
+            except OSError as error:
+                if error.errno not in (errno.ENODATA, errno.EOPNOTSUPP):
+                    raise
+        if self.root.stat().st_mode & 0o7777 != 0o700:
+            os.chown(self.root, os.geteuid(), os.getegid())
+            self.root.chmod(0o700)
+        for identity in {*os.listdir(self.root), *self._records.copy(), *self._damaged.copy()}:
+            with contextlib.suppress(Damaged), self.locked(identity) as record:
+                if record is None and records.ID.fullmatch(identity):
+                    self._remove_empty(identity)
+
+    def all(self) -> list[Record]:
+        return sorted(self._records.copy().values(), key=lambda record: record.id)
+
+    def damaged(self) -> dict[str, str]:
+        """Says for each such folder what is wrong."""
+        return self._damaged.copy()
+
+    def folder(self, identity: str) -> Path:
+        return self.root / identity
+
+    @contextmanager
+    def locked(self, identity: str) -> Iterator[Record | None]:
+        """Yields None for any text that names no record. Raises Damaged, or Refusal if it stays locked."""
+        with self._locks.of(identity, LOCK_SECONDS):
+            record = self._read(identity) if records.ID.fullmatch(identity) else None
+            try:
+                yield record
+            except OSError:
+                with contextlib.suppress(OSError, Damaged):  # the change may have happened
+                    self._read(identity)
+                raise
+
+    def _read(self, identity: str) -> Record | None:
+        try:
+            record = records.read(self.folder(identity))
+        except Damaged as error:
+            self._damaged[identity] = str(error)
+            self._records.pop(identity, None)
+            raise
+        self._damaged.pop(identity, None)
+        if record is None:
+            self._records.pop(identity, None)
+        else:
+            self._records[identity] = record
+        return record
+
+    def note(self, record: Record) -> Record:
+        """Changes only the copy in memory, such as to reserve space before `write`."""
+        self._records[record.id] = record
+        return record
+
+    def write(self, record: Record) -> Record:
+        if not (folder := self.folder(record.id)).exists():
+            folder.mkdir()
+            folder.chmod(0o711)  # the bricks let a pod's user reach `data` only through it
+            records.sync(self.root)
+        records.write(folder, record)
+        return self.note(record)
+
+    def move(self, record: Record, state: State, trashed: datetime | None = None) -> Record:
+        after = replace(record, state=state, trashed=trashed and trashed.replace(microsecond=0))
+        records.change_state(self.folder(record.id), record, after)
+        return self.note(after)
+
+    def remove(self, record: Record) -> None:
+        """Removes a folder in the state REMOVING, which is final. The record goes last, so that a removal
+        that is interrupted is resumed."""
+        folder = self.folder(record.id)
+        for below in [path for path in folder.iterdir() if path.is_dir() and not path.is_symlink()]:
+            shutil.rmtree(below)
+        records.sync(folder)
+        with self.locked(record.id) as found:
+            if found is not None and found.state is State.REMOVING:
+                (folder / found.file_name).unlink()
+                self._remove_empty(record.id)
+                del self._records[record.id]
+
+    def _remove_empty(self, identity: str) -> None:
+        """Removes what an interrupted creation or removal has left: the meter, or a draft."""
+        with contextlib.suppress(FileNotFoundError):
+            left = list(self.folder(identity).iterdir())
+            if not any(path.is_dir() for path in left):
+                for path in left:
+                    path.unlink()
+                self.folder(identity).rmdir()

@@ -1,0 +1,167 @@
+"""Walks the files of a claim while its pods change them. Follows no symbolic link."""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final, Generic, TypeVar
+
+from .meter import FILE, NAME_BYTES
+
+T = TypeVar("T")
+Names = tuple[str, ...]
+"""A path below the top folder."""
+
+GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
+"""The errors of a name that has been removed or replaced."""
+UNSURE: Final = 1
+"""The stamp of a file of which the client cannot tell whether it has changed."""
+_FOLDER: Final = os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+
+
+@contextmanager
+def unless_gone() -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        if error.errno not in GONE:
+            raise
+
+
+@contextmanager
+def opened(top: Path, names: Names, flags: int = os.O_PATH) -> Iterator[int]:
+    """Yields a descriptor of the folder. With O_PATH it asks no brick to open anything."""
+    here = os.open(top, _FOLDER | (os.O_PATH if names else flags))
+    try:
+        for depth, name in enumerate(names, 1):
+            below = os.open(name, _FOLDER | (flags if depth == len(names) else os.O_PATH), dir_fd=here)
+            os.close(here)
+            here = below
+        yield here
+    finally:
+        os.close(here)
+
+
+@dataclass(frozen=True, slots=True)
+class Listing(Generic[T]):
+    names: Names
+    handle: int
+    """Open until the walk goes on."""
+    files: dict[str, T]
+    """All that is no folder."""
+    folders: list[str]
+
+
+def walk(top: Path, look: Callable[[os.DirEntry[str]], T]) -> Iterator[Listing[T]]:
+    """Yields each folder before those in it, and skips what vanishes. `look` is called while the entry's
+    attributes are still cached."""
+    above: list[tuple[Listing[T], Iterator[str]]] = []
+    handles = [os.open(top, _FOLDER | os.O_RDONLY)]
+    try:
+        listing = _list((), handles[0], look)
+        above.append((listing, iter(listing.folders)))
+        yield listing
+        while above:
+            parent, rest = above[-1]
+            if (name := next(rest, None)) is None:
+                above.pop()
+                os.close(handles.pop())
+                continue
+            with unless_gone():
+                handles.append(os.open(name, _FOLDER | os.O_RDONLY, dir_fd=parent.handle))
+                listing = _list((*parent.names, name), handles[-1], look)
+                above.append((listing, iter(listing.folders)))
+                yield listing
+            if len(handles) > len(above):
+                os.close(handles.pop())
+    finally:
+        for handle in handles:
+            os.close(handle)
+
+
+def _list(names: Names, handle: int, look: Callable[[os.DirEntry[str]], T]) -> Listing[T]:
+    listing: Listing[T] = Listing(names, handle, {}, [])
+    with os.scandir(handle) as entries:
+        for entry in entries:
+            with unless_gone():
+                if entry.is_dir(follow_symlinks=False):
+                    listing.folders.append(entry.name)
+                else:
+                    listing.files[entry.name] = look(entry)
+    return listing
+
+
+def usage(top: Path) -> int:
+    """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once."""
+    linked = set[int]()
+
+    def length(entry: os.DirEntry[str]) -> int:
+        found = entry.stat(follow_symlinks=False)
+        if not stat.S_ISREG(found.st_mode) or found.st_ino in linked:
+            return 0
+        if found.st_nlink > 1:
+            linked.add(found.st_ino)
+        return found.st_size
+
+    return sum(
+        NAME_BYTES * (len(listing.files) + len(listing.folders)) + sum(listing.files.values())
+        for listing in walk(top, length)
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Attributes:
+    """Of a folder. Any change of its names changes the times."""
+
+    inode: int
+    mode: int
+    owner: int
+    group: int
+    modified: int
+    changed: int
+    accessed: int = field(compare=False)
+
+    @classmethod
+    def of(cls, found: os.stat_result) -> Attributes:
+        times = (found.st_mtime_ns, found.st_ctime_ns, found.st_atime_ns)
+        return cls(found.st_ino, found.st_mode, found.st_uid, found.st_gid, *times)
+
+
+@dataclass(slots=True)
+class Folder:
+    attributes: Attributes | None = None
+    files: dict[str, int] = field(default_factory=dict)
+    """The stamp of each name, which changes with each change of its file."""
+
+
+@dataclass(frozen=True, slots=True)
+class Survey:
+    folders: dict[Names, Folder]
+    is_whole: bool
+    """False if a folder has vanished between its parent's listing and its own."""
+
+    @property
+    def is_sure(self) -> bool:
+        return not any(UNSURE in folder.files.values() for folder in self.folders.values())
+
+
+def survey(top: Path, *, is_still: bool = False) -> Survey:
+    """Lists all stamps. The controller's client gives them in place of the inode numbers of a listing
+    (sidecar/patches/fuse-listed-stamps.patch). Files that are known to be still all get the same."""
+    folders, expected = dict[Names, Folder](), 1
+    for listing in walk(top, (lambda _: UNSURE + 1) if is_still else os.DirEntry.inode):
+        # After the listing, so that the times cover a rename that it has missed.
+        folders[listing.names] = Folder(Attributes.of(os.fstat(listing.handle)), listing.files)
+        expected += len(listing.folders)
+    return Survey(folders, len(folders) == expected)
+
+
+def has_stamps(folder: Path) -> bool:
+    """Whether the client gives stamps. `folder` is a claim's."""
+    with os.scandir(folder) as entries:
+        return any(entry.name == FILE and entry.inode() != entry.stat().st_ino for entry in entries)

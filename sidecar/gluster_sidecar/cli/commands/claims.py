@@ -1,0 +1,206 @@
+"""`kubectl gluster claims`: lists claims, the trash and orphans, and restores or discards one."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, Final
+
+from gluster_sidecar.codec import decode
+from gluster_sidecar.contract import CONTROLLER, driver_name
+from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.claims import CONTAINER, OPERATOR_COMMAND, Entry, Report, Restored, State
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.status.claims import Listed, listed, summary, without_source
+from gluster_sidecar.status.json_output import plain
+from gluster_sidecar.status.reader import Reader
+
+MOST_NAMED: Final = 3
+SECONDS: Final = 60.0
+TRASH: Final = (State.TRASHED, State.REMOVING)
+ORPHANS: Final = (State.ORPHAN, State.DAMAGED)
+_TITLE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
+
+
+def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
+    """Raises Unavailable."""
+    (report, sums), (known, using, hidden) = reader.provisioned(), reader.users()
+    rows = listed(report, known, using)
+    if as_json:
+        yield from json.dumps(
+            {"claims": plain(tuple(rows)), "provisioned": plain(sums)}, indent=2
+        ).splitlines()
+        return
+    yield from (
+        of_claims(rows)
+        if rows
+        else [f"No claim uses a storage cluster in namespace {reader.source.namespace}"]
+    )
+    if report and (alone := without_source(report)):
+        yield f"Snapshots of deleted claims: {', '.join(one.title or one.id for one in alone)}"
+    if sums:
+        yield from ("", *summary(sums))
+    yield from (f"The pods of namespace {space} are not known: {why}" for space, why in hidden.items())
+
+
+def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
+    """`kind` is `trash` or `orphans`."""
+    found = tuple(one for one in report.entries if one.state in (TRASH if kind == "trash" else ORPHANS))
+    if as_json:
+        return json.dumps(plain(found), indent=2).splitlines()
+    return (
+        of_entries(found) if found else ["The trash is empty" if kind == "trash" else "There are no orphans"]
+    )
+
+
+def table(rows: Sequence[Sequence[str]]) -> Iterator[str]:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
+
+
+def of_claims(rows: Iterable[Listed]) -> Iterator[str]:
+    cells = [
+        (
+            row.claim,
+            size(row.size) if row.size else "-",
+            row.usage,
+            _some(row.pods),
+            _some(row.snapshots),
+            row.note,
+        )
+        for row in rows
+    ]
+    return table([("CLAIM", "SIZE", "USED", "PODS", "SNAPSHOTS", ""), *cells])
+
+
+def _some(names: Sequence[str]) -> str:
+    more = f" and {len(names) - MOST_NAMED} more" if names[MOST_NAMED:] else ""
+    return ", ".join(names[:MOST_NAMED]) + more or "-"
+
+
+def of_entries(entries: Iterable[Entry]) -> Iterator[str]:
+    cells = [
+        (one.id, one.title or "?", "?" if one.used is None else size(one.used), f"{one.state} {one.note}")
+        for one in entries
+    ]
+    return table([("ID", "WAS", "USED", "STATE"), *cells])
+
+
+def chosen(report: Report, what: str) -> Entry:
+    """Finds a claim in the trash, or an orphan, by its ID or name. Raises Unavailable."""
+    found = [
+        one
+        for one in report.entries
+        if one.state in (State.TRASHED, State.ORPHAN)
+        and what
+        and what in (one.id, one.title, one.title.partition("/")[2])
+    ]
+    # A restore that was interrupted has left it ready.
+    found = found or [
+        one for one in report.entries if one.state is State.READY and what in (one.id, one.title)
+    ]
+    if not found:
+        raise Unavailable(f"{what!r} is neither in `kubectl gluster claims trash` nor among the `orphans`")
+    if len(found) > 1:
+        raise Unavailable(f"{what!r} could be {' or '.join(one.id for one in found)}: name one of these")
+    return found[0]
+
+
+def restore(source: Source, entry: Entry, name: str) -> str:
+    """Gives the folder a PersistentVolume and a claim, and returns that claim's title. Can be repeated.
+
+    `name` is `NAME`, `NAMESPACE/NAME`, or empty for the former one. Raises Unavailable.
+    """
+    title = name if "/" in name else f"{entry.title.partition('/')[0]}/{name}" if name else entry.title
+    if entry.is_snapshot:
+        raise Unavailable(
+            f"{entry.id} is a snapshot: a VolumeSnapshotContent with that snapshotHandle shows it"
+        )
+    if not _TITLE.fullmatch(title):
+        raise Unavailable(f"--as={title!r} must be NAMESPACE/NAME, in lower case")
+    namespace, claim = title.split("/")
+    volumes, claims = "/api/v1/persistentvolumes", f"/api/v1/namespaces/{namespace}/persistentvolumeclaims"
+    source.get(f"/api/v1/namespaces/{namespace}", {})
+    volume, existing = _find(source, volumes, entry.id), _find(source, claims, claim)
+    if existing is not None and existing["spec"].get("volumeName") != entry.id:
+        raise Unavailable(f"claim {title} exists: delete it, or restore under another name with --as")
+    if volume is not None and not _awaits(volume, title):
+        raise Unavailable(
+            f"PersistentVolume {entry.id} still exists: `kubectl describe pv {entry.id}` says why"
+        )
+    restored = decode(Restored, ask(source, "restore", identity=entry.id, title=title))
+    shared = {"accessModes": [*restored.modes], "storageClassName": restored.storage_class}
+    if volume is None:
+        source.create(volumes, _volume(entry.id, title, restored, shared, driver_name(source.namespace)))
+    if existing is None:
+        spec = {
+            **shared,
+            "volumeName": entry.id,
+            "resources": {"requests": {"storage": _quantity(restored.size)}},
+        }
+        body = {
+            "apiVersion": "v1",
+            "kind": "PersistentVolumeClaim",
+            "metadata": {"name": claim},
+            "spec": spec,
+        }
+        source.create(claims, body)
+    return title
+
+
+def _find(source: Source, path: str, name: str) -> Object | None:
+    return next(iter(source.get(path, {"fieldSelector": f"metadata.name={name}"})["items"]), None)
+
+
+def _awaits(volume: Object, title: str) -> bool:
+    """Whether the PersistentVolume is from an earlier attempt at this restore."""
+    owner = volume["spec"].get("claimRef") or {}
+    is_over = volume.get("status", {}).get("phase") in ("Released", "Failed")
+    return f"{owner.get('namespace')}/{owner.get('name')}" == title and not is_over
+
+
+def _volume(identity: str, title: str, restored: Restored, shared: Object, driver: str) -> Object:
+    namespace, claim = title.split("/")
+    return {
+        "apiVersion": "v1",
+        "kind": "PersistentVolume",
+        "metadata": {"name": identity, "annotations": {"pv.kubernetes.io/provisioned-by": driver}},
+        "spec": {
+            **shared,
+            "capacity": {"storage": _quantity(restored.size)},
+            "persistentVolumeReclaimPolicy": "Delete",
+            "mountOptions": [*restored.options],
+            "claimRef": {"namespace": namespace, "name": claim},
+            "csi": {
+                "driver": driver,
+                "volumeHandle": identity,
+                "volumeAttributes": dict(restored.attributes),
+            },
+        },
+    }
+
+
+def _quantity(number: int) -> str:
+    """Kubernetes shows a quantity with the kind of unit that it was given in.
+
+    >>> _quantity(1 << 30), _quantity(10**9)
+    ('1024Mi', '1000000000')
+    """
+    return str(number) if number % (1 << 20) else f"{number >> 20}Mi"
+
+
+def ask(source: Source, method: str, **words: str) -> Any:
+    """Calls the controller in its pod. Raises Unavailable."""
+    query = {"labelSelector": f"name={CONTROLLER}", "fieldSelector": "status.phase=Running"}
+    pods = source.get(f"/api/v1/namespaces/{source.namespace}/pods", query)["items"]
+    why = f"no pod of {CONTROLLER} runs"
+    for pod in (pod["metadata"] for pod in pods if "deletionTimestamp" not in pod["metadata"]):
+        command = (*OPERATOR_COMMAND, method, json.dumps(words))
+        answer = json.loads(source.execute(pod["name"], CONTAINER, command, SECONDS))
+        if "result" in answer:
+            return answer["result"]
+        why = answer["error"]
+    raise Unavailable(why)

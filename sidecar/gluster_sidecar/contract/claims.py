@@ -1,0 +1,158 @@
+"""Provisioned claims: their place in the volume, their parameters, and the controller's report. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from typing import Final
+
+from .objects import DOMAIN
+from .refusal import invalid
+
+FOLDER: Final = ".gluster-claims"
+"""The folder in the volume's root that has a folder for each claim and snapshot. Static claims do not show
+it (sidecar/patches/fuse-claim-limits.patch)."""
+DATA: Final = "data"
+"""The part of a claim's folder that its pods see."""
+READ_ONLY_ATTRIBUTE: Final = f"{DOMAIN}/read-only"
+"""On a PersistentVolume that shows a snapshot itself."""
+
+CONTAINER: Final = "controller"
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.controller")
+OPERATOR_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.controller.operator")
+MOUNT_POINT: Final = "/claims"
+SOCKETS: Final = "/csi"
+"""The folder that the containers of the controller's pod share."""
+CSI_SOCKET: Final = f"{SOCKETS}/csi.sock"
+REPORT_KEY: Final = "report"
+
+_MOST_ID: Final = 2**31 - 1
+_MOST_HOLD: Final = 600
+
+
+class OnDelete(StrEnum):
+    TRASH = "trash"
+    REMOVE = "remove"
+
+
+@dataclass(frozen=True, slots=True)
+class Parameters:
+    """The parameters of a StorageClass or a VolumeSnapshotClass."""
+
+    owner: int = 0
+    group: int = 0
+    mode: int = 0o777
+    """Lets any user write, as in an emptyDir. Only the pods of the claim can reach the folder."""
+    on_delete: OnDelete = OnDelete.TRASH
+    hold_seconds: int = 10
+    """How long a snapshot or a clone may hold the writers of its source."""
+
+
+def parameters(given: Mapping[str, str]) -> Parameters:
+    """Raises Refusal that names the key, its value and what is allowed.
+
+    >>> parameters({"Owner": " 1000", "mode": "2770", "on-delete": "Remove"})
+    Parameters(owner=1000, group=0, mode=1528, on_delete=<OnDelete.REMOVE: 'remove'>, hold_seconds=10)
+    """
+    found = {"owner": 0, "group": 0, "mode": Parameters().mode, "holdseconds": Parameters().hold_seconds}
+    on_delete = Parameters().on_delete
+    for key, value in given.items():
+        name, text = re.sub("[-_]", "", key.lower()), value.strip().lower()
+        if "/" in key:  # Kubernetes' own
+            continue
+        if name in ("owner", "group"):
+            found[name] = _number(key, value, 0, _MOST_ID, "a numeric ID, such as 1000")
+        elif name == "holdseconds":
+            found[name] = _number(key, value, 2, _MOST_HOLD, f"a number of seconds from 2 to {_MOST_HOLD}")
+        elif name == "mode" and re.fullmatch("(0o?)?[0-7]{3,4}", text):
+            found[name] = int(text, 8)
+        elif name == "mode":
+            raise invalid(f"parameters: {key}={value!r} must be an octal mode, such as 0770")
+        elif name == "ondelete" and text in set(OnDelete):
+            on_delete = OnDelete(text)
+        elif name == "ondelete":
+            raise invalid(
+                f"parameters: {key}={value!r} must be trash or remove; to keep the files for good, give the"
+                " class `reclaimPolicy: Retain`"
+            )
+        else:
+            known = "owner, group, mode, onDelete, holdSeconds"
+            raise invalid(f"parameters: {key}={value!r} is not known; known are {known}")
+    return Parameters(found["owner"], found["group"], found["mode"], on_delete, found["holdseconds"])
+
+
+def _number(key: str, value: str, least: int, most: int, what: str) -> int:
+    if not re.fullmatch("[0-9]{1,10}", value.strip()) or not least <= int(value) <= most:
+        raise invalid(f"parameters: {key}={value!r} must be {what}")
+    return int(value)
+
+
+def directory(identity: str) -> str:
+    """Returns the attribute `directory` of the PersistentVolume that shows this folder's files."""
+    return f"{FOLDER}/{identity}/{DATA}"
+
+
+def is_provisioned(folder: str) -> bool:
+    """Whether a path in the volume belongs to a provisioned claim or a snapshot."""
+    return folder.strip("/").startswith(f"{FOLDER}/")
+
+
+class State(StrEnum):
+    CREATING = "creating"
+    """Kubernetes does not have it yet."""
+    READY = "ready"
+    TRASHED = "trashed"
+    REMOVING = "removing"
+    ORPHAN = "orphan"
+    """Only in the report: ready, but no object of Kubernetes refers to it."""
+    DAMAGED = "damaged"
+    """Only in the report: a folder without a usable record, or a PersistentVolume without a folder."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A claim or a snapshot in the report."""
+
+    id: str
+    state: State
+    title: str = ""
+    """`NAMESPACE/NAME` of the claim or the VolumeSnapshot; empty if not known."""
+    size: int = 0
+    used: int | None = None
+    is_snapshot: bool = False
+    source: str = ""
+    """The ID that it was made from."""
+    note: str = ""
+    """The progress of a copy, the end of its time in the trash, or what is wrong."""
+
+
+@dataclass(frozen=True, slots=True)
+class Report:
+    """What the controller publishes for `kubectl gluster` and the page."""
+
+    at: datetime
+    promised: int
+    """The sizes of the claims, and the usage of the snapshots."""
+    used: int
+    trashed: int
+    allowed: int | None = None
+    """The most that may be promised; None without a bound."""
+    entries: tuple[Entry, ...] = ()
+    omitted: int = 0
+    """How many more entries there are. A ConfigMap holds only a megabyte."""
+    without_limits: tuple[str, ...] = ()
+    """The machines whose clients are of a release that knows no limits."""
+
+
+@dataclass(frozen=True, slots=True)
+class Restored:
+    """What a PersistentVolume for a restored folder needs."""
+
+    size: int
+    storage_class: str
+    attributes: Mapping[str, str]
+    modes: tuple[str, ...]
+    options: tuple[str, ...] = ()

@@ -1,0 +1,79 @@
+"""`python3 -m gluster_sidecar.csi.controller`: provisions claims.
+
+Its probe says "ready" only while it leads. Kubernetes' sidecars wait for that before they start, so they need
+no elections of their own.
+"""
+
+from __future__ import annotations
+
+import argparse
+import logging
+import os
+import signal
+import sys
+import threading
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.contract import CONTROLLER_PORT, claims, driver_name
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.csi import grpc_server, rpc
+from gluster_sidecar.csi.messages import Identity
+from gluster_sidecar.errors import ApiError, SettingsError
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.system import exposition
+from gluster_sidecar.system.http_server import serve_text
+
+from . import operator, report
+from .leader import Leader, Options
+from .service import Controller
+
+WORKERS: Final = 48
+"""More than the sidecars' threads together, so that calls that wait for copies delay no others."""
+STOP_SECONDS: Final = 2
+
+
+def main() -> int:
+    logging.basicConfig(
+        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
+    )
+    parser = argparse.ArgumentParser(prog="csi controller")
+    parser.add_argument("--storage-class", required=True)
+    for number in ("--trash-days", "--overcommit-percent", "--copy-rate"):
+        parser.add_argument(number, type=int, required=True)
+    parser.add_argument("--evict", action="store_true")
+    options = Options(**vars(parser.parse_args()))
+    stop = threading.Event()
+    for kind in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(kind, lambda *_: stop.set())
+    try:
+        namespace, api = Settings.from_env(os.environ).namespace, Api.in_cluster(os.environ)
+    except (SettingsError, ApiError) as error:
+        print(f"csi controller: {error}", file=sys.stderr)
+        return 2
+    leader = Leader(api, namespace, os.uname().nodename, Path(claims.MOUNT_POINT), options)
+    services = {
+        grpc_server.IDENTITY: Identity(driver_name(namespace), leader.is_ready).methods(),
+        grpc_server.CONTROLLER: Controller(leader.provisioner, leader.is_ready).methods(),
+    }
+    server = grpc_server.server(Path(claims.CSI_SOCKET), services, WORKERS)
+    operators = rpc.Server(operator.SOCKET, leader.operator_methods())
+    threading.Thread(target=operators.serve_forever, name="operators", daemon=True).start()
+    serve_text(CONTROLLER_PORT, partial(_answer, leader), look_seconds=0.5)
+    leader.run(stop)
+    server.stop(STOP_SECONDS).wait(STOP_SECONDS)
+    leader.resign()
+    return 0
+
+
+def _answer(leader: Leader, path: str) -> tuple[int, str]:
+    if path == "/metrics":
+        found = leader.report if leader.is_ready() else None
+        return 200, exposition.text(report.samples(found) if found else {})
+    return (200, "ok\n") if path == "/healthz" else (404, "known: /healthz /metrics\n")
+
+
+if __name__ == "__main__":
+    # A copy or a removal may be under way. The next leader takes it up, so nothing waits for its threads.
+    os._exit(main())

@@ -1,0 +1,111 @@
+"""The objects of Kubernetes that the controller follows, reduced to what it needs."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.informer import Mirror
+
+SNAPSHOTS: Final = "/apis/snapshot.storage.k8s.io/v1"
+CRD_SECONDS: Final = 20.0
+"""How often a cluster without the snapshot controller's CRDs is asked again."""
+
+
+@dataclass(frozen=True, slots=True)
+class User:
+    """A PersistentVolume or a VolumeSnapshotContent of this driver."""
+
+    title: str
+    """`NAMESPACE/NAME` of its claim or VolumeSnapshot, or its own name without one."""
+    is_provisioned: bool
+    """False for a static claim."""
+
+
+class Cluster:
+    """Methods return None for what is not known now."""
+
+    def __init__(self, api: Api, namespace: str) -> None:
+        self._api, self._driver = api, driver_name(namespace)
+        self._volumes = Mirror(api, "/api/v1/persistentvolumes", {}, _unheeded, keep=self._volume)
+        contents = f"{SNAPSHOTS}/volumesnapshotcontents"
+        self._contents = Mirror(api, contents, {}, _unheeded, CRD_SECONDS, self._content)
+        pods, clients = f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"name={CLIENT}"}
+        self._clients = Mirror(api, pods, clients, _unheeded, keep=_client)
+
+    def volumes(self) -> dict[str, User] | None:
+        """By volume handle."""
+        return _users(self._volumes)
+
+    def snapshots(self) -> dict[str, User] | None:
+        """By snapshot handle."""
+        return _users(self._contents)
+
+    def old_clients(self) -> tuple[str, ...] | None:
+        found = self._clients.known()
+        return None if found is None else tuple(sorted({one["machine"] for one in found if one["is_old"]}))
+
+    def offer_snapshots(self, storage_class: str) -> None:
+        """Creates a VolumeSnapshotClass of the same name. The stack cannot, because the CRDs may come later.
+        It goes with the driver. Raises ApiError."""
+        path = f"{SNAPSHOTS}/volumesnapshotclasses"
+        found = self._api.get(path)["items"]
+        if any(item["metadata"]["name"] == storage_class for item in found):
+            return
+        owner = self._api.get(f"/apis/storage.k8s.io/v1/csidrivers/{self._driver}")
+        reference = {key: owner[key] for key in ("apiVersion", "kind")} | {
+            key: owner["metadata"][key] for key in ("name", "uid")
+        }
+        # A default applies to one driver, and a second one would make snapshots without a class fail.
+        is_first = not any(item["driver"] == self._driver for item in found)
+        marks = {"snapshot.storage.kubernetes.io/is-default-class": "true"} if is_first else {}
+        body = {
+            "apiVersion": SNAPSHOTS.removeprefix("/apis/"),
+            "kind": "VolumeSnapshotClass",
+            "metadata": {"name": storage_class, "annotations": marks, "ownerReferences": [reference]},
+            "driver": self._driver,
+            "deletionPolicy": "Delete",
+        }
+        self._api.create(path, body)
+
+    def _volume(self, item: Object) -> Object:
+        csi = item["spec"].get("csi") or {}
+        handle = csi.get("volumeHandle", "") if csi.get("driver") == self._driver else ""
+        return _reduced(item, handle, item["spec"].get("claimRef"))
+
+    def _content(self, item: Object) -> Object:
+        handle = (item.get("status") or {}).get("snapshotHandle") or item["spec"]["source"].get(
+            "snapshotHandle"
+        )
+        ours = item["spec"]["driver"] == self._driver
+        return _reduced(item, handle if ours else "", item["spec"].get("volumeSnapshotRef"))
+
+
+def _unheeded() -> None:
+    """The tasks look at the mirrors in their own time."""
+
+
+def _reduced(item: Object, handle: str | None, owner: Object | None) -> Object:
+    name = item["metadata"]["name"]
+    title = f"{owner.get('namespace')}/{owner.get('name')}" if owner else name
+    return {"metadata": {"name": name}, "handle": handle, "title": title}
+
+
+def _users(mirror: Mirror) -> dict[str, User] | None:
+    if (found := mirror.known()) is None:
+        return None
+    provisioned = ("pvc-", "snapshot-")
+    return {
+        one["handle"]: User(one["title"], one["handle"].startswith(provisioned) and "/" not in one["handle"])
+        for one in found
+        if one["handle"]
+    }
+
+
+def _client(pod: Object) -> Object:
+    machine = pod["spec"].get("nodeName", "")
+    is_old = bool(machine) and LIMITS_ANNOTATION not in (pod["metadata"].get("annotations") or {})
+    return {"metadata": {"name": pod["metadata"]["name"]}, "machine": machine, "is_old": is_old}

@@ -1,0 +1,128 @@
+"""Evicts the pods that a restarted client has left with a dead mount.
+
+The holder mounts the volume again and says so in an Event on the pod. The new mount reaches a running
+container only through mount propagation, and never through a `subPath`. An eviction respects disruption
+budgets.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Collection
+from typing import Final
+from urllib.parse import quote
+
+from gluster_sidecar.contract import FIELD_MANAGER, REMOUNTED_REASON
+from gluster_sidecar.errors import NONSENSE, ApiError
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.parse.claims import claims_of
+
+log = logging.getLogger(__name__)
+
+EVICTED: Final = "its mount of {} has died with the machine's client, so the pod is evicted"
+WAITS: Final = "its mount of {} is dead, and its eviction waits for a disruption budget"
+BARE: Final = (
+    "its mount of {} is dead, and no controller would replace the pod: delete it and create it again"
+)
+_BUDGET: Final = 429
+
+Pod = tuple[str, str, str]
+"""Namespace, name and UID."""
+
+
+def dead_claim(pod: Object, ours: Collection[str], remounted: str) -> str:
+    """Returns a claim of `ours` whose mount is dead in a running container; empty if there is none.
+
+    `remounted` and the containers' times are from the same machine's clock. Raises one of `NONSENSE`.
+    """
+    meta, spec, status = pod["metadata"], pod["spec"], pod.get("status") or {}
+    claims = {
+        volume: name for volume, name in claims_of(pod).items() if f"{meta['namespace']}/{name}" in ours
+    }
+    states = {
+        one["name"]: one["state"]
+        for one in (*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ()))
+    }
+    for container in (*(spec.get("initContainers") or ()), *spec["containers"]):
+        state = states.get(container["name"], {})
+        if "terminated" in state and state["terminated"].get("exitCode") == 0:
+            continue
+        is_older = "running" in state and state["running"]["startedAt"] <= remounted
+        for mount in container.get("volumeMounts") or ():
+            is_stuck = mount.get("mountPropagation", "None") == "None" and is_older
+            # The kubelet keeps its own mount of a subPath for the life of the pod.
+            if mount["name"] in claims and (is_stuck or mount.get("subPath") or mount.get("subPathExpr")):
+                return claims[mount["name"]]
+    return ""
+
+
+class Evictions:
+    """One thread calls `round`."""
+
+    def __init__(self, api: Api, outbox: Outbox) -> None:
+        self._api, self._outbox = api, outbox
+        query = {"fieldSelector": f"reason={REMOUNTED_REASON},source={FIELD_MANAGER}"}
+        self._events = Mirror(api, "/api/v1/events", query, lambda: None, keep=_remount)
+        self._seen: set[str] = set()
+        self._pending: dict[Pod, str] = {}
+        """When each pod's volume was mounted again. A budget may block for longer than an Event lives."""
+
+    def round(self, ours: Collection[str]) -> None:
+        """`ours` has the `NAMESPACE/NAME` of the driver's claims."""
+        if (events := self._events.known()) is not None:
+            for event in events:
+                if event["metadata"]["name"] not in self._seen:
+                    self._pending[event["pod"]] = max(event["at"], self._pending.get(event["pod"], ""))
+            self._seen = {event["metadata"]["name"] for event in events}
+        for pod, remounted in list(self._pending.items()):
+            try:
+                if not self._settle(pod, ours, remounted):
+                    continue
+            except ApiError as error:
+                if error.status not in (404, 409):  # gone, or replaced under its name
+                    log.warning("pod %s/%s is not evicted yet: %s", *pod[:2], error)
+                    continue
+            except NONSENSE as error:
+                log.warning("pod %s/%s makes no sense: %r", *pod[:2], error)
+            del self._pending[pod]
+
+    def _settle(self, pod: Pod, ours: Collection[str], remounted: str) -> bool:
+        """Returns False while a budget refuses the eviction."""
+        namespace, name, uid = pod
+        found = self._api.get(path := f"/api/v1/namespaces/{namespace}/pods/{name}")
+        meta = found["metadata"]
+        is_over = "deletionTimestamp" in meta or found["status"].get("phase") in ("Succeeded", "Failed")
+        if meta["uid"] != uid or is_over or not (claim := dead_claim(found, ours, remounted)):
+            return True
+        if not any(owner.get("controller") for owner in meta.get("ownerReferences") or ()):
+            self._tell(pod, "StorageMountDead", BARE.format(claim))
+            return True
+        eviction = {
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": {"namespace": namespace, "name": name},
+            "deleteOptions": {"preconditions": {"uid": uid}},
+        }
+        try:
+            self._api.create(f"{path}/eviction", eviction)
+        except ApiError as error:
+            if error.status != _BUDGET:
+                raise
+            self._tell(pod, "StorageMountDead", WAITS.format(claim))
+            return False
+        self._tell(pod, "StorageEvicted", EVICTED.format(claim))
+        return True
+
+    def _tell(self, pod: Pod, reason: str, message: str) -> None:
+        self._outbox.put(Event("Pod", *pod, reason, message, warning=True))
+
+
+def _remount(event: Object) -> Object:
+    """The pod is in the Event's own namespace, so an Event cannot reach into another."""
+    meta, about = event["metadata"], event.get("involvedObject") or {}
+    name = quote(str(about.get("name") or "-"), safe="")
+    pod = (meta["namespace"], name, str(about.get("uid")))
+    return {"metadata": {"name": meta["name"]}, "pod": pod, "at": str(event.get("lastTimestamp") or "")}

@@ -1,0 +1,167 @@
+"""What the controller does in the background while it holds the Lease."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any, Final
+
+from gluster_sidecar.claims import housekeeping, recount
+from gluster_sidecar.claims.copies import Copies
+from gluster_sidecar.claims.provisioner import Provisioner
+from gluster_sidecar.claims.store import Store
+from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import CONTROLLER
+from gluster_sidecar.contract.claims import Report, Restored, State
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.errors import ApiError, SidecarError
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.election import RENEW_SECONDS, Lease
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
+from gluster_sidecar.system import clock
+from gluster_sidecar.system.threads import keep_on
+
+from . import report
+from .cluster import Cluster
+from .evictions import Evictions
+from .publisher import Publisher
+from .service import attributes, refusing
+
+log = logging.getLogger(__name__)
+
+RELOAD_SECONDS: Final = 600.0
+"""How often all records are read again, for what an operator has repaired."""
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    storage_class: str
+    trash_days: int
+    overcommit_percent: int
+    copy_rate: int
+    """MB a second."""
+    evict: bool
+
+
+def _now() -> datetime:
+    return datetime.now(UTC)  # noqa: TID251
+
+
+class Leader:
+    def __init__(self, api: Api, namespace: str, pod: str, root: Path, options: Options) -> None:
+        self._options = options
+        self._lease = Lease(api, namespace, pod, CONTROLLER)
+        self._term, self._loaded_term, self._loaded_at = 0, -1, 0.0
+        """A term ends when the lease lapses. Another leader may have changed the records since."""
+        self._offered_term = -1
+        store = Store(root)
+        copies = Copies(store, options.copy_rate * 1e6, _now, self.is_ready)
+        self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
+        self._recount = recount.Recount(store)
+        self._cluster = Cluster(api, namespace)
+        self._outbox = Outbox(api, pod, USERS_SECONDS)
+        self._evictions = Evictions(api, self._outbox)
+        self._publisher = Publisher(api, namespace)
+        self.report: Report | None = None
+        """The latest, with all entries."""
+
+    def is_ready(self) -> bool:
+        return self._lease.held(clock.now()) and self._loaded_term == self._term
+
+    def run(self, stop: threading.Event) -> None:
+        """Contends for the lease until `stop`. Each task has a thread, because any of them may hang."""
+        self._outbox.start()
+        self._every(stop, "records", 0.5, self._load, always=True)
+        self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.round)
+        self._every(stop, "trash", 2.0, lambda: housekeeping.tidy(self.provisioner, self._options.trash_days))
+        self._every(stop, "guard", 0.5, self._guard, always=True)
+        self._every(stop, "report", 2.0, self._publish)
+        self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
+        if self._options.evict:
+            self._every(stop, "evictions", 3.0, self._evict)
+        while not stop.is_set():
+            self._term += not self._lease.held(clock.now())
+            try:
+                self._lease.contend(clock.now())
+            except ApiError as error:
+                log.warning("the lease is not renewed: %s", error)
+            stop.wait(RENEW_SECONDS / 5)
+
+    def resign(self) -> None:
+        try:
+            self._lease.release(clock.now())
+        except ApiError as error:
+            log.warning("the lease is left to expire: %s", error)
+
+    def _every(
+        self, stop: threading.Event, name: str, seconds: float, task: Callable[[], None], always: bool = False
+    ) -> None:
+        def run(stop: threading.Event) -> None:
+            while not stop.wait(0.2):
+                if always or self.is_ready():
+                    try:
+                        task()
+                    except (OSError, SidecarError) as error:
+                        log.warning("%s: %s", name, error)
+                        stop.wait(3)
+                    stop.wait(max(0.0, seconds - 0.2))
+
+        keep_on(name, run, stop, lambda: None)
+
+    def _load(self) -> None:
+        term, is_old = self._term, time.monotonic() - self._loaded_at > RELOAD_SECONDS
+        if self._lease.held(clock.now()) and (self._loaded_term != term or is_old):
+            self.provisioner.store.load()
+            self._loaded_term, self._loaded_at = term, time.monotonic()
+
+    def _sources(self) -> report.Sources:
+        users = self._cluster.volumes(), self._cluster.snapshots()
+        return report.Sources(self.provisioner, self._recount.used, self._options.trash_days, *users)
+
+    def _offer_snapshots(self) -> None:
+        if self._offered_term != self._term and self._cluster.snapshots() is not None:
+            self._cluster.offer_snapshots(self._options.storage_class)
+            self._offered_term = self._term
+
+    def _evict(self) -> None:
+        if (volumes := self._cluster.volumes()) is not None:
+            self._evictions.round({one.title for one in volumes.values()})
+
+    def _guard(self) -> None:
+        """Needs no volume, so that a destroy is refused also while that hangs."""
+        if self._lease.held(clock.now()) and (volumes := self._cluster.volumes()) is not None:
+            self._publisher.guard(report.in_use(volumes, self._cluster.snapshots()))
+
+    def _publish(self) -> None:
+        if (old_clients := self._cluster.old_clients()) is not None:
+            self.report = report.report(self._sources(), old_clients)
+            self._publisher.report(report.shortened(self.report))
+
+    # -- for `kubectl gluster claims`
+
+    def operator_methods(self) -> dict[str, Callable[..., Any]]:
+        guarded = refusing(self.is_ready)
+        return {"restore": guarded(self._restore), "discard": guarded(self._discard)}
+
+    def _restore(self, identity: str, title: str) -> Any:
+        record = self.provisioner.restore(identity, title)
+        self.provisioner.asked[identity] = time.monotonic()  # its objects follow
+        modes = record.modes or ("ReadWriteMany",)
+        return encode(
+            Restored(record.size, self._options.storage_class, attributes(record), modes, record.options)
+        )
+
+    def _discard(self, identity: str) -> None:
+        """Deletes an orphan as its class would, or ends a claim's time in the trash."""
+        found = next((one for one in report.entries(self._sources()) if one.id == identity), None)
+        if found is not None and found.state is State.TRASHED:
+            self.provisioner.purge(identity)
+        elif found is not None and found.state is State.ORPHAN:
+            self.provisioner.delete(identity, is_snapshot=found.is_snapshot)
+        else:
+            raise Refusal(Code.FAILED_PRECONDITION, f"{identity} is neither an orphan nor in the trash")

@@ -1,0 +1,39 @@
+"""Writes the ConfigMap `gluster-claims`: the report, and the annotation at which a destroy stops."""
+
+from __future__ import annotations
+
+import json
+import time
+from dataclasses import replace
+from typing import Final
+
+from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import CLAIMS_ANNOTATION, CLAIMS_NAME
+from gluster_sidecar.contract.claims import REPORT_KEY, Report
+from gluster_sidecar.kube.client import Api
+
+RENEW_SECONDS: Final = 60.0
+"""What has not changed is written again this often, so that a reader can tell a dead controller."""
+
+
+class Publisher:
+    """Methods raise ApiError, such as until the stack has created the ConfigMap."""
+
+    def __init__(self, api: Api, namespace: str) -> None:
+        self._api, self._path = api, f"/api/v1/namespaces/{namespace}/configmaps/{CLAIMS_NAME}"
+        self._report: Report | None = None
+        self._in_use: str | None = None
+        self._reported_at = self._guarded_at = 0.0
+
+    def report(self, report: Report) -> None:
+        is_same = self._report is not None and replace(report, at=self._report.at) == self._report
+        if not is_same or time.monotonic() - self._reported_at > RENEW_SECONDS:
+            self._api.merge(
+                self._path, {"data": {REPORT_KEY: json.dumps(encode(report), separators=(",", ":"))}}
+            )
+            self._report, self._reported_at = report, time.monotonic()
+
+    def guard(self, in_use: str) -> None:
+        if in_use != self._in_use or time.monotonic() - self._guarded_at > RENEW_SECONDS:
+            self._api.merge(self._path, {"metadata": {"annotations": {CLAIMS_ANNOTATION: in_use or None}}})
+            self._in_use, self._guarded_at = in_use, time.monotonic()

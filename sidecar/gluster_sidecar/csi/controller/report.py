@@ -1,0 +1,120 @@
+"""Compares the volume's records with Kubernetes' objects, for people, for Prometheus and for a destroy."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gluster_sidecar.claims.housekeeping import expiry
+from gluster_sidecar.claims.provisioner import Provisioner
+from gluster_sidecar.claims.records import Record
+from gluster_sidecar.contract.claims import Entry, Report, State
+from gluster_sidecar.contract.metrics import Samples
+
+from .cluster import User
+
+MOST_ENTRIES: Final = 2500
+MOST_NAMED: Final = 10
+DECLARE_SECONDS: Final = 30.0
+"""Kubernetes gets this long to create the object for a new folder."""
+
+Users = Mapping[str, User] | None
+
+
+@dataclass(frozen=True, slots=True)
+class Sources:
+    provisioner: Provisioner
+    used: Mapping[str, int]
+    trash_days: int
+    volumes: Users
+    snapshots: Users
+
+
+def entries(sources: Sources) -> Iterator[Entry]:
+    store = sources.provisioner.store
+    known, damaged = store.all(), store.damaged()
+    yield from (_entry(sources, record) for record in known)
+    users = {**(sources.volumes or {}), **(sources.snapshots or {})}
+    for identity, why in sorted(damaged.items()):
+        yield Entry(identity, State.DAMAGED, users[identity].title if identity in users else "", note=why)
+    for identity in sorted(users.keys() - {record.id for record in known} - damaged.keys()):
+        if users[identity].is_provisioned:
+            yield Entry(identity, State.DAMAGED, users[identity].title, note="the volume has no such folder")
+
+
+def _entry(sources: Sources, record: Record) -> Entry:
+    users = sources.snapshots if record.is_snapshot else sources.volumes
+    user, state, note = (users or {}).get(record.id), record.state, ""
+    asked = sources.provisioner.asked.get(record.id)
+    is_new = asked is not None and time.monotonic() - asked < DECLARE_SECONDS
+    if job := sources.provisioner.copies.running(record.id):
+        note = job.progress()
+    elif end := expiry(record, sources.trash_days):
+        note = f"until {end:%Y-%m-%d %H:%M} UTC"
+    elif state is State.READY and users is not None and user is None and not is_new:
+        state = State.ORPHAN
+    elif record.is_view:
+        note = "shows a snapshot"
+    title = user.title if user else record.title
+    used = sources.used.get(record.id)
+    return Entry(record.id, state, title, record.size, used, record.is_snapshot, record.source, note)
+
+
+def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
+    """Has all entries; see `shortened`. Raises OSError."""
+    provisioner, known = sources.provisioner, sources.provisioner.store.all()
+
+    def used(*states: State) -> int:
+        return sum(sources.used.get(one.id, 0) for one in known if one.state in states and not one.is_view)
+
+    return Report(
+        at=provisioner.clock(),
+        promised=provisioner.promised(),
+        used=used(State.READY),
+        trashed=used(State.TRASHED, State.REMOVING),
+        allowed=provisioner.allowed(),
+        entries=tuple(entries(sources)),
+        without_limits=old_clients,
+    )
+
+
+def shortened(whole: Report) -> Report:
+    """Keeps what an operator may have to act on, and then the fullest claims."""
+    if len(whole.entries) <= MOST_ENTRIES:
+        return whole
+    ranked = sorted(
+        whole.entries, key=lambda one: (one.state is State.READY, -(one.used or 0) / (one.size or 1))
+    )
+    return replace(whole, entries=tuple(ranked[:MOST_ENTRIES]), omitted=len(ranked) - MOST_ENTRIES)
+
+
+def in_use(volumes: Mapping[str, User], snapshots: Users) -> str:
+    """Names what a destroy would take away from users; empty for nothing."""
+    names = [f"claim {one.title}" for one in volumes.values() if one.is_provisioned]
+    names = sorted([*names, *(f"snapshot {one.title}" for one in (snapshots or {}).values())])
+    more = f" and {len(names) - MOST_NAMED} more" if names[MOST_NAMED:] else ""
+    return ", ".join(names[:MOST_NAMED]) + more
+
+
+def samples(whole: Report) -> Samples:
+    wrong = sum(one.state in (State.ORPHAN, State.DAMAGED) for one in whole.entries)
+    found: dict[tuple[str, ...], float] = {
+        ("gluster_claims_promised_bytes",): whole.promised,
+        ("gluster_claims_trashed_bytes",): whole.trashed,
+        ("gluster_claims_orphans",): wrong,
+    }
+    if whole.allowed is not None:
+        found[("gluster_claims_allowed_bytes",)] = whole.allowed
+    ready = [one for one in whole.entries if one.state is State.READY]
+    snapshots = Counter(one.source for one in ready if one.is_snapshot)
+    for one in ready:
+        if not one.is_snapshot and "/" in one.title:
+            labels = tuple(one.title.split("/", 1))
+            found[("gluster_claim_size_bytes", *labels)] = one.size
+            found[("gluster_claim_snapshots", *labels)] = snapshots[one.id]
+            if one.used is not None:
+                found[("gluster_claim_used_bytes", *labels)] = one.used
+    return found

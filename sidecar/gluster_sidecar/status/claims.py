@@ -1,0 +1,148 @@
+"""Provisioned claims in words, from the controller's report. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import Final
+
+from gluster_sidecar.codec import decode
+from gluster_sidecar.contract import CLAIMS_NAME, CLIENT, CONTROLLER
+from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.access import Unavailable
+from gluster_sidecar.kube.parse.claims import Claim
+
+from .phrases import duration
+from .users import User
+from .view import Provisioned, Room
+
+STALE: Final = timedelta(minutes=3)
+MOST_NAMED: Final = 5
+_LOOK: Final = f"`kubectl describe pods -l name={CONTROLLER}` in the storage's namespace says why"
+SILENT: Final = f"the controller has not reported yet, so new claims stay Pending; {_LOOK}"
+
+
+def parse_report(item: Object) -> Report:
+    """Raises Unavailable."""
+    if not (text := (item.get("data") or {}).get(REPORT_KEY)):
+        raise Unavailable(SILENT)
+    try:
+        return decode(Report, json.loads(text))
+    except ValueError as error:
+        raise Unavailable(f"ConfigMap {CLAIMS_NAME} makes no sense: {error}") from error
+
+
+def provisioned(report: Report, now: datetime) -> Provisioned:
+    def number(*states: State, is_snapshot: bool | None = None) -> int:
+        return sum(one.state in states and is_snapshot in (None, one.is_snapshot) for one in report.entries)
+
+    age = now - report.at
+    return Provisioned(
+        claims=number(State.READY, is_snapshot=False) + report.omitted,
+        snapshots=number(State.READY, is_snapshot=True),
+        promised=report.promised,
+        used=report.used,
+        allowed=report.allowed,
+        trashed=report.trashed,
+        orphans=number(State.ORPHAN, State.DAMAGED),
+        without_limits=report.without_limits,
+        unknown=f"the controller last reported {duration(age.total_seconds())} ago; {_LOOK}"
+        if age > STALE
+        else "",
+    )
+
+
+def summary(found: Provisioned) -> Iterator[str]:
+    """Yields the lines of `status`."""
+    if found.promised is not None and found.used is not None:
+        what = count(found.claims, "claim", "claims")
+        what += f" and {count(found.snapshots, 'snapshot', 'snapshots')}" if found.snapshots else ""
+        said = [f"{size(found.promised)} promised", f"{size(found.used)} used"]
+        said += [f"{size(found.trashed)} in the trash"] if found.trashed else []
+        if found.allowed is not None:
+            said.append(f"{size(max(0, found.allowed - found.promised))} free to promise")
+        yield f"Provisioned: {what}, {', '.join(said)}"
+    if found.unknown:
+        yield f"Provisioned claims are not known: {found.unknown}"
+    if machines := found.without_limits:
+        more = f" and {len(machines) - MOST_NAMED} more" if machines[MOST_NAMED:] else ""
+        yield (
+            f"Limits do not hold on {', '.join(machines[:MOST_NAMED])}{more}: an old client runs there"
+            f" until you delete the machine's {CLIENT} pod (docs/how-to/upgrade-clients.md)"
+        )
+    if found.orphans:
+        yield f"{count(found.orphans, 'orphan', 'orphans')}: `kubectl gluster claims orphans`"
+
+
+@dataclass(frozen=True, slots=True)
+class Listed:
+    """A claim in `kubectl gluster claims` and on the page."""
+
+    claim: str
+    id: str
+    """Empty for a static claim, which has no limit and no usage of its own."""
+    size: int | None
+    used: int | None
+    pods: tuple[str, ...]
+    snapshots: tuple[str, ...]
+    note: str
+
+    @property
+    def usage(self) -> str:
+        if self.used is None or self.size is None:
+            return "?" if self.id else "-"
+        return f"{size(self.used)} ({min(100, Room(self.used, max(0, self.size - self.used)).percent)} %)"
+
+
+def listed(report: Report | None, known: Sequence[Claim], using: Iterable[User]) -> list[Listed]:
+    """Returns the provisioned claims, also those in the making, and then the static ones."""
+    entries = report.entries if report else ()
+    pods, snapshots = dict[str, list[str]](), dict[str, list[str]]()
+    for user in using:
+        pods.setdefault(user.claim.title, []).append(user.pod.partition("/")[2])
+    for one in entries:
+        if one.is_snapshot and one.state in (State.READY, State.CREATING):
+            name = one.title.partition("/")[2] or one.id
+            snapshots.setdefault(one.source, []).append(f"{name} ({one.note})" if one.note else name)
+    rows = [
+        Listed(
+            one.title or one.id,
+            one.id,
+            one.size,
+            one.used,
+            (*pods.get(one.title, ()),),
+            (*snapshots.get(one.id, ()),),
+            one.note,
+        )
+        for one in entries
+        if not one.is_snapshot and one.state in (State.READY, State.CREATING)
+    ]
+    reported = {row.claim for row in rows}
+    rows += [
+        Listed(
+            claim.title,
+            claim.id,
+            claim.capacity if claim.id else None,
+            None,
+            (*pods.get(claim.title, ()),),
+            (),
+            _kind(claim),
+        )
+        for claim in known
+        if claim.title not in reported
+    ]
+    return sorted(rows, key=lambda row: (not row.id, row.claim))
+
+
+def _kind(claim: Claim) -> str:
+    return "" if claim.id else f"static: {f'folder {claim.folder}' if claim.folder else 'the whole volume'}"
+
+
+def without_source(report: Report) -> list[Entry]:
+    """Returns the snapshots whose claim is gone."""
+    there = {one.id for one in report.entries if one.state is State.READY}
+    return [one for one in report.entries if one.is_snapshot and one.id in there and one.source not in there]

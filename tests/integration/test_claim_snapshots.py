@@ -1,0 +1,167 @@
+"""Snapshots, clones and restores of claims, beside pods that keep writing."""
+
+import os
+import stat
+import struct
+import threading
+from functools import partial
+
+import pytest
+from gluster_sidecar.claims import housekeeping, tree
+from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.contract.claims import FOLDER, Parameters, directory
+from gluster_sidecar.contract.refusal import Code, Refusal
+
+from tests.effort import THOROUGH
+from tests.integration.bare import bricks_away, heal
+from tests.integration.claim_writers import BANK, IN_ORDER, check_bank, check_order, writing
+from tests.integration.claims import MIB, A, B, claims_on, created, mount_for, wanted
+from tests.integration.commands import wait_for
+from tests.sidecar.claims.deaths import dies_at
+
+pytestmark = pytest.mark.lab
+SIZE = 64 * MIB
+ACL = struct.pack("<I", 2) + b"".join(
+    struct.pack("<HHI", *entry)
+    for entry in ((1, 7, 2**32 - 1), (2, 5, 1234), (4, 5, 2**32 - 1), (16, 5, 2**32 - 1), (32, 0, 2**32 - 1))
+)
+
+
+@pytest.fixture(scope="module")
+def claims(tmp_path_factory):
+    with claims_on(tmp_path_factory.mktemp("snapshots"), "2x2") as made:
+        yield made
+
+
+def described(top):
+    """All that a copy must keep, by path. The names of one file share a number."""
+    found, inodes = {}, {}
+    for path in [top, *sorted(top.rglob("*"))]:
+        its = path.lstat()
+        is_file = stat.S_ISREG(its.st_mode)
+        names = sorted(os.listxattr(path)) if is_file or stat.S_ISDIR(its.st_mode) else []
+        found[path.relative_to(top)] = (
+            *(its.st_mode, its.st_uid, its.st_gid, its.st_mtime_ns, its.st_rdev),
+            inodes.setdefault(its.st_ino, len(inodes)),
+            path.read_bytes() if is_file else os.readlink(path) if stat.S_ISLNK(its.st_mode) else None,
+            {name: os.getxattr(path, name) for name in names if name.startswith(("user.", "system."))},
+        )
+    return found
+
+
+def test_a_snapshot_its_restore_and_a_clone_keep_everything(claims):
+    claim, secret = claims.new(SIZE, parameters=Parameters(5, 6, 0o2750)), claims.new(SIZE)
+    (claims.path(secret) / "secret").touch()
+    script = (
+        "mkdir -p a/b empty; head -c 700000 /dev/urandom > a/b/big; ln a/b/big link; touch a/nothing;"
+        f" ln -s ../../{secret.id}/data out; ln -s nowhere dangling; mkfifo fifo; mknod null c 1 3;"
+        " printf end | dd of=holes bs=1M seek=20; truncate -s 30M holes; echo x > 'odd \n name';"
+        " chown -h 1000:2000 a a/b/big dangling; chmod 6755 a/b/big; chmod 0 a/nothing; chmod 1777 empty;"
+        " setfattr -n user.colour -v blue a a/b/big; touch -h -d 2001-02-03 a/b/big dangling a/b"
+    )
+    claims.pool.shell(A, f"set -e; cd {claims.inside(claim)}; {script}")
+    os.setxattr(claims.path(claim) / "holes", "system.posix_acl_access", ACL)
+    os.setxattr(claims.path(claim) / "a", "system.posix_acl_default", ACL)
+    snapshot, clone = claims.snapshot(claim), claims.new(SIZE, source=claim.id)
+    expected = described(claims.path(claim, B))
+    (claims.path(claim) / "link").write_text("later")
+    restored = claims.new(2 * SIZE, source=snapshot.id)
+    for copy in (snapshot, clone, restored):
+        assert described(claims.path(copy, B)) == expected
+        assert (claims.path(copy, B) / "holes").stat().st_blocks * 512 < MIB
+    assert claims.used(restored) == claims.used(clone) > 30 * MIB
+
+
+def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):
+    claim, numbers = claims.new(SIZE), []
+    with (
+        writing(claims.pool, A, claims.inside(claim), BANK, "bank"),
+        writing(claims.pool, B, claims.inside(claim), IN_ORDER, "in-order"),
+    ):
+        for turn in range(20 if THOROUGH else 2):
+            restored = claims.path(claims.new(SIZE, source=claims.snapshot(claim).id), B)
+            check_bank(restored, tmp_path / str(turn))
+            numbers.append(check_order(restored))
+    assert numbers == sorted(set(numbers)), "the writers go on in between"
+
+
+def test_a_writer_that_ignores_the_hold_delays_a_snapshot_and_does_not_tear_it(claims):
+    claim = claims.new(SIZE)
+    asked = wanted(SIZE, is_snapshot=True, source=claim.id, parameters=Parameters(hold_seconds=2))
+
+    def has_failed():
+        with pytest.raises(Refusal) as caught:
+            claims.provisioner.create(asked, 1)
+        return caught.value.code is Code.FAILED_PRECONDITION and "holdSeconds is 2" in str(caught.value)
+
+    mount_for(claims.pool, B, FOLDER, "/unheld", claims.bricks)
+    with writing(claims.pool, B, f"/unheld/{directory(claim.id)}", IN_ORDER, "in-order"):
+        wait_for("it says why", has_failed)
+    claims.provisioner.delete(asked.name, is_snapshot=True)
+    housekeeping.tidy(claims.provisioner, 7)
+    check_order(claims.path(claims.snapshot(claim)))
+
+
+def test_a_hold_stops_only_changes_of_its_claim_and_ends_without_its_controller(claims):
+    held, other = claims.new(SIZE), claims.new(SIZE)
+    (claims.path(held) / "old").write_text("old")
+    meter, done = Meter(claims.provisioner.store.folder(held.id)), threading.Event()
+    writer = threading.Thread(target=lambda: ((claims.path(held, B) / "new").touch(), done.set()))
+    meter.set(hold=1)
+    writer.start()
+    for serial in range(2, 50):
+        (claims.path(other, B) / str(serial)).write_text("goes on")
+        meter.set(hold=serial)
+    assert os.listdir(claims.path(held)) == ["old"]
+    assert not done.is_set()
+    wait_for("the write goes on although the hold is still set", done.is_set)
+    writer.join()
+
+
+@pytest.mark.thorough
+def test_an_overwrite_that_changes_no_time_changes_the_stamp(claims):
+    """Its times come from the writer's clock and only advance, so a slow clock leaves them as they are."""
+    claim = claims.new(SIZE)
+    (claims.path(claim) / "file").write_text("one")
+    top = claims.provisioner.store.folder(claim.id) / "data"
+    before, times = tree.survey(top), (top / "file").stat()
+    for node in (1, 2, 3, 4):
+        for copy in claims.pool.files(node).glob(f"data/brick/{directory(claim.id)}/file"):
+            copy.write_text("two")
+    assert tree.survey(top).folders != before.folders
+    assert (top / "file").stat().st_ctime_ns == times.st_ctime_ns
+
+
+@pytest.mark.thorough
+def test_a_snapshot_is_taken_while_a_copy_is_down_but_waits_for_its_heal(claims):
+    claim = claims.new(SIZE)
+    (claims.path(claim) / "file").write_text("old")
+    claims.pool.gluster(1, "volume", "heal", "data", "disable")
+    with bricks_away(claims.pool, A, (1, 3), "brick"):
+        (claims.path(claim) / "file").write_text("new")
+        assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
+    top = claims.provisioner.store.folder(claim.id) / "data"
+    wait_for("the stamps are not trusted", lambda: not tree.survey(top).is_sure)
+    claims.pool.gluster(1, "volume", "heal", "data", "enable")
+    heal(claims.pool, 1, 2, 3, 4)
+    assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("kind", ["snapshot", "restore"])
+def test_a_copy_whose_controller_dies_at_any_step_is_completed_by_the_next(claims, kind):
+    claim = claims.new(SIZE)
+    claims.pool.shell(A, f"cd {claims.inside(claim)}; mkdir a; echo one > a/one; ln a/one two")
+    source = claim if kind == "snapshot" else claims.snapshot(claim)
+    expected, root = described(claims.path(claim, B)), claims.provisioner.store.root
+    for step in range(1, 200):
+        asked = wanted(SIZE, is_snapshot=kind == "snapshot", source=source.id)
+        work = partial(created, claims.provisioner, asked)
+        died = dies_at(step, work)
+        made = created(claims.provisioner, asked)
+        assert described(claims.path(made, B)) == expected, step
+        assert sorted(os.listdir(root / made.id)) == [".record.ready", "data", "meter"], step
+        assert [name for name in os.listdir(root) if name.startswith(f"{asked.name}-")] == []
+        if not died:
+            break
+    assert 20 < step < 199
