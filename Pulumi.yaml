@@ -193,6 +193,42 @@ config:
     type: integer
     default: 15
     description: Seconds that a sidecar waits after a look or a step that failed
+  provisioning:
+    type: boolean
+    default: true
+    description: Whether to declare a StorageClass, and the Deployment gluster-controller that gives each of its claims a folder with a limit
+  claimClass:
+    type: string
+    default: ""
+    description: Name of that StorageClass; empty for `<namespace>-shared`
+  defaultClaimClass:
+    type: boolean
+    default: false
+    description: Whether claims that name no class get that one. Of several default classes, Kubernetes takes the newest
+  claimParameters:
+    type: object
+    default: {}
+    description: Parameters of that class, for new claims - owner, group, mode, onDelete and holdSeconds (docs/claims.md)
+  trashDays:
+    type: integer
+    default: 7
+    description: Days for which the files of a deleted claim can be restored
+  overcommitPercent:
+    type: integer
+    default: 100
+    description: How much may be promised to claims and snapshots, in percent of the volume's size; 0 for no bound
+  copyRate:
+    type: integer
+    default: 100
+    description: MB a second that snapshots, clones and restores may copy together
+  evictBrokenPods:
+    type: boolean
+    default: true
+    description: Whether the controller evicts a pod that a restarted client has left with a dead mount. It respects disruption budgets
+  csiRegistry:
+    type: string
+    default: registry.k8s.io/sig-storage
+    description: Where the images csi-provisioner, csi-resizer and csi-snapshotter are, or a mirror that keeps their digests
   sampleApp:
     type: boolean
     default: false

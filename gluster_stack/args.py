@@ -114,6 +114,24 @@ class GlusterClusterArgs:
     """CPU architectures that can run the image, such as amd64; empty if all machines can."""
     sleep_seconds: int = 5
     unhealthy_seconds: int = 15
+    provisioning: bool = True
+    """Declares a StorageClass, and the controller that gives each of its claims a folder with a limit."""
+    claim_class: str = ""
+    """Name of that class. If empty, it is `<namespace>-shared`."""
+    default_claim_class: bool = False
+    """Makes it the class of claims that name none."""
+    claim_parameters: Mapping[str, Any] = _texts()
+    """Its parameters: `owner`, `group`, `mode`, `onDelete` and `holdSeconds`."""
+    trash_days: int = 7
+    """Days for which the files of a deleted claim can be restored."""
+    overcommit_percent: int = 100
+    """How much may be promised to claims, in percent of the volume; 0 for no bound."""
+    copy_rate: int = 100
+    """MB a second that snapshots, clones and restores may copy together."""
+    evict_broken_pods: bool = True
+    """Evicts a pod that a restarted client has left with a dead mount."""
+    csi_registry: pulumi.Input[str] = "registry.k8s.io/sig-storage"
+    """Where the images of Kubernetes' CSI sidecars are, or a mirror that keeps their digests."""
     sample_app: bool = False
     """Declares a sample application that uses the volume and serves as a template."""
     status_page: bool = False
@@ -176,6 +194,9 @@ class GlusterClusterArgs:
     def server(self) -> str:
         """The name by which clients find the nodes."""
         return f"{self.cluster_name}.{self.namespace}.svc.{self.cluster_domain}"
+
+    def claim_class_name(self) -> str:
+        return self.claim_class or layout.claim_class(self.namespace)
 
     def nodes(self) -> tuple[layout.Node, ...]:
         """All nodes in the order of their numbers, the spares last."""

@@ -18,6 +18,7 @@ from gluster_stack.config.validation import problem, problems
 from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.monitoring.objects import declare_monitoring
 from gluster_stack.node import Common, GlusterNode
+from gluster_stack.provisioning import declare_claims_guard, declare_provisioning
 from gluster_stack.resources.csi_driver import declare_driver
 from gluster_stack.resources.membership import declare_observed, declare_plan, declare_settled, declare_status
 from gluster_stack.resources.namespace import declare_namespace
@@ -38,7 +39,7 @@ TYPE: Final = "gluster-stack:index:GlusterCluster"
 
 
 class GlusterCluster(pulumi.ComponentResource):
-    """`args.node_count` nodes, their volume, a claim for it, and an optional sample app that uses the claim.
+    """`args.node_count` nodes, their volume, a StorageClass and a claim for it, and an optional sample app.
 
     Uses the `kubernetes` and `gcp` providers in `opts`. Any Kubernetes provider will do, but the one from
     `kubernetes_provider` does best. If none is given, the component creates such a one.
@@ -55,6 +56,8 @@ class GlusterCluster(pulumi.ComponentResource):
     """Names of the nodes' disks at Google, or of their claims where a StorageClass provides the disks."""
     claim_name: pulumi.Output[str]
     """Name of the claim by which pods of the namespace mount the volume."""
+    claim_class: pulumi.Output[str]
+    """Name of the StorageClass for claims in any namespace; empty without `provisioning`."""
     mount_command: pulumi.Output[str]
     """How to mount the volume from a machine with a GlusterFS client."""
     status_command: pulumi.Output[str]
@@ -131,6 +134,8 @@ class GlusterCluster(pulumi.ComponentResource):
             pulumi.ResourceOptions(parent=self, providers=[provider], depends_on=[foundation]),
         )
         last += [self.claim.persistent_volume_claim]
+        if args.provisioning:
+            last += declare_provisioning(name, args, self.reference, child)
         if args.sample_app:
             last.append(declare_sample_app(name, args, args.cluster_name, last, child))
         if args.status_page:
@@ -138,7 +143,10 @@ class GlusterCluster(pulumi.ComponentResource):
         if args.scrub_schedule:
             last.append(declare_scrub(name, args, [settled], child))
         last += declare_monitoring(name, args, [settled], child)
-        declare_protection(name, args, [*last, *storage.shared, *shared], child)
+        last += [*storage.shared, *shared]
+        if args.provisioning:
+            last.append(declare_claims_guard(name, args, last, child))
+        declare_protection(name, args, last, child)
         for caution in cautions(args):
             pulumi.warn(caution, self)
         known = pulumi.Output.from_input
@@ -147,6 +155,7 @@ class GlusterCluster(pulumi.ComponentResource):
         self.node_names = known([node.controller for node in args.nodes()])
         self.disk_names = pulumi.Output.all(*(node.disk.name for node in self.nodes))
         self.claim_name = known(args.cluster_name)
+        self.claim_class = known(args.claim_class_name() if args.provisioning else "")
         self.mount_command = known(f"mount -t glusterfs {args.server()}:/{args.volume_name} {MOUNT_POINT}")
         self.status_command = known(f"kubectl gluster status --namespace {args.namespace}")
         self.abandon_command = known(abandon_command(args))

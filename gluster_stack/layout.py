@@ -86,6 +86,14 @@ def storage_class(namespace: str) -> str:
     return f"{namespace}-gluster"
 
 
+def claim_class(namespace: str) -> str:
+    return f"{namespace}-shared"
+
+
+def controller_role(namespace: str) -> str:
+    return f"{namespace}-gluster-controller"
+
+
 def machines_role(namespace: str) -> str:
     """Cluster roles belong to no namespace, so the namespace is in the name."""
     return f"{namespace}-gluster-machines"
@@ -109,6 +117,10 @@ def events_role(namespace: str) -> str:
 def guard_policy(namespace: str) -> str:
     """Admission policies belong to no namespace, so the namespace is in the name."""
     return f"{namespace}-gluster"
+
+
+def claims_policy(namespace: str) -> str:
+    return f"{namespace}-gluster-claims"
 
 
 def reach_policy(namespace: str) -> str:

@@ -177,6 +177,16 @@ groups:
       summary: 'The sidecars stopped before something that could cost data and need a decision: {{ $labels.kind
         }}.'
       runbook: docs/runbooks/GlusterNeedsOperator.md
+  - alert: GlusterClaimNearlyFull
+    expr: max by (namespace, claim_namespace, claim) (max_over_time(gluster_claim_used_bytes[5m])) / max
+      by (namespace, claim_namespace, claim) (max_over_time(gluster_claim_size_bytes[5m])) > 0.9
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'Claim {{ $labels.claim }} in namespace {{ $labels.claim_namespace }} is over 90 % full:
+        soon its pods cannot add data.'
+      runbook: docs/runbooks/GlusterClaimNearlyFull.md
   - alert: GlusterNoLeader
     expr: max by (namespace) (max_over_time(gluster_sidecar_leader[5m])) == 0
     for: 5m

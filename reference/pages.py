@@ -12,7 +12,7 @@ from typing import Final
 import yaml
 from gluster_sidecar.cli.arguments import parser
 from gluster_sidecar.codec import camel_case
-from gluster_sidecar.contract import HEALTH_PORT
+from gluster_sidecar.contract import CONTROLLER_PORT, HEALTH_PORT
 from gluster_sidecar.contract.metrics import METRICS, Reporter
 
 from gluster_stack.config.immutable import KEPT
@@ -93,7 +93,8 @@ def _sentence(text: str) -> str:
 
 def metrics() -> str:
     text = (
-        f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its machine.\n"
+        f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its machine,\n"
+        f"and the controller at port {CONTROLLER_PORT} of its pod.\n"
         "What is not known is absent: it is neither 0 nor any other number.\n"
     )
     for teller in Reporter:

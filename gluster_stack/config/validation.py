@@ -81,6 +81,11 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
     if args.create_namespace and "namespace" not in wrong and _EVERYWHERE.fullmatch(args.namespace):
         why = f"needs a name of its own in namespace, because every cluster has {args.namespace}"
         yield Problem("create_namespace", args.create_namespace, why, False)
+    if not wrong & {"namespace", "claim_class", "storage_class"} and args.claim_class in {
+        layout.storage_class(args.namespace),
+        args.storage_class,
+    } - {""}:
+        yield Problem("claim_class", args.claim_class, "is the class of the nodes' own disks", "")
     if not wrong & {"kubelet_folder", "namespace"}:
         socket = contract.registration_socket(args.namespace, args.kubelet_folder)
         if len(socket) > LONGEST_SOCKET:
@@ -142,6 +147,12 @@ _OWN: Final[Mapping[str, Check]] = {
     "certificate_authority": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a Secret"),
     "volume_options": validators.volume_options,
     "snapshot_days": between(1, 3650),
+    "claim_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a StorageClass"),
+    "claim_parameters": validators.claim_parameters,
+    "trash_days": between(0, 3650),
+    "overcommit_percent": between(0, 100_000),
+    "copy_rate": between(1, 100_000),
+    "csi_registry": like(r"[A-Za-z0-9][A-Za-z0-9._/:-]{0,300}", "a registry and a path, without https://"),
     "scrub_schedule": like(r"|@(dai|week|month)ly|([\w*/,-]+ ){4}[\w*/,-]+", "a schedule such as 0 2 * * 6"),
     "scrub_rate": between(1, 10_000),
     "image": like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image"),

@@ -185,6 +185,14 @@ ALERTS: Final = (
         + " > 0",
     ),
     Alert(
+        "GlusterClaimNearlyFull",
+        WARNING,
+        5,
+        "Claim {claim} in namespace {claim_namespace} is over 90 % full: soon its pods cannot add data.",
+        f"{_leader('gluster_claim_used_bytes', 'claim_namespace', 'claim')}"
+        f" / {_leader('gluster_claim_size_bytes', 'claim_namespace', 'claim')} > 0.9",
+    ),
+    Alert(
         "GlusterNoLeader",
         WARNING,
         5,

@@ -94,6 +94,17 @@ CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
         Panel("Free space", _most("gluster_disk_free_bytes", "gluster_node"), NODE, unit="bytes"),
         Panel("Used inodes", _used("inodes"), NODE, unit="percentunit"),
     ),
+    "Claims": (
+        Panel(
+            "Fullest claims",
+            f"topk(10, {_most('gluster_claim_used_bytes', 'claim_namespace', 'claim')}"
+            f" / {_most('gluster_claim_size_bytes', 'claim_namespace', 'claim')})",
+            "{{claim_namespace}}/{{claim}}",
+            unit="percentunit",
+        ),
+        Panel("Promised to claims", f"max({_of('gluster_claims_promised_bytes')})", "promised", unit="bytes"),
+        Panel("In the trash", f"max({_of('gluster_claims_trashed_bytes')})", "trash", unit="bytes"),
+    ),
     "Load": (
         Panel(
             "Clients of each brick",

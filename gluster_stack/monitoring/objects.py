@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 import pulumi
+from gluster_sidecar.contract import CONTROLLER
 from pulumi_kubernetes.apiextensions import CustomResource
 from pulumi_kubernetes.meta import v1 as meta
 
@@ -25,11 +26,11 @@ def declare_monitoring(
     own = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after]))
     return tuple(
         CustomResource(
-            f"{name}-{kind.lower()}",
+            f"{name}-{kind.lower()}{suffix}",
             api_version=version,
             kind=kind,
             metadata=meta.ObjectMetaArgs(
-                name=NAME,
+                name=NAME + suffix,
                 namespace=args.namespace,
                 # A Prometheus may select by `app.kubernetes.io/*`, so the user's values win there.
                 labels={
@@ -41,8 +42,16 @@ def declare_monitoring(
             spec=spec,
             opts=own,
         )
-        for version, kind, spec in _objects(args)
+        for suffix, objects in (("", _objects(args)), ("-claims", _of_controller(args)))
+        for version, kind, spec in objects
     )
+
+
+def _of_controller(args: GlusterClusterArgs) -> list[tuple[str, str, dict[str, Any]]]:
+    """Returns the object that scrapes the sidecars, with the controller's pod in their place."""
+    selector = {"matchLabels": layout.workload_selector(args.cluster_name, CONTROLLER)}
+    scrapers = _objects(args)[:1] if args.provisioning else ()
+    return [(version, kind, {**spec, "selector": selector}) for version, kind, spec in scrapers]
 
 
 def _objects(args: GlusterClusterArgs) -> tuple[tuple[str, str, dict[str, Any]], ...]:

@@ -7,7 +7,7 @@ A third DaemonSet filters the traffic of pods. It rolls automatically too, so th
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 from typing import Final
 
@@ -24,10 +24,12 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import tls_secrets
 from gluster_stack.resources.pod import (
     WRITTEN,
+    confined,
     empty_mounts,
     empty_volumes,
     environment,
     from_field,
+    http_probe,
     pull_secrets,
     unconfined,
 )
@@ -131,7 +133,9 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         ],
     )
     strategy = apps.DaemonSetUpdateStrategyArgs(type="OnDelete")
-    return _daemon_set(f"{name}-client", HOLDER, args, spec, strategy, opts)
+    return _daemon_set(
+        f"{name}-client", HOLDER, args, spec, strategy, opts, {contract.LIMITS_ANNOTATION: "true"}
+    )
 
 
 def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
@@ -147,13 +151,13 @@ def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if knocks else [])],
         env=[*environment(args.settings(), _PLUGIN_READS), machine],
         # Runs as root, because root owns the socket folders. It mounts nothing.
-        security_context=_confined(se_linux=unconfined()),
+        security_context=confined(se_linux=unconfined()),
         volume_mounts=[
             core.VolumeMountArgs(name="driver", mount_path=folder),
             core.VolumeMountArgs(name="registry", mount_path=registry),
         ],
-        liveness_probe=_probe("/healthz", period=20, failures=3),
-        readiness_probe=_probe("/readyz", period=5, failures=1),
+        liveness_probe=http_probe("/healthz", contract.PLUGIN_HEALTH_PORT, period=20, failures=3),
+        readiness_probe=http_probe("/readyz", contract.PLUGIN_HEALTH_PORT, period=5, failures=1),
         resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "64Mi"}),
     )
     spec = core.PodSpecArgs(
@@ -181,7 +185,7 @@ def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         image_pull_policy=args.image_pull_policy,
         args=[*HOLDER_COMMAND, contract.FILTER_ONLY],
         env=environment(args.settings(), _HOLDER_READS),
-        security_context=_confined("NET_ADMIN"),
+        security_context=confined("NET_ADMIN"),
         volume_mounts=empty_mounts([contract.RUN_DIRECTORY]),
         resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "48Mi"}),
     )
@@ -202,18 +206,6 @@ def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
     return _daemon_set(f"{name}-filter", FILTER, args, spec, _rolling(), after)
 
 
-def _confined(
-    *capabilities: str, se_linux: core.SELinuxOptionsArgs | None = None
-) -> core.SecurityContextArgs:
-    return core.SecurityContextArgs(
-        allow_privilege_escalation=False,
-        read_only_root_filesystem=True,
-        capabilities=core.CapabilitiesArgs(drop=["ALL"], add=[*capabilities] or None),
-        se_linux_options=se_linux,
-        seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
-    )
-
-
 def _rolling() -> apps.DaemonSetUpdateStrategyArgs:
     rolling = apps.RollingUpdateDaemonSetArgs(max_unavailable="25%")
     return apps.DaemonSetUpdateStrategyArgs(type="RollingUpdate", rolling_update=rolling)
@@ -226,6 +218,7 @@ def _daemon_set(
     spec: core.PodSpecArgs,
     strategy: apps.DaemonSetUpdateStrategyArgs,
     opts: pulumi.ResourceOptions,
+    marks: Mapping[str, str] | None = None,
 ) -> apps.DaemonSet:
     labels = layout.workload_labels(args.cluster_name, name)
     # Pulumi would wait for every machine, so one that is down or cannot run the image would fail each `up`.
@@ -240,7 +233,10 @@ def _daemon_set(
             selector=meta.LabelSelectorArgs(match_labels=layout.workload_selector(args.cluster_name, name)),
             update_strategy=strategy,
             template=core.PodTemplateSpecArgs(
-                metadata=meta.ObjectMetaArgs(labels=labels, annotations=STAYS_TO_THE_END), spec=spec
+                metadata=meta.ObjectMetaArgs(
+                    labels=labels, annotations={**STAYS_TO_THE_END, **(marks or {})}
+                ),
+                spec=spec,
             ),
         ),
         opts=opts,
@@ -249,12 +245,3 @@ def _daemon_set(
 
 def _folder(name: str, path: str, kind: str) -> core.VolumeArgs:
     return core.VolumeArgs(name=name, host_path=core.HostPathVolumeSourceArgs(path=path, type=kind))
-
-
-def _probe(path: str, *, period: int, failures: int) -> core.ProbeArgs:
-    return core.ProbeArgs(
-        http_get=core.HTTPGetActionArgs(path=path, port=contract.PLUGIN_HEALTH_PORT),
-        period_seconds=period,
-        timeout_seconds=5,
-        failure_threshold=failures,
-    )

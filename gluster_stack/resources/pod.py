@@ -82,7 +82,7 @@ def _pod(args: GlusterClusterArgs, node: layout.Node, zone: str) -> core.PodSpec
         # A variable for each Service would grow with the cluster.
         enable_service_links=False,
         node_selector=dict(args.node_selector) or None,
-        tolerations=[_toleration(item) for item in args.tolerations] or None,
+        tolerations=[toleration(item) for item in args.tolerations] or None,
         priority_class_name=priority_class(args),
         affinity=_affinity(args, zone),
         termination_grace_period_seconds=STOP_SECONDS,
@@ -131,13 +131,33 @@ def unprivileged() -> core.SecurityContextArgs:
     )
 
 
+def confined(*capabilities: str, se_linux: core.SELinuxOptionsArgs | None = None) -> core.SecurityContextArgs:
+    """Returns the security context of a container that runs as root, with only these capabilities."""
+    return core.SecurityContextArgs(
+        allow_privilege_escalation=False,
+        read_only_root_filesystem=True,
+        capabilities=core.CapabilitiesArgs(drop=["ALL"], add=[*capabilities] or None),
+        se_linux_options=se_linux,
+        seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
+    )
+
+
+def http_probe(path: str, port: int, *, period: int, failures: int) -> core.ProbeArgs:
+    return core.ProbeArgs(
+        http_get=core.HTTPGetActionArgs(path=path, port=port),
+        period_seconds=period,
+        timeout_seconds=5,
+        failure_threshold=failures,
+    )
+
+
 def unconfined() -> core.SELinuxOptionsArgs:
     """Returns the SELinux type of a container that connects to the socket of a privileged one. The policy
     denies that to the ordinary type. Machines without SELinux ignore it."""
     return core.SELinuxOptionsArgs(type="spc_t")
 
 
-def _toleration(item: Mapping[str, Any]) -> core.TolerationArgs:
+def toleration(item: Mapping[str, Any]) -> core.TolerationArgs:
     return core.TolerationArgs(
         key=item.get("key"),
         operator=item.get("operator"),

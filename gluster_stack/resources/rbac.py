@@ -129,7 +129,12 @@ def declare_access(
     reads = [*let_see(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
     if args.access == MACHINES:
         reads += let_see(f"{name}-machines", {"nodes": ("list", "watch")}, machines, NAME, args, opts)
-    return (*granted, *reads, _declare_events_role(name, args, opts), _declare_lease(name, args, opts))
+    return (
+        *granted,
+        *reads,
+        _declare_events_role(name, args, opts),
+        declare_lease(f"{name}-actor", LEASE_NAME, args, opts),
+    )
 
 
 def let_see(
@@ -173,7 +178,7 @@ def allow_everywhere(
 def _declare_events_role(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> rbac.ClusterRole:
-    """Grants nothing by itself: `let_tell` binds it in the namespaces of claims."""
+    """Grants nothing by itself: it is bound wherever claims can be."""
     role_name = layout.events_role(args.namespace)
     return rbac.ClusterRole(
         f"{name}-events",
@@ -259,11 +264,13 @@ def allow(
     return role, binding
 
 
-def _declare_lease(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> coordination.Lease:
-    """Declares the leader's Lease, so that a destroy deletes it."""
+def declare_lease(
+    name: str, lease: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> coordination.Lease:
+    """Declares a leader's Lease, so that a destroy deletes it."""
     return coordination.Lease(
-        f"{name}-actor",
-        # No labels: a sidecar renews the Lease by replacing it, which would remove them.
-        metadata=meta.ObjectMetaArgs(name=LEASE_NAME, namespace=args.namespace),
+        name,
+        # No labels: a leader renews the Lease by replacing it, which would remove them.
+        metadata=meta.ObjectMetaArgs(name=lease, namespace=args.namespace),
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["spec"])),
     )

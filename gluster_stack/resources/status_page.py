@@ -17,7 +17,7 @@ from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.pod import environment, pull_secrets, unprivileged
+from gluster_stack.resources.pod import environment, http_probe, pull_secrets, unprivileged
 from gluster_stack.resources.rbac import grant, let_see
 from gluster_stack.resources.scheduling import fitting
 
@@ -34,7 +34,7 @@ RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
 
 def declare_page(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
-) -> apps.Deployment:
+) -> core.Service:
     """Declares one pod that reads the cluster's state and keeps the graphs of the last hours."""
     granted = grant(f"{name}-page", contract.PAGE, RULES, args, opts)
     seen = let_see(
@@ -52,8 +52,8 @@ def declare_page(
         args=list(COMMAND),
         env=environment(args.settings(), ("namespace",)),
         security_context=unprivileged(),
-        readiness_probe=_probe(period=5, failures=1),
-        liveness_probe=_probe(period=60, failures=5),
+        readiness_probe=http_probe("/healthz", contract.PAGE_PORT, period=5, failures=1),
+        liveness_probe=http_probe("/healthz", contract.PAGE_PORT, period=60, failures=5),
         resources=core.ResourceRequirementsArgs(requests={"cpu": "10m", "memory": "64Mi"}),
     )
     spec = core.PodSpecArgs(
@@ -78,19 +78,9 @@ def declare_page(
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *granted, *seen])),
     )
     port = core.ServicePortArgs(name="http", port=contract.PAGE_PORT, target_port=contract.PAGE_PORT)
-    core.Service(
+    return core.Service(
         f"{name}-page",
         metadata=metadata,
         spec=core.ServiceSpecArgs(type="ClusterIP", selector=selector, ports=[port]),
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[deployment])),
-    )
-    return deployment
-
-
-def _probe(*, period: int, failures: int) -> core.ProbeArgs:
-    return core.ProbeArgs(
-        http_get=core.HTTPGetActionArgs(path="/healthz", port=contract.PAGE_PORT),
-        period_seconds=period,
-        timeout_seconds=5,
-        failure_threshold=failures,
     )

@@ -39,12 +39,13 @@ _BOOLEANS: Final = {
     **dict.fromkeys(("true", "yes", "on", "1", "enabled"), True),
     **dict.fromkeys(("false", "no", "off", "0", "disabled"), False),
 }
-_MEASURE: Final = re.compile(r"\s*([0-9]{1,12}(?:\.[0-9]{1,9})?|\.[0-9]{1,9})\s*([A-Za-z]*)\s*")
+_MEASURE: Final = re.compile(r"\s*([0-9]{1,12}(?:\.[0-9]{1,9})?|\.[0-9]{1,9})\s*([A-Za-z]*|%)\s*")
 _UNITS: Final[Mapping[str, Mapping[str, int]]] = {
     "_gb": {"g": 1, "gb": 1, "gi": 1, "gib": 1, "t": 1000, "tb": 1000, "ti": 1024, "tib": 1024},
     "_seconds": {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400},
     "_hours": {"h": 1, "d": 24},
     "_days": {"d": 1, "w": 7},
+    "_percent": {"%": 1},
 }
 """The units that people add to a number, by the end of the field's name."""
 
@@ -74,6 +75,9 @@ def usual(name: str, value: Any) -> Any:
         return type(value)(item.lower() if isinstance(item, str) else item for item in value)
     if name == "tolerations" and isinstance(value, list | tuple):
         return type(value)(_toleration(item) if isinstance(item, Mapping) else item for item in value)
+    if name == "claim_parameters" and isinstance(value, Mapping):
+        # A mode must be text: YAML reads 0750 as the number 488.
+        return {key: item if folded(str(key)) == "mode" else _label(item) for key, item in value.items()}
     if name in LABELS and isinstance(value, Mapping):
         return {key: _label(item) for key, item in value.items()}
     return value

@@ -8,7 +8,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 from gluster_sidecar import contract
+from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.quantity import quantity
+from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.values import spelling
@@ -95,6 +97,17 @@ def volume_options(value: Any) -> str | None:
                 return (
                     f"has {key} {shown(option)}, which must stay {'off' if refused else 'on'}, because {why}"
                 )
+    return None
+
+
+def claim_parameters(value: Any) -> str | None:
+    for key, given in value.items():
+        if not (isinstance(key, str) and isinstance(given, str)):
+            return f'has {shown(key)} {shown(given)}, which must be a text, such as "0750" for a mode'
+    try:
+        claims.parameters(value)
+    except Refusal as refusal:
+        return f"has a parameter that cannot be used: {str(refusal).removeprefix('parameters: ')}"
     return None
 
 

@@ -55,7 +55,20 @@ def disk(what: str, free: str, used: float) -> tuple[tuple[str, str], ...]:
 LEADS: Final = ('gluster_sidecar_leader{gluster_node="1"}', always(1))
 MOVES: Final = ("gluster_volume_moving_data", always(1))
 
+CLAIM: Final = 'gluster_claim_{}_bytes{{claim_namespace="team",claim="files"}}'
+
 CASES: Final = (
+    *(
+        case(
+            "GlusterClaimNearlyFull",
+            (CLAIM.format("size"), always(100)),
+            (CLAIM.format("used"), always(used)),
+            fires=used > 90,
+            claim_namespace="team",
+            claim="files",
+        )
+        for used in (90, 91)
+    ),
     case("GlusterNoCopyInSync", ('gluster_set_copies_in_sync{set="1"}', always(0)), set="1"),
     case(
         "GlusterOneCopyLeft",

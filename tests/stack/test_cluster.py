@@ -130,8 +130,7 @@ def test_the_deletion_order_is_plan_member_controller_claim_disk(four: Recording
 
 def test_access_status_and_lease_outlive_every_sidecar(four: Recording) -> None:
     binding = four.one(BINDING, "gluster-sidecar").urn
-    shared = {four.one(MAP, "gluster-status").urn, binding, *(r.urn for r in four.of(LEASE))}
-    assert len(shared) == 3
+    shared = {four.one(MAP, "gluster-status").urn, binding, four.one(LEASE, "gluster-actor").urn}
     for n in NODES:
         assert shared <= four.before(four.one(CONTROLLER, f"gluster-{n}").urn)
         assert shared <= four.before(four.one(MAP, f"gluster-member-{n}").urn)
@@ -148,7 +147,7 @@ def test_no_node_waits_for_another(four: Recording) -> None:
 
 
 def test_what_sidecars_write_is_not_seen_as_drift(odd: Recording) -> None:
-    (endpoints,), (lease,) = odd.of(SLICE), odd.of(LEASE)
+    (endpoints,), lease = odd.of(SLICE), odd.one(LEASE, "gluster-actor")
     assert list(endpoints.raw.ignoreChanges) == ["endpoints", *app_label_paths()]
     assert list(lease.raw.ignoreChanges) == ["spec"]
     assert "labels" not in lease.object["metadata"], "a sidecar replaces it whole and would drop them"
@@ -171,7 +170,7 @@ def test_only_the_sidecars_fill_the_client_endpoints(odd: Recording) -> None:
 
 
 def test_the_sample_app_comes_last_and_is_an_ordinary_deployment(odd: Recording) -> None:
-    (app,) = odd.of(DEPLOYMENT)
+    app = odd.one(DEPLOYMENT, "gluster-sample-app")
     assert {odd.one(MAP, "gluster-settled").urn, odd.one(CLAIM, "gluster").urn} <= app.depends_on
     assert {r.urn for r in odd.of(SLICE)} <= app.depends_on
     template = app.object["spec"]["template"]
@@ -191,7 +190,7 @@ def test_the_sample_app_comes_last_and_is_an_ordinary_deployment(odd: Recording)
 
 
 def test_the_sample_app_is_left_out_unless_it_is_asked_for(four: Recording) -> None:
-    assert not four.of(DEPLOYMENT)
+    assert [r.name for r in four.of(DEPLOYMENT)] == ["gluster-controller"]
 
 
 # --- providers, warnings, refusals

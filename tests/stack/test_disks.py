@@ -44,8 +44,8 @@ def four() -> Recording:
 
 def test_a_node_claims_its_disk_from_the_class_and_declares_nothing_else(four: Recording) -> None:
     assert not [r for r in four.requests.values() if r.type.startswith("gcp:")]
-    assert not four.of(STORAGE_CLASS)
-    assert [r.name for r in four.of(VOLUME)] == ["gluster"], "the clients' volume"
+    assert [r.name for r in four.of(STORAGE_CLASS)] == ["gluster-claims"]
+    assert {r.name for r in four.of(VOLUME)} == {"gluster", "gluster-controller"}, "the clients' volumes"
     for n in NODES:
         claim = four.one(CLAIM, f"gluster-{n}")
         assert claim.object["spec"] == {
@@ -97,9 +97,12 @@ def test_pods_run_only_on_machines_that_support_the_image() -> None:
     for words in ways:
         recording = record(**words, architectures=("arm64",), image_pull_secrets=("mine",), sample_app=True)
         assert where(recording, 1) == {"kubernetes.io/arch": ["arm64"], "kubernetes.io/os": ["linux"]}
-        (app,) = recording.of(DEPLOYMENT)
-        assert app.object["spec"]["template"]["spec"]["affinity"]["nodeAffinity"]
-        pods = [r.object["spec"]["template"]["spec"] for r in (app, *recording.of(DAEMON_SET))]
+        for app in recording.of(DEPLOYMENT):
+            assert app.object["spec"]["template"]["spec"]["affinity"]["nodeAffinity"]
+        pods = [
+            r.object["spec"]["template"]["spec"]
+            for r in (*recording.of(DEPLOYMENT), *recording.of(DAEMON_SET))
+        ]
         assert all(spec["imagePullSecrets"] == [{"name": "mine"}] for spec in pods)
     plain = record(sample_app=True)
     assert "nodeAffinity" not in template(plain, 1)["spec"]["affinity"]

@@ -70,7 +70,7 @@ def test_all_disks_fit_a_small_quota_during_an_upgrade_of_the_machines(whole: Re
 
 
 def test_the_site_gets_the_mount_of_a_restarted_client(whole: Recording) -> None:
-    (site,) = whole.of(DEPLOYMENT)
+    site = whole.one(DEPLOYMENT, "site")
     (server,) = site.object["spec"]["template"]["spec"]["containers"]
     assert [mount["mountPropagation"] for mount in server["volumeMounts"]] == ["HostToContainer"]
 
@@ -81,7 +81,7 @@ def test_storage_uses_the_cluster_and_goes_before_its_machines(whole: Recording)
     assert config["clusters"][0]["cluster"]["server"] == "https://192.0.2.1"
     (component,) = [r for r in whole.requests.values() if r.type == "gluster-stack:index:GlusterCluster"]
     assert {r.urn for r in whole.of(POOL)} <= component.depends_on
-    (site,) = whole.of(DEPLOYMENT)
+    site = whole.one(DEPLOYMENT, "site")
     (volume,) = site.object["spec"]["template"]["spec"]["volumes"]
     claim = whole.one(CLAIM, "site")
     assert volume["persistentVolumeClaim"]["claimName"] == claim.object["metadata"]["name"]

@@ -44,7 +44,7 @@ def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
     for kind in (NODE, DISK, CONTROLLER):
         assert len(four.of(kind)) == 4, kind
     for kind in (VOLUME, CLAIM):
-        assert len(four.of(kind)) == 4 + 1, "one more is the pods'"
+        assert len(four.of(kind)) == 4 + 2, "the others are the pods' and the controller's"
     assert {r.object["metadata"]["name"] for r in four.of(CONTROLLER)} == {f"gluster-{n}" for n in NODES}
     assert {r.object["name"] for r in four.of(DISK)} == {
         f"gluster-persistent-storage-node-{n}-disk" for n in NODES
@@ -90,7 +90,7 @@ def test_namespaced_objects_are_in_the_namespace_and_labelled(odd: Recording) ->
         elif request.type == NAMESPACE:
             assert metadata["name"] == "storage"
         elif request.type in OF_THE_CLUSTER:
-            assert metadata["name"].startswith("storage-gluster")
+            assert metadata["name"].startswith(("storage-gluster", "storage-shared"))
         else:
             assert metadata["namespace"] == "storage", request.urn
         if request.type != LEASE:
@@ -223,7 +223,7 @@ def test_each_volume_binds_its_nodes_disk_to_its_claim_only(odd: Recording) -> N
         assert claim["volumeName"] == f"storage-gluster-{n}"
         assert volume["storageClassName"] == claim["storageClassName"] == "storage-gluster"
         assert disk.urn in odd.before(odd.one(VOLUME, f"gluster-{n}").urn)
-    (storage_class,) = odd.of(STORAGE_CLASS)
+    (storage_class,) = (r for r in odd.of(STORAGE_CLASS) if r.name != "gluster-claims")
     assert storage_class.object["allowVolumeExpansion"] is True
     assert storage_class.object["volumeBindingMode"] == "Immediate"
     assert storage_class.urn in odd.before(odd.one(CLAIM, "gluster-1").urn)

@@ -122,7 +122,7 @@ def test_the_shipped_stack_is_valid_and_has_no_local_values() -> None:
     texts = {key: json.dumps(v) if isinstance(v, int) else v for key, v in shipped["config"].items()}
     args = load(texts).cluster
     assert (args.node_count, args.replication) == (4, 2)
-    app, _page = sorted(record_main(texts).of(DEPLOYMENT), key=lambda one: one.name, reverse=True)
+    app = record_main(texts).one(DEPLOYMENT, "gluster-sample-app")
     assert app.object["metadata"]["name"] == "gluster-sample-app"
 
 
@@ -281,12 +281,13 @@ def test_the_program_exports_what_people_and_programs_use() -> None:
         "nodeNames": [f"gluster-{n}" for n in (1, 2, 3, 4)],
         "diskNames": [f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2, 3, 4)],
         "claimName": "glusterfs-cluster",
+        "claimClass": "default-shared",
         "mountCommand": "mount -t glusterfs glusterfs-cluster.default.svc.cluster.local:/data /mnt/glusterfs",
         "statusCommand": "kubectl gluster status --namespace default",
         "abandonCommand": "kubectl gluster abandon --namespace default",
     }
     assert len(recording.of(CLUSTER)) == 1
-    assert len(recording.of(CLAIM)) == 5
+    assert len(recording.of(CLAIM)) == 6
 
 
 def test_the_context_reaches_the_provider() -> None:

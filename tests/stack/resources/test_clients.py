@@ -164,7 +164,7 @@ def test_the_driver_outlives_the_claim_and_the_claim_the_pod(odd: Recording) -> 
     claim = odd.one(CLAIM, "gluster").urn
     assert odd.one(MAP, "gluster-plan").urn in odd.before(claim), "no teardown while pods use the claim"
     assert {r.urn for r in (*odd.of(DRIVER), *odd.of(DAEMON_SET))} <= odd.before(claim)
-    assert claim in odd.before(odd.of(DEPLOYMENT)[0].urn)
+    assert claim in odd.before(odd.one(DEPLOYMENT, "gluster-sample-app").urn)
 
 
 def claim(**values: Any) -> Recording:

@@ -15,7 +15,7 @@ from gluster_stack.config.validation import LATE
 from tests.stack.examples import ODD
 from tests.stack.recording import CONTROLLER, DISK, MAP, Recording, arguments, record, run
 
-GIVEN = {**ODD, "project": "gluster-lab"}
+GIVEN = {**ODD, "project": "gluster-lab", "csi_registry": "mirror.example/csi"}
 
 
 def unknown(_: object) -> pulumi.Output[Any]:

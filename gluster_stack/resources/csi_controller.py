@@ -1,0 +1,206 @@
+"""The pod that provisions claims: our CSI controller, and Kubernetes' own sidecars that call it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+import pulumi
+from gluster_sidecar.contract import CLAIMS_NAME, CLIENT, CONTROLLER, CONTROLLER_PORT, claims
+from pulumi_kubernetes.apps import v1 as apps
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+from pulumi_kubernetes.rbac import v1 as rbac
+
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources import pod
+from gluster_stack.resources.rbac import NAME as SIDECARS
+from gluster_stack.resources.rbac import allow_everywhere, declare_lease, grant
+from gluster_stack.resources.scheduling import mounting, priority_class
+from gluster_stack.values.outputs import when_known
+
+IMAGES: Final[Mapping[str, str]] = {
+    "csi-provisioner": "v6.3.0@sha256:a4b0b1a37605b7b04a293e136edf7006ec1786a8eb3f4e5a945f81d667dcc371",
+    "csi-resizer": "v2.2.1@sha256:ea1d25e23479000c7e8eeb92d827df66258df4e482ca054c5e7ce3fc0f5c41a5",
+    "csi-snapshotter": "v8.6.0@sha256:42af0929bcd60a43499825c078a60ff0534e08af8fbeb283aa391be40feb9f3e",
+}
+"""The tag and digest of each sidecar."""
+_SHARED_FLAGS: Final = (
+    f"--csi-address={claims.CSI_SOCKET}",
+    "--timeout=30s",
+    # The controller answers with the progress of a copy, and takes a long silence for lost interest.
+    "--retry-interval-max=15s",
+    *("--kube-api-qps=50", "--kube-api-burst=100"),
+)
+_FLAGS: Final[Mapping[str, tuple[str, ...]]] = {
+    "csi-provisioner": ("--extra-create-metadata", "--worker-threads=12"),
+    "csi-resizer": ("--handle-volume-inuse-error=false",),  # it would watch all pods
+    "csi-snapshotter": ("--extra-create-metadata",),
+}
+FAILOVER_SECONDS: Final = 10
+"""How long the pod stays on a machine that Kubernetes has given up."""
+
+Rules = tuple[tuple[str, str, tuple[str, ...]], ...]
+_READ: Final = ("get", "list", "watch")
+_SNAPSHOTS: Final = "snapshot.storage.k8s.io"
+RULES: Final[Rules] = (
+    ("coordination.k8s.io", "leases", ("get", "update", "create")),
+    ("", "configmaps", ("patch",)),  # its report
+    ("", "pods", ("list", "watch")),  # which clients are too old for limits
+)
+"""API group, resource, verbs: in the storage's namespace."""
+CLUSTER_RULES: Final[Rules] = (
+    # What the three sidecars document, without topology and attachments.
+    ("", "persistentvolumes", (*_READ, "create", "patch", "delete")),
+    ("", "persistentvolumeclaims", (*_READ, "update")),
+    ("", "persistentvolumeclaims/status", ("patch",)),
+    ("", "events", ("list", "watch", "create", "update", "patch")),
+    ("storage.k8s.io", "storageclasses", _READ),
+    ("storage.k8s.io", "volumeattributesclasses", _READ),
+    (_SNAPSHOTS, "volumesnapshots", (*_READ, "update")),
+    (_SNAPSHOTS, "volumesnapshotcontents", (*_READ, "update", "patch")),
+    (_SNAPSHOTS, "volumesnapshotcontents/status", ("update", "patch")),
+    # The controller creates a class once the CRDs are there, and makes the driver its owner.
+    (_SNAPSHOTS, "volumesnapshotclasses", (*_READ, "create")),
+    ("storage.k8s.io", "csidrivers", ("get",)),
+)
+EVICTION_RULES: Final[Rules] = (("", "pods", ("get",)), ("", "pods/eviction", ("create",)))
+
+_CLAIMS: Final = "claims"
+_SOCKETS: Final = "sockets"
+_SOCKETS_MOUNT: Final = core.VolumeMountArgs(name=_SOCKETS, mount_path=claims.SOCKETS)
+
+
+def image(registry: str, name: str) -> str:
+    return f"{registry.rstrip('/')}/{name}:{IMAGES[name]}"
+
+
+def declare_controller(
+    name: str, args: GlusterClusterArgs, claim: pulumi.Resource, opts: pulumi.ResourceOptions
+) -> apps.Deployment:
+    """`claim` shows the folder of the claims, and is named like the controller."""
+    labels = layout.cluster_labels(args.cluster_name)
+    own = layout.workload_labels(args.cluster_name, CONTROLLER)
+    needs = [claim, *_declare_rights(name, args, opts)]
+    return apps.Deployment(
+        f"{name}-controller",
+        metadata=meta.ObjectMetaArgs(
+            name=CONTROLLER,
+            namespace=args.namespace,
+            labels=labels,
+            # A cluster that cannot pull the sidecars must still be able to upgrade. `status` tells.
+            annotations={"pulumi.com/skipAwait": "true"},
+        ),
+        spec=apps.DeploymentSpecArgs(
+            replicas=1,
+            selector=meta.LabelSelectorArgs(
+                match_labels=layout.workload_selector(args.cluster_name, CONTROLLER)
+            ),
+            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=_pod(args)),
+        ),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs)),
+    )
+
+
+def _declare_rights(
+    name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
+) -> tuple[pulumi.Resource, ...]:
+    labels, own = layout.cluster_labels(args.cluster_name), f"{name}-controller"
+    wanted = (*CLUSTER_RULES, *(EVICTION_RULES if args.evict_broken_pods else ()))
+    rules = [
+        rbac.PolicyRuleArgs(api_groups=[group], resources=[resource], verbs=[*verbs])
+        for group, resource, verbs in wanted
+    ]
+    events = layout.events_role(args.namespace)
+    return (
+        declare_lease(own, CONTROLLER, args, opts),
+        *grant(own, CONTROLLER, RULES, args, opts, {"leases": CONTROLLER, "configmaps": CLAIMS_NAME}),
+        *allow_everywhere(
+            own, layout.controller_role(args.namespace), CONTROLLER, args.namespace, rules, labels, opts
+        ),
+        # Claims may be in any namespace now, and so may the Events on them and their pods.
+        rbac.ClusterRoleBinding(
+            f"{name}-events",
+            metadata=meta.ObjectMetaArgs(name=events, labels=labels),
+            role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="ClusterRole", name=events),
+            subjects=[
+                rbac.SubjectArgs(kind="ServiceAccount", name=account, namespace=args.namespace)
+                for account in (SIDECARS, CLIENT)
+            ],
+            opts=opts,
+        ),
+    )
+
+
+def _pod(args: GlusterClusterArgs) -> core.PodSpecArgs:
+    leaves = [
+        core.TolerationArgs(
+            key=f"node.kubernetes.io/{taint}",
+            operator="Exists",
+            effect="NoExecute",
+            toleration_seconds=FAILOVER_SECONDS,
+        )
+        for taint in ("not-ready", "unreachable")
+    ]
+    # Copies and counts are fastest beside a brick.
+    near = core.WeightedPodAffinityTermArgs(weight=100, pod_affinity_term=pod.gluster_pods())
+    source = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=CONTROLLER)
+    return core.PodSpecArgs(
+        service_account_name=CONTROLLER,
+        priority_class_name=priority_class(args),
+        enable_service_links=False,
+        termination_grace_period_seconds=10,
+        tolerations=[*leaves, *map(pod.toleration, args.tolerations)],
+        node_selector=dict(args.client_node_selector) or None,
+        affinity=core.AffinityArgs(
+            node_affinity=mounting(args),
+            pod_affinity=core.PodAffinityArgs(preferred_during_scheduling_ignored_during_execution=[near]),
+        ),
+        image_pull_secrets=pod.pull_secrets(args),
+        containers=[_controller(args), *(_sidecar(args, name) for name in IMAGES)],
+        volumes=[
+            core.VolumeArgs(name=_CLAIMS, persistent_volume_claim=source),
+            core.VolumeArgs(name=_SOCKETS, empty_dir=core.EmptyDirVolumeSourceArgs()),
+        ],
+    )
+
+
+def _controller(args: GlusterClusterArgs) -> core.ContainerArgs:
+    flags: Sequence[str] = (
+        f"--storage-class={args.claim_class_name()}",
+        f"--trash-days={args.trash_days}",
+        f"--overcommit-percent={args.overcommit_percent}",
+        f"--copy-rate={args.copy_rate}",
+        *(["--evict"] if args.evict_broken_pods else []),
+    )
+    return core.ContainerArgs(
+        name=claims.CONTAINER,
+        image=args.image,
+        image_pull_policy=args.image_pull_policy,
+        args=[*claims.COMMAND, *flags],
+        env=pod.environment(args.settings(), ("namespace",)),
+        ports=[core.ContainerPortArgs(name=pod.HEALTH, container_port=CONTROLLER_PORT, protocol="TCP")],
+        # A copy keeps the owners, modes and device nodes of its source.
+        security_context=pod.confined("CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD"),
+        volume_mounts=[
+            core.VolumeMountArgs(
+                name=_CLAIMS, mount_path=claims.MOUNT_POINT, mount_propagation="HostToContainer"
+            ),
+            _SOCKETS_MOUNT,
+        ],
+        liveness_probe=pod.http_probe("/healthz", CONTROLLER_PORT, period=20, failures=6),
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "20m", "memory": "96Mi"}),
+    )
+
+
+def _sidecar(args: GlusterClusterArgs, name: str) -> core.ContainerArgs:
+    return core.ContainerArgs(
+        name=name,
+        image=when_known(lambda registry: image(registry, name), args.csi_registry),
+        image_pull_policy="IfNotPresent",
+        args=[*_SHARED_FLAGS, *_FLAGS[name]],
+        security_context=pod.confined(),  # as root, who owns the socket
+        volume_mounts=[_SOCKETS_MOUNT],
+        resources=core.ResourceRequirementsArgs(requests={"cpu": "5m", "memory": "32Mi"}),
+    )
