@@ -1,10 +1,11 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [preview] [profiles] [encryption]
-                    [durability] [search] [latency] [pauses] [driver] [claim]
+                    [durability] [search] [latency] [pauses] [driver] [claim] [limits] [snapshots]
+                    [many-claims]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
-packages. `claim` measures in the lab that `make up` started.
+packages. `claim` and `many-claims` measure in the lab that `make up` started.
 """
 
 from __future__ import annotations
@@ -26,7 +27,9 @@ from bench import (
     durability,
     encryption,
     fio,
+    limits,
     many,
+    many_claims,
     observation,
     pauses,
     pool,
@@ -133,6 +136,9 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "pauses": waits,
     "driver": lambda: driver.report(DRIVER_ROUNDS, say),
     "claim": lambda: claim.report(DRIVER_ROUNDS, say),
+    "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
+    "snapshots": lambda: limits.snapshots(say),
+    "many-claims": lambda: many_claims.report(say),
 }
 
 WITH_FIO: Final = ("profiles", "encryption", "latency", "pauses", "driver", "claim")

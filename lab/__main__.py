@@ -24,7 +24,7 @@ def up(lab: Lab, arguments: argparse.Namespace) -> None:
     parts = lab.up(say)
     if not arguments.cluster_only:
         stack.up(lab, arguments.project, say)
-        stack.report(lab, parts, say)
+        stack.report(lab, arguments.project, parts, say)
 
 
 def down(lab: Lab, _: argparse.Namespace) -> None:

@@ -214,6 +214,7 @@ class Start:
         disk_driver.DiskDriver(paths, self.supply, self.lab.registry).start(self.phases.say)
         self.lab.kubectl("apply", "--server-side", "-f", "-", stdin=objects.all_objects(settings))
         self._power_on(nodes)
+        self._offer_snapshots()
         wait_for("all machines are Ready", self._all_ready, 180, self._not_ready)
         if any([node.load_image(self.supply) for node in nodes]):
             self.phases.done("the image had changed: loaded into the machines")
@@ -222,6 +223,13 @@ class Start:
         wait_for("the default service account exists", lambda: api.get(account) is not None, 30)
         self.lab.registry.check(n for n in self.lab.registry.names() if n not in {m.name for m in nodes})
         self.phases.done(f"{settings.nodes} machines Ready")
+
+    def _offer_snapshots(self) -> None:
+        """As GKE does: the CRDs, and the snapshot controller beside the control plane."""
+        paths = self.lab.paths
+        self.lab.kubectl("apply", "--server-side", "-f", str(self.supply.snapshot_crds))
+        argv = [str(self.supply.snapshot_controller), f"--kubeconfig={paths.pki / 'hub.kubeconfig'}"]
+        self.lab.registry.ensure("snapshot-controller", argv, paths.hub, {}, self.phases.say)
 
     def _write_access(self) -> None:
         paths = self.lab.paths

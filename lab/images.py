@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from lab import csi_images
 from lab.errors import LabError
 from lab.paths import CHECKOUT
 from lab.run import ok, run
@@ -65,9 +66,19 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         SIDECAR / "gluster_sidecar",
         package or "",
     )
+    sidecars = csi_images.archives(say)
     version = run(["containerd", "--version"])  # an older version may not read a newer one's data
-    target = cache.folder("images", FORMAT, *sources, pause.parent.name, *debian.OPTIONS, version)
-    folder = cache.obtain(target, lambda draft: _make(draft, pause, package, say), keep_seconds=600)
+    target = cache.folder(
+        "images",
+        FORMAT,
+        *sources,
+        pause.parent.name,
+        sidecars.name,
+        *csi_images.references().values(),
+        *debian.OPTIONS,
+        version,
+    )
+    folder = cache.obtain(target, lambda draft: _make(draft, pause, package, sidecars, say), keep_seconds=600)
     return Images(folder / "template", folder / "gluster-stack.tar", folder / "pause.tar")
 
 
@@ -112,7 +123,7 @@ def clone(template: Path, target: Path) -> None:
     draft.rename(target)
 
 
-def _make(draft: Path, pause: Path, package: Path | None, say: Say) -> None:
+def _make(draft: Path, pause: Path, package: Path | None, sidecars: Path, say: Say) -> None:
     buildah.check_base(SIDECAR / "Dockerfile")
     store = buildah.store(say)
     progress = Progress("image gluster-stack:dev", say)
@@ -134,7 +145,7 @@ def _make(draft: Path, pause: Path, package: Path | None, say: Say) -> None:
         store.prune()
         store.close()
     progress.show("unpacking")
-    fill(draft / "template", images)
+    fill(draft / "template", images, sidecars)
     progress.done(f"{progress.title}: built in {progress.elapsed:.0f} s")
 
 
@@ -145,12 +156,14 @@ def _pause_context(folder: Path, pause: Path) -> Path:
     return folder
 
 
-def fill(template: Path, images: dict[str, Path]) -> None:
+def fill(template: Path, images: dict[str, Path], sidecars: Path | None = None) -> None:
     """Creates a containerd root and unpacks the archives into it with a temporary containerd."""
     template.mkdir()
     with containerd(template) as ctr:
         for archive in images.values():
             run([*ctr, "images", "import", str(archive)], timeout=600)
+        if sidecars:
+            csi_images.install(ctr, sidecars)
         there = run([*ctr, "images", "ls", "-q"]).split()
     if absent := sorted(set(images) - set(there)):
         raise LabError(f"containerd imported {', '.join(there) or 'nothing'}, not {', '.join(absent)}")

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from lab import cgroups, disk_driver, images, node_config
+from lab import cgroups, csi_images, disk_driver, images, node_config
 from lab.addresses import node_address, node_name, pod_range
 from lab.errors import LabError
 from lab.network import Network
@@ -66,8 +66,11 @@ class Node:
         """
         if self._image_note.exists() and self._image_note.read_text() == supply.image_archive.parent.name:
             return False
-        import_ = ("ctr", "--namespace", images.NAMESPACE, "images", "import", str(supply.image_archive))
-        run([*self.entry(), *import_], timeout=300)
+        ctr = [*self.entry(), "ctr", "--namespace", images.NAMESPACE]
+        run([*ctr, "images", "import", str(supply.image_archive)], timeout=300)
+        there = run([*ctr, "images", "ls", "-q"]).split()
+        if supply.csi_images and not {*csi_images.references().values()} <= {*there}:
+            csi_images.install(ctr, supply.csi_images)
         self._note_image(supply)
         return True
 

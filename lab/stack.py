@@ -20,6 +20,8 @@ STACK = "lab"
 SAMPLE_APP = "gluster-sample-app"
 SAMPLE_CONTAINER = "app"
 MOUNT = "/mnt/glusterfs"
+EXAMPLE = "examples/claim.yaml"
+CLASS = "gluster-shared"
 
 
 def environment(lab: Lab) -> dict[str, str]:
@@ -75,17 +77,28 @@ def _abandoned(state: Path) -> bool:
     return bool(owners) and not any(isinstance(pid, int) and look(pid) for pid in owners)
 
 
-def report(lab: Lab, parts: Mapping[str, str], say: Say) -> None:
-    """Prints the pool, the volume, the sample app and its file, which parts are real, and next steps."""
+def report(lab: Lab, project: Path, parts: Mapping[str, str], say: Say) -> None:
+    """Prints the pool, the volume, the sample app, a claim, which parts are real, and next steps."""
     for title, command in (
         ("Pool", ["gluster", "pool", "list"]),
         ("Volume", ["gluster", "volume", "info"]),
         ("Sample app", ["kubectl", "get", "pod", "-l", f"name={SAMPLE_APP}", "-o", "wide"]),
         (f"What it wrote to {MOUNT}", _in_sample_app("ls -l . | head -5; tail -n 2 $(ls -t | head -1)")),
+        *_claim_example(lab, project),
     ):
         say(f"\n== {title}\n{_answer(lab, command)}")
     say("\n== In this run\n" + "\n".join(f"{part:22} {what}" for part, what in parts.items()))
     say(NEXT.rstrip())
+
+
+def _claim_example(lab: Lab, project: Path) -> list[tuple[str, list[str]]]:
+    """Applies the example of a claim, if the stack has the class that it names. Returns what shows it."""
+    if not (project / EXAMPLE).exists() or not lab.kubectl("get", "sc", CLASS, "--ignore-not-found"):
+        return []
+    lab.kubectl("apply", "-f", str(project / EXAMPLE))
+    _answer(lab, ["kubectl", "rollout", "status", "deployment/files", "--timeout=100s"])
+    inside = ["kubectl", "exec", "deployment/files", "--", "sh", "-c", "df -h /data; cat /data/hello"]
+    return [(f"A claim: {EXAMPLE}", ["kubectl", "get", "pvc", "files"]), ("In one of its two pods", inside)]
 
 
 def _in_sample_app(script: str) -> list[str]:
@@ -111,8 +124,10 @@ NEXT = """
 eval "$(make -s env)"                     # pulumi, kubectl and gluster, pointed at the lab
 kubectl get rc,svc,endpointslices,pods,pvc -o wide
 kubectl gluster status
+kubectl gluster claims
 pulumi config set nodeCount 6 && pulumi preview && pulumi up
 lab power-off 3                           # then power-on 3; also cut, mend, lose-disk, pause-api
+kubectl delete -f examples/claim.yaml     # a destroy refuses while claims exist
 pulumi destroy
 make down
 """

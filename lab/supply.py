@@ -10,6 +10,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import Final
 
+from lab import csi_images
 from lab.errors import LabError
 from lab.paths import Paths
 from lab.tools import apt, programs
@@ -36,6 +37,10 @@ class Supply:
     """The folder that all of these are in; machines must see it."""
     attacher: Path | None = None
     resizer: Path | None = None
+    snapshot_controller: Path | None = None
+    snapshot_crds: Path | None = None
+    csi_images: Path | None = None
+    """The archives of the sidecars that the stack runs."""
     language_exec: Path | None = None
     """The runner script for the stand-in Python language host; None if the real host is available."""
     other_release: Path | None = None
@@ -75,6 +80,9 @@ def ensure(say: Say) -> Supply:
         cache=tools.cache,
         attacher=tools.attacher,
         resizer=tools.resizer,
+        snapshot_controller=tools.resizer.with_name("snapshot-controller"),
+        snapshot_crds=csi_images.snapshot_crds(say),
+        csi_images=csi_images.archives(say),
         language_exec=tools.language_exec,
         other_release=release,
     )

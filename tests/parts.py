@@ -46,6 +46,7 @@ OF_GLUSTERFS = [
 ]
 # Python cannot load a library with AddressSanitizer.
 SANITIZED = [file for file in OF_GLUSTERFS if "libgfapi" not in (ROOT / file).read_text()]
+CLAIMS = files("integration/test_claim_*.py")
 REFUSALS = files("engine/test_refused.py", "engine/test_guards.py")
 CHANGES = files("engine/test_life.py", "engine/test_interrupted.py")
 SETBACKS = "cannot_go_on or going_back"
@@ -74,6 +75,9 @@ PARTS = {
     ),
     "life": Part(e2e("life", "random_faults")),
     "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions", "neighbours", "offers", "pods")]),
+    "claims-volume": Part(CLAIMS, SIDE_BY_SIDE, {"THOROUGH": "1"}),
+    "claims-cluster": Part(e2e("claims", "claim_users", "claim_faults")),
+    "claims-suite": Part(e2e("storage_suite"), ("-s",)),
     "posix": Part(e2e("posix", "sharing")),
     "security": Part(e2e("rights", "scrub", "tls")),
     "install": Part(

@@ -36,10 +36,13 @@ KUBE_NAMES: Final = (
 
 CSI: Final = Program(
     "csi",
-    "(external-attacher v4.12.0, external-resizer v2.2.0)",
+    "(attacher v4.12.0, provisioner v6.3.0, resizer v2.2.0, snapshotter v8.6.0)",
     (
         "github.com/kubernetes-csi/external-attacher/v4/cmd/csi-attacher",
+        "github.com/kubernetes-csi/external-provisioner/v6/cmd/csi-provisioner",
         "github.com/kubernetes-csi/external-resizer/v2/cmd/csi-resizer",
+        "github.com/kubernetes-csi/external-snapshotter/v8/cmd/csi-snapshotter",
+        "github.com/kubernetes-csi/external-snapshotter/v8/cmd/snapshot-controller",
     ),
     QUICK,
 )
@@ -61,6 +64,10 @@ CLASSES: Final = Program(
     ("-gcflags=all=-dwarf=false", NO_DEBUG),
 )
 
+STORAGE_SUITE: Final = Program("storage", f"(Kubernetes' e2e tests {KUBERNETES})", (".", "./agnhost"), QUICK)
+
+HELM: Final = Program("helm", "v3.22.2", ("helm.sh/helm/v3/cmd/helm",), QUICK)
+
 YAML_HOST: Final = Program(
     "yaml",
     "(pulumi-yaml v1.36.0)",
@@ -77,13 +84,23 @@ def pause(say: Say) -> Path:
 
 
 def csi(say: Say) -> Path:
-    """A folder with `csi-attacher` and `csi-resizer`, Kubernetes' own."""
+    """A folder with Kubernetes' own CSI sidecars and its `snapshot-controller`."""
     return cache.obtain(CSI.folder, lambda draft: go.build(CSI, draft, say))
 
 
 def sanity(say: Say) -> Path:
     """Returns csi-sanity, Kubernetes' conformance suite for CSI drivers. Only tests use it."""
     return cache.obtain(SANITY.folder, lambda draft: go.build(SANITY, draft, say)) / "csi-sanity"
+
+
+def storage_suite(say: Say) -> Path:
+    """A folder with `storage`, Kubernetes' tests for CSI drivers, and `agnhost`, which their pods run."""
+    return cache.obtain(STORAGE_SUITE.folder, lambda draft: go.build(STORAGE_SUITE, draft, say))
+
+
+def helm(say: Say) -> Path:
+    """Only tests use it."""
+    return cache.obtain(HELM.folder, lambda draft: go.build(HELM, draft, say)) / "helm"
 
 
 def provisioners(say: Say) -> Path:

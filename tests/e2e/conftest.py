@@ -10,6 +10,7 @@ tests/integration/test_power.py shows what a real cut loses.
 from __future__ import annotations
 
 import os
+import secrets
 import sys
 from collections.abc import Generator, Iterator
 from functools import partial
@@ -20,6 +21,7 @@ import pytest
 
 from lab.cluster import Lab
 from lab.settings import NAMESPACE
+from tests.e2e.claims import Team
 from tests.e2e.clients import App, free_machines
 from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.isolation import FAILED
@@ -103,6 +105,15 @@ def apps(cluster: Stack) -> Iterator[Any]:
     yield app
     for one in made:
         one.delete("--grace-period=1")
+
+
+@pytest.fixture
+def team(cluster):
+    made = Team(cluster, f"team-{secrets.token_hex(3)}")
+    cluster.kubectl("create", "namespace", made.namespace)
+    wait_for("it has a service account", lambda: made.field("serviceaccount/default", ".metadata.name"))
+    yield made
+    made.leave()
 
 
 @pytest.hookimpl(wrapper=True)

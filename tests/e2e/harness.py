@@ -201,6 +201,7 @@ class Stack:
             for command in (
                 ("get", "pods", "-o", "wide"),
                 ("get", "configmaps", "-l", KIND_LABEL, "-o", data),
+                ("logs", "deployment/gluster-controller", "--all-containers", "--tail=20"),
                 *(("logs", pod, "-c", "sidecar", "--tail=20") for pod in self._try(*GLUSTER_PODS).split()),
                 *(("exec", pod, "--", "sh", "-c", CLIENT) for pod in self._try(*CLIENT_PODS).split()),
             )

@@ -85,8 +85,8 @@ def test_a_pod_reaches_the_volume_by_its_claim_alone(cluster: Stack) -> None:
 def test_our_containers_listen_where_the_docs_say_and_nowhere_else(cluster: Stack) -> None:
     places = [(cluster.pod(1), "glusterd"), (cluster.pod(1), "sidecar"), (cluster.app_pod(), "app")]
     places.append((min(cluster.pods("name=gluster-page")), "page"))
-    for daemon_set, container in (("gluster-client", "holder"), ("gluster-csi", "plugin")):
-        places.append((min(cluster.pods(f"name={daemon_set}")), container))
+    for name, container in (("client", "holder"), ("csi", "plugin"), ("controller", "controller")):
+        places.append((min(cluster.pods(f"name=gluster-{name}")), container))
     said = {container: ports.listening(cluster, pod, container) for pod, container in places}
     assert [line for container, text in said.items() for line in ports.wrong(container, text)] == []
 

@@ -21,6 +21,7 @@ from lab import releases
 from lab.addresses import node_name
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
+from tests.e2e.claims import Team, claim
 from tests.e2e.clients import PLACE, App, free_machines, on_machine
 from tests.e2e.harness import ROOT, Stack, wait_for
 from tests.e2e.machines import await_clean, is_readable, remove_empty_folders
@@ -66,6 +67,17 @@ class Running:
         assert lines == [str(number) for number in range(written)]
         wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
         stack.pulumi("preview", "--expect-no-changes")
+
+
+def provisions_through_old_clients(stack: Stack, machine: int) -> None:
+    stack.kubectl("create", "namespace", "upgraded")
+    team = Team(stack, "upgraded")
+    team.apply(claim("files"))
+    team.bound("files")
+    team.run("app", "files", machine=machine)
+    assert team.shell("app", "echo written > /files/file; cat /files/file") == "written"
+    wait_for("status says so", lambda: f"Limits do not hold on {node_name(1)}, " in stack.command("status"))
+    team.leave()
 
 
 def destroy(stack: Stack) -> None:
@@ -129,6 +141,7 @@ def test_an_upgrade_is_one_pulumi_up(
     # The new plugin mounts through the old holder.
     reader = App(stack, "reader").sleep(machine=stack.machine(stack.pod(1))).ready()
     assert reader.shell(f"head -n 2 {PLACE}/{writer.name}").split() == ["0", "1"]
+    provisions_through_old_clients(stack, stack.machine(stack.pod(1)))
     destroy(stack)
     await_clean(stack, old_holders=True)
 

@@ -1,0 +1,71 @@
+"""Kubernetes' CSI sidecars as images, built from their Go modules, and its snapshot controller.
+
+The machines reach no registry. So the images get the very names that the stack asks for, although their
+digests differ. The resizer is v2.2.0 under the name of v2.2.1.
+"""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from gluster_stack.args import default
+from gluster_stack.resources.csi_controller import IMAGES, image
+from lab.run import run
+from lab.tools import buildah, cache, go, programs
+from lab.tools.progress import Progress, Say
+from lab.trees import work_folder
+
+CLIENT_MODULE: Final = "github.com/kubernetes-csi/external-snapshotter/client/v8"
+_DOCKERFILE: Final = 'FROM scratch\nCOPY {0} /{0}\nENTRYPOINT ["/{0}"]\n'
+
+
+def archives(say: Say) -> Path:
+    """Returns a folder with a docker archive of each sidecar."""
+    built = programs.csi(say)
+
+    def make(draft: Path) -> None:
+        for name in IMAGES:
+            archive_of(built / name, _own_name(name), draft / f"{name}.tar", say)
+
+    return cache.obtain(cache.folder("csi-images", built.name, _DOCKERFILE, *IMAGES), make)
+
+
+def archive_of(program: Path, name: str, archive: Path, say: Say) -> None:
+    """Writes an image that has only this statically linked program."""
+    store = buildah.store(say)
+    with cache.locked(store.folder), work_folder() as work:
+        shutil.copy2(program, work)
+        (work / "Dockerfile").write_text(_DOCKERFILE.format(program.name))
+        store.build(name, work, Progress(f"image {program.name}", say))
+        store.export(name, archive)
+        store.close()
+
+
+def references() -> dict[str, str]:
+    """Returns the name under which a kubelet looks for each sidecar: with a digest, it drops the tag."""
+    named = {name: image(default("csi_registry"), name) for name in IMAGES}
+    return {name: f"{full.partition(':')[0]}@{full.partition('@')[2]}" for name, full in named.items()}
+
+
+def install(ctr: Sequence[str], folder: Path) -> None:
+    """Imports the `archives` with that command of containerd."""
+    for name, reference in references().items():
+        run([*ctr, "images", "import", str(folder / f"{name}.tar")], timeout=300)
+        run([*ctr, "images", "tag", "--force", _own_name(name), reference])
+
+
+def snapshot_crds(say: Say) -> Path:
+    """Returns a folder with the definitions of VolumeSnapshot and its kin, which GKE installs too."""
+
+    def make(draft: Path) -> None:
+        for file in go.module(programs.CSI.source, CLIENT_MODULE, say).glob("config/crd/snapshot.*.yaml"):
+            shutil.copyfile(file, draft / file.name)
+
+    return cache.obtain(cache.folder("snapshot-crds", programs.CSI.source), make)
+
+
+def _own_name(name: str) -> str:
+    return f"docker.io/library/{name}:lab"

@@ -1,0 +1,18 @@
+// The commands of Kubernetes' test image agnhost that the storage tests run.
+package main
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+	"k8s.io/kubernetes/test/images/agnhost/mounttest"
+	"k8s.io/kubernetes/test/images/agnhost/pause"
+)
+
+func main() {
+	root := &cobra.Command{Use: "agnhost"}
+	root.AddCommand(mounttest.CmdMounttest, pause.CmdPause)
+	if root.Execute() != nil {
+		os.Exit(1)
+	}
+}

@@ -1,0 +1,3 @@
+image: gluster-stack:dev
+persistence:
+  size: 32Mi
