@@ -15,6 +15,10 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims import recount, tree
+from gluster_sidecar.claims.copier import Copier
+from gluster_sidecar.claims.instant import Instant
+from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.contract.amounts import count, size
 
 from bench import table
 from tests.integration import claims as harness
@@ -55,7 +59,7 @@ def limits(rounds: int, say: Callable[[str], None]) -> None:
             claim = claims.new(LARGE)
             with ThreadPoolExecutor() as pool:
                 written = sum(pool.map(_fill, [claims.path(claim, one) / str(one) for one in machines]))
-            say(f"{len(machines)} machines wrote {written / MIB:.1f} MiB into {LARGE // MIB} MiB")
+            say(f"{count(len(machines), 'machine', 'machines')} wrote {size(written)} into {size(LARGE)}")
 
 
 @contextlib.contextmanager
@@ -114,16 +118,22 @@ def snapshots(say: Callable[[str], None]) -> None:
         tree.usage(claims.provisioner.store.folder(claim.id) / "data")
         say(f"a count of {FILES} files in {FOLDERS} folders: {time.monotonic() - began:.1f} s")
         changing = [top / str(number) / "0" for number in range(FOLDERS)]
-        for _ in range(SNAPSHOTS):
+        folder, target = claims.provisioner.store.folder(claim.id), claims.provisioner.store.root / "copy"
+        target.mkdir()
+        instant = Instant(Copier(folder / "data", target), Meter(folder), 10, harness.now, _unpaced, _unpaced)
+        for number in range(SNAPSHOTS):  # an update of that copy ends like a new snapshot
             with _writer(changing) as held, _writer([claims.path(other, harness.B) / "file"]) as beside:
                 began = time.monotonic()
-                made = claims.snapshot(claim)
+                instant.copy()
                 took = time.monotonic() - began
             say(
-                f"a snapshot while {len(changing)} of them change: {took:.0f} s; the longest write took"
-                f" {max(held):.1f} s, and {max(beside):.2f} s in another claim"
+                f"{'an update' if number else 'a snapshot'} while {len(changing)} change: {took:.0f} s;"
+                f" the longest write took {max(held):.1f} s, and {max(beside):.2f} s in another claim"
             )
-            claims.provisioner.delete(made.id, is_snapshot=True)
+
+
+def _unpaced(amount: int) -> None:
+    """Sets no rate limit."""
 
 
 def _populate(folder: Path) -> None:

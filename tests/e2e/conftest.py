@@ -88,10 +88,14 @@ def cluster(stack: Stack) -> Stack:
 
 @pytest.fixture(scope="module")
 def machine(cluster: Stack) -> int:
-    """A machine that tests may drain. It does not run the sample app, through which they read the files."""
+    """A machine that tests may drain. It runs neither the sample app nor the controller, whose clients
+    stay."""
     wait_for("the sample app has a machine", lambda: cluster.ready(cluster.app_pod()))
-    home = cluster.machine(cluster.app_pod())
-    return next(number for number in free_machines(cluster) if number != home)
+    wait_for(
+        "so has the controller", lambda: any(map(cluster.ready, cluster.pods("name=gluster-controller")))
+    )
+    homes = {cluster.machine(pod) for pod in (cluster.app_pod(), *cluster.pods("name=gluster-controller"))}
+    return next(number for number in free_machines(cluster) if number not in homes)
 
 
 @pytest.fixture

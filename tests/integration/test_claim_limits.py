@@ -114,6 +114,9 @@ def test_a_pod_cannot_get_past_its_limit(claims):
         assert list(pool.map(lambda handle: allocate(handle, 0, 0, 10 * MIB), handles)).count(0) == 1
     for number in range(8):
         (top / str(number)).unlink()
+    wait_for(
+        "the client has reported that", lambda: Meter(claims.provisioner.store.folder(claim.id)).used() == 0
+    )
     claims.recount()
     assert fill(top / "beside-deleted-files") < 6 * MIB
     for handle in handles:
@@ -170,6 +173,27 @@ def test_the_limit_holds_across_a_change_of_the_volume(claims):
         assert refusal(lambda: [file.write(b"x" * MIB) for _ in range(5)]) == errno.EDQUOT
     claims.pool.gluster(1, "volume", "reset", "data", "performance.read-ahead")
     await_usage(claims, claim, (claims.path(claim) / "open").stat().st_size + NAME_BYTES)
+
+
+@pytest.mark.thorough
+def test_many_busy_claims_do_not_block_a_change_of_the_volume(claims):
+    files = [(claims.path(claims.new(SIZE)) / "log").open("ab", buffering=0) for _ in range(40)]
+    graph = "readlink /pods/.meta/graphs/active"
+
+    def has_switched(before):
+        for file in files:
+            file.write(b"x")
+        return claims.pool.shell(A, graph) != before
+
+    for value in ("on", "off") * 3:
+        before = claims.pool.shell(A, graph)
+        with ThreadPoolExecutor() as pool:
+            pool.submit(claims.pool.gluster, 1, "volume", "set", "data", "performance.io-cache", value)
+            wait_for("the client has a new graph", lambda before=before: has_switched(before))
+    for file in files:
+        os.fsync(file.fileno())
+        assert os.fstat(file.fileno()).st_size == file.tell()
+        file.close()
 
 
 @pytest.mark.thorough

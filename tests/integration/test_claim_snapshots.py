@@ -7,7 +7,7 @@ import threading
 from functools import partial
 
 import pytest
-from gluster_sidecar.claims import housekeeping, tree
+from gluster_sidecar.claims import copier, tree
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.contract.claims import FOLDER, Parameters, directory
 from gluster_sidecar.contract.refusal import Code, Refusal
@@ -72,7 +72,9 @@ def test_a_snapshot_its_restore_and_a_clone_keep_everything(claims):
     assert claims.used(restored) == claims.used(clone) > 30 * MIB
 
 
-def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):
+@pytest.mark.parametrize("memory", [copier.STAGE_BYTES, 0], ids=["staged", "too-large-for-memory"])
+def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path, monkeypatch, memory):
+    monkeypatch.setattr(copier, "STAGE_BYTES", memory)
     claim, numbers = claims.new(SIZE), []
     with (
         writing(claims.pool, A, claims.inside(claim), BANK, "bank"),
@@ -87,19 +89,25 @@ def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):
 
 def test_a_writer_that_ignores_the_hold_delays_a_snapshot_and_does_not_tear_it(claims):
     claim = claims.new(SIZE)
-    asked = wanted(SIZE, is_snapshot=True, source=claim.id, parameters=Parameters(hold_seconds=2))
+    asked = []
 
-    def has_failed():
-        with pytest.raises(Refusal) as caught:
-            claims.provisioner.create(asked, 1)
-        return caught.value.code is Code.FAILED_PRECONDITION and "holdSeconds is 2" in str(caught.value)
+    def is_refused():
+        """A snapshot may also succeed, in a moment in which the writer happens to wait."""
+        if not asked:
+            asked.append(
+                wanted(SIZE, is_snapshot=True, source=claim.id, parameters=Parameters(hold_seconds=2))
+            )
+        try:
+            check_order(claims.path(claims.provisioner.create(asked[0], 1)))
+        except Refusal as refusal:
+            return refusal.code is Code.FAILED_PRECONDITION and "holdSeconds is 2" in str(refusal)
+        asked.clear()
+        return False
 
     mount_for(claims.pool, B, FOLDER, "/unheld", claims.bricks)
     with writing(claims.pool, B, f"/unheld/{directory(claim.id)}", IN_ORDER, "in-order"):
-        wait_for("it says why", has_failed)
-    claims.provisioner.delete(asked.name, is_snapshot=True)
-    housekeeping.tidy(claims.provisioner, 7)
-    check_order(claims.path(claims.snapshot(claim)))
+        wait_for("it says why", is_refused)
+    check_order(claims.path(created(claims.provisioner, asked[0])))
 
 
 def test_a_hold_stops_only_changes_of_its_claim_and_ends_without_its_controller(claims):

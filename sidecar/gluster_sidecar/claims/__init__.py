@@ -1,7 +1,8 @@
 """The folders of provisioned claims and their snapshots. All state is in the volume (docs/architecture.md).
 
 `provisioner` has the operations. `store` keeps the `records`, and `housekeeping` removes what has expired.
-`meter` and `recount` keep the usage. `copies` runs the jobs in which `instant` drives a `copier`.
+`meter` and `recount` keep the usage. `copies` runs the jobs in which `instant` drives a `copier`
+of `files`.
 
 Everything here works through a mount, and raises OSError if that fails. Pods write in the folders that it
 reads, so it never follows a symbolic link there.

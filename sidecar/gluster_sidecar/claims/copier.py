@@ -1,32 +1,45 @@
-"""Copies a tree, and then only what has changed. It keeps owners, modes, times, links, holes, ACLs and the
-extended attributes of users."""
+"""Copies a tree, and then only what has changed."""
 
 from __future__ import annotations
 
 import contextlib
-import errno
 import os
 import shutil
-import stat
-from collections.abc import Callable, Iterator, Sequence
+import threading
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
+from . import files
+from .files import File, Pace
 from .locks import Locks
-from .tree import Attributes, Folder, Names, Survey, opened, unless_gone
+from .tree import Folder, Names, Survey, opened, unless_gone
+
+T = TypeVar("T")
 
 THREADS: Final = 8
 BATCH: Final = 8
-"""How many files of a folder a thread copies in a row."""
-BLOCK: Final = 128 << 10
-_ZEROS: Final = bytes(BLOCK)
+"""How many files of a folder a thread takes in a row."""
+STAGE_BYTES: Final = 128 << 20
+_FILE_BYTES: Final = 1024
+"""What a staged file takes in memory besides its contents."""
 _UNFINISHED: Final = 0
 """In place of a stamp: the target may have anything under that name."""
-_KEPT: Final = ("user.", "system.posix_acl_")
 
-Pace = Callable[[int], None]
-"""Is called with the bytes of each step before it is taken. It may wait, or raise to end the copy."""
+Batch = tuple[Names, Sequence[tuple[str, int]]]
+"""A folder, and names in it with their stamps."""
+
+
+@dataclass(slots=True)
+class Stage:
+    """The changes up to one survey, in memory. Reading takes a fraction of the time of copying."""
+
+    survey: Survey
+    files: dict[tuple[Names, str], File] = field(default_factory=dict)
+    xattrs: dict[Names, dict[str, bytes]] = field(default_factory=dict)
+    """Of the folders whose attributes have changed."""
 
 
 class Copier:
@@ -41,27 +54,54 @@ class Copier:
         self._linking = Locks()
 
     def has(self, found: Survey) -> bool:
-        """Whether each entry was copied after it got the stamp that it has now."""
+        """Whether each entry was read after it got the stamp that it has now."""
         return found.is_whole and found.folders == self._have
 
     def behind(self, found: Survey) -> Iterator[str]:
         """Yields the paths that `update` would copy."""
-        for names, folder in found.folders.items():
-            have = self._have.get(names, Folder()).files.copy()
-            yield from ("/".join((*names, name)) for name, at in folder.files.items() if have.get(name) != at)
+        return ("/".join((*names, name)) for names, some in self._batches(found) for name, _ in some)
 
-    def update(self, found: Survey, pace: Pace) -> None:
+    def stage(self, found: Survey) -> Stage | None:
+        """Reads what `update` would. Returns None if that is too much, or if any of it has vanished."""
+        stage, batches = Stage(found), list(self._batches(found))
+        room, lock = STAGE_BYTES, threading.Lock()
+
+        def fits(file: File) -> bool:
+            nonlocal room
+            with lock:
+                room -= _FILE_BYTES + file.found.st_size
+                return room >= 0
+
+        def read(batch: Batch) -> None:
+            with unless_gone(), opened(self.source, batch[0]) as folder:
+                for name, _ in batch[1]:
+                    with files.read(name, folder) as file:
+                        if not fits(file):
+                            return
+                        stage.files[batch[0], name] = replace(file, blocks=list(file.blocks))
+
+        _in_parallel(lambda batch: read(batch) if room >= 0 else None, batches)
+        changed = [
+            names for names, one in found.folders.items() if one.attributes != self._known(names).attributes
+        ]
+        for names in changed:
+            with unless_gone():
+                stage.xattrs[names] = self._folder_xattrs(names)
+        is_whole = len(stage.files) == sum(len(some) for _, some in batches) and len(stage.xattrs) == len(
+            changed
+        )
+        return stage if is_whole and found.is_whole else None
+
+    def update(self, found: Survey, pace: Pace, stage: Stage | None = None) -> None:
+        """With the survey's `stage`, it reads nothing from the source."""
         for names in sorted(self._have.keys() - found.folders.keys(), reverse=True):
             pace(0)
             self._remove_folder(names)
-        batches = list[tuple[Names, list[tuple[str, int]]]]()
         for names, folder in found.folders.items():
             if folder != self._have.get(names):
                 pace(0)
-                missing = self._prepare(names, folder)
-                batches += [(names, missing[at : at + BATCH]) for at in range(0, len(missing), BATCH)]
-        with ThreadPoolExecutor(THREADS, "copy") as pool:
-            list(pool.map(lambda batch: self._copy_batch(batch[0], batch[1], pace), batches))
+                self._prepare(names, folder, stage)
+        _in_parallel(lambda batch: self._copy(batch, pace, stage), list(self._batches(found)))
 
     def finish(self, pace: Pace) -> None:
         """Gives the folders their attributes, and syncs them. The files are synced already."""
@@ -71,10 +111,22 @@ class Copier:
             attributes = self._have[names].attributes
             assert attributes is not None
             with opened(self.target, names, os.O_RDONLY) as handle:
-                _apply(handle, attributes, self._xattrs[names])
+                files.finish(handle, os.fstat(handle), attributes, self._xattrs[names])
 
-        with ThreadPoolExecutor(THREADS, "copy") as pool:
-            list(pool.map(finish_one, self._have))
+        _in_parallel(finish_one, self._have)
+
+    def _known(self, names: Names) -> Folder:
+        return self._have.get(names) or Folder()
+
+    def _batches(self, found: Survey) -> Iterator[Batch]:
+        for names, folder in found.folders.items():
+            have = self._known(names).files
+            missing = [(name, stamp) for name, stamp in folder.files.items() if have.get(name) != stamp]
+            yield from ((names, missing[at : at + BATCH]) for at in range(0, len(missing), BATCH))
+
+    def _folder_xattrs(self, names: Names) -> dict[str, bytes]:
+        with opened(self.source, names, os.O_RDONLY) as folder:
+            return files.xattrs_of(folder)
 
     def _remove_folder(self, names: Names) -> None:
         self._have[names] = Folder(None, dict.fromkeys(self._have[names].files, _UNFINISHED))
@@ -83,8 +135,8 @@ class Copier:
         del self._have[names]
         self._xattrs.pop(names, None)
 
-    def _prepare(self, names: Names, wanted: Folder) -> list[tuple[str, int]]:
-        """Creates the folder, and removes its outdated files. Returns the names and stamps to copy."""
+    def _prepare(self, names: Names, wanted: Folder, stage: Stage | None) -> None:
+        """Creates the folder, and removes its outdated files."""
         have = self._have.setdefault(names, Folder())
         if names and have.attributes is None:
             with contextlib.suppress(FileExistsError), opened(self.target, names[:-1]) as parent:
@@ -97,93 +149,41 @@ class Copier:
                         os.unlink(name, dir_fd=folder)
                     del have.files[name]
         if have.attributes != wanted.attributes:
-            with unless_gone(), opened(self.source, names, os.O_RDONLY) as folder:
-                self._xattrs[names] = _xattrs(folder)
+            with unless_gone():
+                self._xattrs[names] = stage.xattrs[names] if stage else self._folder_xattrs(names)
                 have.attributes = wanted.attributes
-        return [(name, stamp) for name, stamp in wanted.files.items() if name not in have.files]
 
-    def _copy_batch(self, names: Names, batch: Sequence[tuple[str, int]], pace: Pace) -> None:
+    def _copy(self, batch: Batch, pace: Pace, stage: Stage | None) -> None:
         """What has vanished stays behind, until the next survey lacks it too."""
         pace(0)
-        have = self._have[names].files
-        with unless_gone(), opened(self.source, names) as source, opened(self.target, names) as target:
-            for name, stamp in batch:
-                with unless_gone():
-                    found = os.stat(name, dir_fd=source, follow_symlinks=False)
-                    have[name] = _UNFINISHED
-                    with self._linking.of(key := (found.st_ino, stamp)):
-                        if self._link(key, name, target) or _copy(name, found, source, target, pace):
-                            have[name] = stamp
-                        if found.st_nlink > 1:
-                            self._links[key] = names, name
+        names, some = batch
+        with unless_gone(), opened(self.target, names) as target:
+            if stage:
+                for name, stamp in some:
+                    self._write(names, name, stamp, target, stage.files[names, name], pace)
+                return
+            with opened(self.source, names) as source:
+                for name, stamp in some:
+                    with unless_gone(), files.read(name, source) as file:
+                        self._write(names, name, stamp, target, file, pace)
 
-    def _link(self, key: tuple[int, int], name: str, target: int) -> bool:
-        """Gives the name to the copy that another name of the file has, if there is one."""
-        names, other = self._links.get(key, ((), ""))
-        if self._have.get(names, Folder()).files.get(other) != key[1]:
-            return False
-        with opened(self.target, names) as folder:
-            os.link(other, name, src_dir_fd=folder, dst_dir_fd=target, follow_symlinks=False)
-        return True
-
-
-def _copy(name: str, found: os.stat_result, source: int, target: int, pace: Pace) -> bool:
-    """Copies anything but a folder. Returns False if the name has changed its kind."""
-    if stat.S_ISDIR(found.st_mode):
-        return False
-    if stat.S_ISREG(found.st_mode):
-        return _copy_file(name, source, target, pace)
-    if stat.S_ISLNK(found.st_mode):
-        os.symlink(os.readlink(name, dir_fd=source), name, dir_fd=target)
-    else:
-        os.mknod(name, found.st_mode, found.st_rdev, dir_fd=target)
-    os.chown(name, found.st_uid, found.st_gid, dir_fd=target, follow_symlinks=False)
-    if not stat.S_ISLNK(found.st_mode):
-        os.chmod(name, stat.S_IMODE(found.st_mode), dir_fd=target)
-    os.utime(name, ns=(found.st_atime_ns, found.st_mtime_ns), dir_fd=target, follow_symlinks=False)
-    return True
+    def _write(self, names: Names, name: str, stamp: int, target: int, file: File, pace: Pace) -> None:
+        """If another name of the file has been copied with this stamp, links to that copy."""
+        have, key = self._have[names].files, (file.found.st_ino, stamp)
+        have[name] = _UNFINISHED
+        with self._linking.of(key):
+            there, other = self._links.get(key, ((), ""))
+            if self._known(there).files.get(other) == stamp:
+                with opened(self.target, there) as folder:
+                    os.link(other, name, src_dir_fd=folder, dst_dir_fd=target, follow_symlinks=False)
+            else:
+                files.write(name, target, file, pace)
+            have[name] = stamp
+            if file.found.st_nlink > 1:
+                self._links[key] = names, name
 
 
-def _copy_file(name: str, source: int, target: int, pace: Pace) -> bool:
-    with contextlib.ExitStack() as handles:
-        read = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC, dir_fd=source)
-        handles.callback(os.close, read)
-        if not stat.S_ISREG((found := os.fstat(read)).st_mode):
-            return False
-        write = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600, dir_fd=target)
-        handles.callback(os.close, write)
-        end = 0
-        for offset in range(0, found.st_size, BLOCK):
-            block = os.pread(read, min(BLOCK, found.st_size - offset), offset)
-            is_hole = block == _ZEROS[: len(block)]
-            pace(0 if is_hole else len(block))
-            if not is_hole:
-                end = offset + os.pwrite(write, block, offset)
-                if end < offset + len(block):
-                    raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), name)
-        if end != found.st_size:
-            os.ftruncate(write, found.st_size)
-        _apply(write, Attributes.of(found), _xattrs(read))
-    return True
-
-
-def _xattrs(handle: int) -> dict[str, bytes]:
-    found = {}
-    for name in os.listxattr(handle):
-        try:
-            if name.startswith(_KEPT):
-                found[name] = os.getxattr(handle, name)
-        except OSError as error:
-            if error.errno != errno.ENODATA:  # it has been removed since, which changes the stamp
-                raise
-    return found
-
-
-def _apply(handle: int, attributes: Attributes, xattrs: dict[str, bytes]) -> None:
-    """A change of the owner clears the set-user-ID bit, and an ACL changes the mode: hence the order."""
-    os.chown(handle, attributes.owner, attributes.group)
-    for name, value in xattrs.items():
-        os.setxattr(handle, name, value)
-    os.chmod(handle, stat.S_IMODE(attributes.mode))
-    os.utime(handle, ns=(attributes.accessed, attributes.modified))
-    os.fsync(handle)
+def _in_parallel(work: Callable[[T], None], items: Iterable[T]) -> None:
+    """Raises the first error, after the work that is under way has ended."""
+    with ThreadPoolExecutor(THREADS, "copy") as pool:
+        list(pool.map(work, items))

@@ -1,6 +1,6 @@
 """Makes a copy show one instant of a claim whose pods keep writing.
 
-The proof is a survey that begins after all copying and finds each stamp as it was before its file was copied.
+The proof is a survey that begins after all reading and finds each stamp as it was before its file was read.
 Holding the writers only makes such a survey likely. So a writer that ignores the hold, such as an old client,
 can delay a snapshot but cannot tear it.
 """
@@ -19,7 +19,8 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 
-from .copier import Copier, Pace
+from .copier import Copier, Stage
+from .files import Pace
 from .locks import Locks
 from .meter import Meter
 from .tree import Survey, survey
@@ -58,32 +59,44 @@ class Instant:
         before, self.held = math.inf, 0.0
         for number in range(1, MOST_PASSES + 1):
             began = time.monotonic()
-            if instant := self._pass(self.paced):
+            instant, found = self._survey()
+            if self.copier.has(found):
                 return instant
+            self.copier.update(found, self.paced)
             took = time.monotonic() - began
             if number > 1 and (took > PROGRESS * before or took < self.hold_seconds / 10):
                 break
             before = took
         if took + NOTICE_SECONDS > self.hold_seconds:
             raise Unsteady(f"a pass over its changes takes {took:.0f} s, {self._ways()}")
+        instant, stage = self._last_pass()
+        if stage:
+            self.copier.update(stage.survey, self.paced, stage)
+            if not self.copier.has(stage.survey):
+                raise Unsteady("a part of the copy has vanished")
+        return instant
+
+    def _last_pass(self) -> tuple[datetime, Stage | None]:
+        """Returns the instant, and what is yet to be written. The writers need not wait for that."""
+        stage = None
         with self._hold() as end:
             time.sleep(NOTICE_SECONDS)
             while time.monotonic() < end:
-                if instant := self._pass(self.unpaced):
-                    return instant
+                instant, found = self._survey()
+                if self.copier.has(found):
+                    return instant, None
+                if stage and stage.survey == found:
+                    return instant, stage
+                if not (stage := self.copier.stage(found)):
+                    self.copier.update(found, self.unpaced)
         raise Unsteady(f"it kept changing while its writers were held, {self._ways()}")
 
-    def _pass(self, pace: Pace) -> datetime | None:
-        """Returns the instant if nothing has changed, and copies the changes otherwise."""
-        instant, found = self.clock(), survey(self.copier.source)
-        if not found.is_sure:
+    def _survey(self) -> tuple[datetime, Survey]:
+        instant, self.latest = self.clock(), survey(self.copier.source)
+        if not self.latest.is_sure:
             raise Unsteady("the volume is being healed or upgraded, so changes may go unseen; it waits")
-        if self.copier.has(found):
-            return instant
-        self.latest = found
         time.sleep(TICK_SECONDS)
-        self.copier.update(found, pace)
-        return None
+        return instant, self.latest
 
     def _ways(self) -> str:
         return (

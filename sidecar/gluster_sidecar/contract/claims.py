@@ -20,6 +20,9 @@ DATA: Final = "data"
 READ_ONLY_ATTRIBUTE: Final = f"{DOMAIN}/read-only"
 """On a PersistentVolume that shows a snapshot itself."""
 
+CLIENT_SUFFIX: Final = "-claims"
+"""Ends the name of a client's own mount if that shows `FOLDER`."""
+
 CONTAINER: Final = "controller"
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.controller")
 OPERATOR_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.controller.operator")

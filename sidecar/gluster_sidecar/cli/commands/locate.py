@@ -13,6 +13,7 @@ from collections.abc import Collection
 from typing import Final
 
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
+from gluster_sidecar.contract.claims import CLIENT_SUFFIX, is_provisioned
 from gluster_sidecar.contract.tools import TOGETHER
 from gluster_sidecar.kube.access import Source, Unavailable
 
@@ -46,15 +47,18 @@ def sets_of(said: str) -> tuple[int, ...]:
     return tuple(sorted({1 + int(number) for number in re.findall(r"<REPLICATE:\S+-replicate-(\d+)>", said)}))
 
 
-def mount_of(volume: str, mounts: str) -> str:
-    """Finds a client's mount point of the volume in the text of /proc/self/mounts; empty if there is none.
+def mount_of(volume: str, mounts: str, path: str = "") -> str:
+    """Finds a client's mount that shows the path, in the text of /proc/self/mounts; empty if there is none.
 
     >>> mount_of("data", "10.0.0.1:/data /run/gluster-clients/0a1b fuse.glusterfs rw 0 0")
     '/run/gluster-clients/0a1b'
+    >>> mount_of("data", "n:/data /run/gluster-clients/0a1b fuse.glusterfs rw 0 0", ".gluster-claims/pvc-1")
+    ''
     """
     for source, place, kind, *_ in (line.split() for line in mounts.splitlines()):
         ours = kind == "fuse.glusterfs" and place.startswith(f"{CLIENT_FOLDER}/")
-        if ours and source.endswith(f":/{volume}"):
+        shows = place.endswith(CLIENT_SUFFIX) or not is_provisioned(path)
+        if ours and shows and source.endswith(f":/{volume}"):
             return place
     return ""
 
@@ -64,7 +68,7 @@ def sets_with(source: Source, volume: str, path: str, machines: Collection[str])
     pods = sorted(pod for machine, pod in client_pods(source).items() if machine in machines)
     for pod in pods[:MOST_PODS]:
         mounts = source.execute(pod, CLIENT_CONTAINER, ("cat", "/proc/self/mounts"))
-        if place := mount_of(volume, mounts):
+        if place := mount_of(volume, mounts, path):
             command = (*TOGETHER, *_IN_TURN, f"{place}.turn", *_IN_TIME, *_ASK, "--", f"{place}/{path}")
             said = source.execute(pod, CLIENT_CONTAINER, command)
             if sets := sets_of(said.replace(f"/{path}>", ">")):  # a file name could mimic the syntax

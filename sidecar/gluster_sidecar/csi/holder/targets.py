@@ -144,7 +144,9 @@ def client_options(use: Use) -> tuple[str, ...]:
 
 def client_key(use: Use) -> str:
     """Returns the key of the FUSE process. Pods with the same volume and options share one."""
-    return hashlib.sha256("\0".join([use.volume, *client_options(use)]).encode()).hexdigest()[:12]
+    options = client_options(use)
+    digest = hashlib.sha256("\0".join([use.volume, *options]).encode()).hexdigest()[:12]
+    return digest if options == use.options else digest + claims.CLIENT_SUFFIX
 
 
 def is_ours(there: list[mounts.Mount]) -> bool:
