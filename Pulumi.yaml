@@ -200,7 +200,7 @@ config:
   claimClass:
     type: string
     default: ""
-    description: Name of that StorageClass; empty for `<namespace>-shared`
+    description: Name of that StorageClass; empty for `<namespace>-shared`. After a change, claims of the former class cannot grow
   defaultClaimClass:
     type: boolean
     default: false
