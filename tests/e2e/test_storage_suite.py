@@ -62,6 +62,7 @@ def load_images(lab, built, folder):
         lab.node_exec(machine, [*ctr, "import", str(archive)])
         lab.node_exec(machine, [*ctr, "tag", "--force", *names])
         lab.node_exec(machine, [*ctr, "tag", "--force", images.PAUSE, f"{REGISTRY}/pause:3.10.1"])
+    archive.unlink()
 
 
 def test_the_external_storage_suite_passes(cluster, tmp_path):
