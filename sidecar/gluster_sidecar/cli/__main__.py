@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar import __version__
+from gluster_sidecar.contract.claims import State
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.kube.access import Unavailable, source
 from gluster_sidecar.kube.parse.claims import Claim
@@ -145,18 +146,19 @@ def _claims(options: argparse.Namespace) -> int:
         _tell(*claims.overview(reader, as_json=bool(options.output)))
         return 0
     if (report := reader.report()) is None:
-        raise Unavailable(
-            f"no storage cluster in namespace {reader.source.namespace} provisions claims: see -n"
-        )
+        raise claims.not_here(reader)
     if not options.what:
         _tell(*claims.leftovers(report, options.verb, as_json=bool(options.output)))
         return 0
     entry = claims.chosen(report, options.what)
     if options.verb == "restore":
-        _tell(f"Restored {entry.id} as claim {claims.restore(reader.source, entry, options.name)}")
+        title = claims.restore(reader.source, entry, options.name)
+        _tell(f"Restored {entry.id} as claim {title}, which Kubernetes binds in a moment")
+    elif entry.state is State.READY:
+        raise Unavailable(f"{entry.title} is not deleted: delete it, and wait until `claims trash` lists it")
     elif options.yes or _agrees(shown(f"Discard the files of {entry.title or entry.id}?")):
         claims.ask(reader.source, "discard", identity=entry.id)
-        _tell(f"Discarded {entry.id}")
+        _tell(f"Discarded {entry.title or entry.id}")
     else:
         return 1
     return 0

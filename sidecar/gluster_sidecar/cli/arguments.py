@@ -53,10 +53,12 @@ def parser() -> argparse.ArgumentParser:
         nargs="?",
         default="list",
         choices=["list", "trash", "orphans", "restore", "discard"],
-        help="list the claims, the deleted ones, or folders that Kubernetes does not know; bring one of these"
-        " back; or move an orphan to the trash, or remove a claim from there",
+        help="`trash` lists deleted claims, and `orphans` folders without a PersistentVolume. `restore` makes"
+        " one of them a claim again. `discard` removes a claim from the trash, or deletes an orphan",
     )
-    claims.add_argument("what", nargs="?", default="", metavar="CLAIM|ID", help="what to restore or discard")
+    claims.add_argument(
+        "what", nargs="?", default="", metavar="NAMESPACE/NAME|ID", help="what to restore or discard"
+    )
     claims.add_argument(
         "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore under this name"
     )

@@ -105,7 +105,7 @@ class Reader:
             machines=machines,
             events=events,
             missing=dict(sorted(missing.items())),
-            elsewhere=() if maps or "maps" in missing else self._elsewhere(),
+            elsewhere=() if maps or "maps" in missing else self.elsewhere(),
         )
 
     def observed(self) -> tuple[tuple[Observation, ...], Settings]:
@@ -212,7 +212,7 @@ class Reader:
             self._ahead = self.clock() - again
         return now - self._ahead
 
-    def _elsewhere(self) -> tuple[str, ...]:
+    def elsewhere(self) -> tuple[str, ...]:
         """Returns the namespaces with a storage cluster, if the caller has permission to list them."""
         try:
             found = self.source.get("/api/v1/configmaps", {"labelSelector": f"{KIND_LABEL}={Kind.STATUS}"})

@@ -58,7 +58,7 @@ def run(monkeypatch, capsys):
 
 def test_each_claim_is_listed_with_size_usage_pods_and_snapshots(run):
     assert run()[:5] == [
-        "CLAIM SIZE USED PODS SNAPSHOTS",
+        "CLAIM SIZE USED PODS SNAPSHOTS NOTE",
         "web/clone 100 MiB ? - - copied 1 of 2 files",
         "web/uploads 100 MiB 95 MiB (95 %) shop <monday>",
         "web/all - - - - static: the whole volume",
@@ -66,6 +66,16 @@ def test_each_claim_is_listed_with_size_usage_pods_and_snapshots(run):
     ]
     assert run("trash")[1] == "pvc-3 web/old 1 MiB trashed until then"
     assert run("orphans")[1:] == ["pvc-5 web/uploads ? orphan"]
+
+
+@pytest.mark.parametrize("verb", ["list", "trash"])
+def test_the_namespace_of_a_claim_leads_to_that_of_the_storage(run, verb):
+    class Elsewhere(Cluster):
+        def get(self, path, query):
+            return {"items": [{"metadata": {"namespace": "storage"}}] if path == "/api/v1/configmaps" else []}
+
+    (line,) = run(verb, cluster=Elsewhere(), code=2)
+    assert "-n storage names the storage's namespace" in line
 
 
 def test_the_page_shows_the_same():
@@ -92,6 +102,7 @@ def test_without_a_report_the_claims_are_listed_without_usage(run, data, words):
         (["restore", "pvc-3", "--as", "My Files"], "must be NAMESPACE/NAME"),
         (["restore", "pvc-5"], "claim web/uploads exists"),
         (["discard", "pvc-3"], "add --yes"),
+        (["discard", "pvc-1"], "web/uploads is not deleted"),
     ],
 )
 def test_a_doubtful_restore_or_discard_changes_nothing(run, words, why):

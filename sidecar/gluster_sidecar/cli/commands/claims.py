@@ -28,16 +28,14 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     """Raises Unavailable."""
     (report, sums), (known, using, hidden) = reader.provisioned(), reader.users()
     rows = listed(report, known, using)
+    if not rows and not sums:
+        raise not_here(reader)
     if as_json:
         yield from json.dumps(
             {"claims": plain(tuple(rows)), "provisioned": plain(sums)}, indent=2
         ).splitlines()
         return
-    yield from (
-        of_claims(rows)
-        if rows
-        else [f"No claim uses a storage cluster in namespace {reader.source.namespace}"]
-    )
+    yield from of_claims(rows) if rows else ["There are no claims"]
     if report and (alone := without_source(report)):
         yield f"Snapshots of deleted claims: {', '.join(one.title or one.id for one in alone)}"
     if sums:
@@ -45,9 +43,19 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     yield from (f"The pods of namespace {space} are not known: {why}" for space, why in hidden.items())
 
 
+def not_here(reader: Reader) -> Unavailable:
+    here = reader.source.namespace
+    others = " or ".join(f"-n {name}" for name in reader.elsewhere() if name != here)
+    return Unavailable(
+        f"no storage cluster in namespace {here} provisions claims; "
+        f"{others or '-n'} names the storage's namespace, not a claim's"
+    )
+
+
 def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
     """`kind` is `trash` or `orphans`."""
-    found = tuple(one for one in report.entries if one.state in (TRASH if kind == "trash" else ORPHANS))
+    by_name = sorted(report.entries, key=lambda one: (one.title, one.id))
+    found = tuple(one for one in by_name if one.state in (TRASH if kind == "trash" else ORPHANS))
     if as_json:
         return json.dumps(plain(found), indent=2).splitlines()
     return (
@@ -73,7 +81,7 @@ def of_claims(rows: Iterable[Listed]) -> Iterator[str]:
         )
         for row in rows
     ]
-    return table([("CLAIM", "SIZE", "USED", "PODS", "SNAPSHOTS", ""), *cells])
+    return table([("CLAIM", "SIZE", "USED", "PODS", "SNAPSHOTS", "NOTE"), *cells])
 
 
 def _some(names: Sequence[str]) -> str:
@@ -86,7 +94,7 @@ def of_entries(entries: Iterable[Entry]) -> Iterator[str]:
         (one.id, one.title or "?", "?" if one.used is None else size(one.used), f"{one.state} {one.note}")
         for one in entries
     ]
-    return table([("ID", "WAS", "USED", "STATE"), *cells])
+    return table([("ID", "CLAIM", "USED", "STATE"), *cells])
 
 
 def chosen(report: Report, what: str) -> Entry:
