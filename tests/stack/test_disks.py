@@ -106,7 +106,8 @@ def test_pods_run_only_on_machines_that_support_the_image() -> None:
         assert all(spec["imagePullSecrets"] == [{"name": "mine"}] for spec in pods)
     plain = record(sample_app=True)
     assert "nodeAffinity" not in template(plain, 1)["spec"]["affinity"]
-    assert "nodeAffinity" not in plain.of(DEPLOYMENT)[0].object["spec"]["template"]["spec"]["affinity"]
+    (app,) = (r.object for r in plain.of(DEPLOYMENT) if r.object["metadata"]["name"] == "gluster-sample-app")
+    assert "nodeAffinity" not in app["spec"]["template"]["spec"]["affinity"]
     assert not [v for v in container(plain, "sidecar")["env"] if v["name"].endswith(("DOMAIN", "FOLDER"))]
 
 

@@ -53,6 +53,7 @@ def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
     assert services == {*(f"gluster-{n}" for n in NODES), "glusterfs-cluster"}
     assert {r.object["metadata"]["name"] for r in four.of(MAP)} == {
         *(f"gluster-member-{n}" for n in NODES),
+        "gluster-claims",
         "gluster-foundation",
         "gluster-observed",
         "gluster-plan",
