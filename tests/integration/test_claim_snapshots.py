@@ -157,18 +157,18 @@ def test_a_snapshot_is_taken_while_a_copy_is_down_but_waits_for_its_heal(claims)
 
 @pytest.mark.thorough
 def test_the_mark_of_a_deleted_file_keeps_no_snapshot_waiting(claims):
-    claim = claims.new(SIZE)
+    # A pod's client would also report to the meter, whose mark only the heal daemon removes.
+    top = claims.provisioner.store.folder(claims.new(SIZE).id) / "data"
     for name in ("file", "deleted"):
-        (claims.path(claim) / name).write_text("old")
-    top = claims.provisioner.store.folder(claim.id) / "data"
+        (top / name).write_text("old")
     claims.pool.gluster(1, "volume", "heal", "data", "disable")
-    with bricks_away(claims.pool, A, (1, 3), "brick"), (claims.path(claim) / "deleted").open("r+b") as file:
+    with bricks_away(claims.pool, A, (1, 3), "brick"), (top / "deleted").open("r+b") as file:
         file.write(b"new")
         file.flush()
         os.fsync(file.fileno())
     claims.await_bricks()
     wait_for("the stamps are not trusted", lambda: not tree.survey(top).is_sure)
-    (claims.path(claim) / "deleted").unlink()
+    (top / "deleted").unlink()
     try:
         wait_for("they are trusted again", lambda: tree.survey(top).is_sure)
     finally:
