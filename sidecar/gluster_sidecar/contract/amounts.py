@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 _DIGITS: Final = (1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10)
@@ -39,6 +40,14 @@ def count(number: int, one: str, many: str) -> str:
     ('1 entry', '2 entries')
     """
     return f"{number} {one if number == 1 else many}"
+
+
+def first_few(names: Sequence[str], most: int) -> str:
+    """
+    >>> first_few(["a", "b"], 2), first_few(["a", "b", "c"], 2), first_few([], 2)
+    ('a, b', 'a, b and 1 more', '')
+    """
+    return ", ".join(names[:most]) + (f" and {len(names) - most} more" if names[most:] else "")
 
 
 def size(number: int) -> str:

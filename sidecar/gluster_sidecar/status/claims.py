@@ -10,7 +10,7 @@ from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CLAIMS_NAME, CLIENT, CONTROLLER
-from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
@@ -69,9 +69,8 @@ def summary(found: Provisioned) -> Iterator[str]:
     if found.unknown:
         yield f"Provisioned claims are not known: {found.unknown}"
     if machines := found.without_limits:
-        more = f" and {len(machines) - MOST_NAMED} more" if machines[MOST_NAMED:] else ""
         yield (
-            f"Limits do not hold on {', '.join(machines[:MOST_NAMED])}{more}: an old client runs there"
+            f"Limits do not hold on {first_few(machines, MOST_NAMED)}: an old client runs there"
             f" until you delete the machine's {CLIENT} pod (docs/how-to/upgrade-clients.md)"
         )
     if found.orphans:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from gluster_sidecar.contract.amounts import count
+from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.report.replicas import CopyState
 
 from .phrases import duration
@@ -144,7 +144,7 @@ def _heal(sets: tuple[Set, ...]) -> Iterator[str]:
 def _keep(sets: tuple[Set, ...]) -> Iterator[str]:
     """What not to do while copies are missing."""
     if last := [place(copy) for one in sets for copy in one.critical]:
-        named = ", ".join(last[:3]) + (f" and {len(last) - 3} more" if last[3:] else "")
+        named = first_few(last, 3)
         yield f"Do not stop or drain {named} before the other copies are in sync."
 
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CONTROLLER, driver_name
-from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.claims import CONTAINER, OPERATOR_COMMAND, Entry, Report, Restored, State
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -85,8 +85,7 @@ def of_claims(rows: Iterable[Listed]) -> Iterator[str]:
 
 
 def _some(names: Sequence[str]) -> str:
-    more = f" and {len(names) - MOST_NAMED} more" if names[MOST_NAMED:] else ""
-    return ", ".join(names[:MOST_NAMED]) + more or "-"
+    return first_few(names, MOST_NAMED) or "-"
 
 
 def of_entries(entries: Iterable[Entry]) -> Iterator[str]:

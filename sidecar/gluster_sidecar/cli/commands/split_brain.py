@@ -15,7 +15,7 @@ from typing import Final
 
 from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
 from gluster_sidecar.contract import DATA_CONTAINER
-from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.tools import VERSIONS
 from gluster_sidecar.gluster.xml import split_brain_entries
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -164,7 +164,7 @@ def _advice(entry: Entry) -> str:
     if entry.kinds != {"folder"}:
         return "Choose the version to keep."
     if others := _other_names(entry):
-        some = ", ".join(others[:5]) + (f" and {len(others) - 5} more" if others[5:] else "")
+        some = first_few(others, 5)
         return f"In it the copies have different entries of the same name. Look at each: {some}"
     if len({(version.mode, version.owner) for version in entry.versions}) > 1:
         return "Choose the mode and owner to keep. What is in the folder stays, from all copies."

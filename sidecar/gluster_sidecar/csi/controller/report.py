@@ -11,6 +11,7 @@ from typing import Final
 from gluster_sidecar.claims.housekeeping import expiry
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Record
+from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.claims import Entry, Report, State
 from gluster_sidecar.contract.metrics import Samples
 
@@ -95,8 +96,7 @@ def in_use(volumes: Mapping[str, User], snapshots: Users) -> str:
     """Names what a destroy would take away from users; empty for nothing."""
     names = [f"claim {one.title}" for one in volumes.values() if one.is_provisioned]
     names = sorted([*names, *(f"snapshot {one.title}" for one in (snapshots or {}).values())])
-    more = f" and {len(names) - MOST_NAMED} more" if names[MOST_NAMED:] else ""
-    return ", ".join(names[:MOST_NAMED]) + more
+    return first_few(names, MOST_NAMED)
 
 
 def samples(whole: Report) -> Samples:
