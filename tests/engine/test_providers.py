@@ -109,7 +109,7 @@ def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, t
     finally:
         other.stop()
         project.plane = home
-    # That cluster is gone for good (docs/deletion.md). The first one does not accept its credentials.
+    # That cluster is gone for good (docs/how-to/uninstall.md). The first one refuses its credentials.
     project.variables["PULUMI_K8S_DELETE_UNREACHABLE"] = "true"
     project.run("destroy", "--skip-preview").ok()
     assert project.disks() == {}
