@@ -22,7 +22,7 @@ PURE: Final = (ROOT / "cgroup.controllers").exists()
 CONTROLLERS: Final = ("cpuset", "cpu", "io", "memory", "pids")
 WEIGHTS: Final = {"cpu.shares": 8 * 1024, "cpu.weight": 8 * 100}
 """The CPU weight of an entire lab in v1 and v2: eight times the default. With the default, all its machines
-together got as much of a busy CPU as any single other session, and their pods failed their probes."""
+together get as much of a busy CPU as one other group of processes, and their pods fail their probes."""
 
 
 @dataclass(frozen=True)

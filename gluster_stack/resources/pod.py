@@ -248,7 +248,7 @@ def _glusterd(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs
         ports=[_port("glusterd", contract.GLUSTERD_PORT), _port("brick", contract.BRICK_PORT_FIRST)],
         volume_mounts=[*_mounts(args, read_only=False), *empty_mounts(_DAEMON_WRITES)],
         # For /dev/fuse: replace-brick marks the new brick through a mount of its own and refuses with
-        # "Fuse unavailable" without it (seen on 11.1). All else runs with eleven capabilities.
+        # "Fuse unavailable" without it (GlusterFS 11.1). All else runs with eleven capabilities.
         security_context=core.SecurityContextArgs(privileged=True, read_only_root_filesystem=True),
         resources=_resources(args.glusterd_requests, args.glusterd_limits),
     )

@@ -168,7 +168,7 @@ def test_an_unreadable_folder_hides_only_its_own_names() -> None:
 
 
 def test_a_deletion_does_not_undo_a_rename_that_a_scan_has_shown() -> None:
-    """Found by seed 21: the old name was reported as lost."""
+    """The old name must not be reported as lost."""
     events = (
         Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
         Tried(2.1, Operation(2, "rename", "old", "new"), 2.0, "EIO"),
@@ -179,7 +179,7 @@ def test_a_deletion_does_not_undo_a_rename_that_a_scan_has_shown() -> None:
 
 
 def test_an_fsync_does_not_tell_the_outcome_that_a_partial_scan_could_not_show() -> None:
-    """Found by seed 3 with an arbiter: the deletion had happened, and was reported as a loss."""
+    """A deletion that has taken effect must not be reported as a loss."""
     folder = Entry(FOLDER_MODE)
     events = (
         Tried(1.1, Operation(1, "mkdir", "a"), 1.0),
@@ -193,7 +193,7 @@ def test_an_fsync_does_not_tell_the_outcome_that_a_partial_scan_could_not_show()
 
 
 def test_a_scan_shows_that_a_power_cut_has_undone_a_rename() -> None:
-    """Found by seed 41: the writer deleted the file by its old name, and it was reported as lost."""
+    """The writer deletes the file by its old name, which is no loss."""
     events = (
         Tried(1.1, Operation(1, "mkdir", "old"), 1.0),
         Tried(20.1, Operation(2, "rename", "old", "new"), 20.0),

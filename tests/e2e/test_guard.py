@@ -90,7 +90,7 @@ def deletions(stack: Stack) -> int:
 
 
 def test_a_killed_growth_with_an_invalid_option_can_be_reverted(two: Stack, files: Files) -> None:
-    """Case 1: a plain `up` deleted two disks, and 110 of 200 files were left."""
+    """The next plain `up` must delete no disk that has files."""
     two.set(nodeCount=4)
     two.pulumi("config", "set", "--path", 'volumeOptions["performance.cache-size"]', "banana")
     with ended(two, signal.SIGKILL):
@@ -107,7 +107,7 @@ def test_a_killed_growth_with_an_invalid_option_can_be_reverted(two: Stack, file
 
 
 def test_reverting_a_template_midway_causes_no_deletion_loop(two: Stack, files: Files) -> None:
-    """Case 2: as soon as one pod died its successors were deleted more than once a second."""
+    """When one pod dies, its successors must not be deleted again and again."""
     two.set(sleepSeconds=SLEEPS + 1)
     with ended(two, signal.SIGINT):
         wait_for("the roll has begun", lambda: waits(two, "older template"))
@@ -122,7 +122,7 @@ def test_reverting_a_template_midway_causes_no_deletion_loop(two: Stack, files: 
 
 
 def test_growth_together_with_a_template_ends(two: Stack, files: Files) -> None:
-    """Case 3: 393 deletions of pods in two minutes, without end."""
+    """Pods must not be deleted without end."""
     old = two.pods()
     two.set(nodeCount=4, sleepSeconds=SLEEPS + 2)
     two.up()
@@ -134,7 +134,7 @@ def test_growth_together_with_a_template_ends(two: Stack, files: Files) -> None:
 
 
 def test_a_wrong_image_can_be_reverted(two: Stack, files: Files) -> None:
-    """Case 4: `up` waited for a pod that nobody replaced."""
+    """`up` must not wait for a pod that nobody replaces."""
     nodes = two.settled()
     two.set(image="gluster-stack:nope")
     with ended(two, signal.SIGINT):

@@ -168,7 +168,7 @@ def test_an_old_checkpoint_deletes_nothing_that_is_needed(project: Project) -> N
 
 @pytest.mark.thorough
 def test_a_killed_growth_with_a_bad_option_is_reverted(project: Project) -> None:
-    """Case 1: Pulumi's state had the old plan and the API the new one. A plain `up` deleted two disks."""
+    """Pulumi's state has the old plan and the API the new one. A plain `up` must delete no disk."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     project.configure(nodeCount=4, volumeOptions={"performance.cache-size": "banana"})
@@ -186,7 +186,7 @@ def test_a_killed_growth_with_a_bad_option_is_reverted(project: Project) -> None
 
 @pytest.mark.thorough
 def test_a_template_reverted_during_the_wait_deletes_no_pod_twice(project: Project) -> None:
-    """Case 2: pods were deleted more than once a second, without end."""
+    """Pods must not be deleted without end."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     before = pods(project)
@@ -206,7 +206,7 @@ def test_a_template_reverted_during_the_wait_deletes_no_pod_twice(project: Proje
 
 @pytest.mark.thorough
 def test_growth_together_with_a_template_ends(project: Project) -> None:
-    """Case 3: each pod is replaced once, and no pod of a new node."""
+    """Each pod is replaced once, and no pod of a new node."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     before = pods(project)
@@ -219,7 +219,7 @@ def test_growth_together_with_a_template_ends(project: Project) -> None:
 
 @pytest.mark.thorough
 def test_a_wrong_image_can_be_reverted(project: Project) -> None:
-    """Case 4: `up` waited for a pod that only the plan would have replaced, and the plan comes after it."""
+    """`up` must not wait for a pod that only the plan would replace, because the plan comes after it."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
     project.configure(image=BAD_IMAGE)

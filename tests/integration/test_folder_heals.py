@@ -63,8 +63,8 @@ def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
 def test_a_dead_client_does_not_bring_old_names_back(
     tmp_path: Path, copies: tuple[int, ...], durability: str, healer: str
 ) -> None:
-    """Fails without afr-stale-names.patch. `make chaos` found it with seed 2, and with seed 11 for
-    `acknowledged`: a client died in the middle of a create while one copy was behind."""
+    """Fails without afr-stale-names.patch. A client dies in the middle of a create while one copy is
+    behind."""
     *good, stale = copies
     with bare(tmp_path, *copies) as pool:
         for node in copies[1:]:

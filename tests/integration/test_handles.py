@@ -1,7 +1,7 @@
 """Two requests that create the GFID handle of one folder both succeed.
 
-The test fails without sidecar/patches/posix-raced-handles.patch. `make chaos` hit this race with a `mkdir`,
-which then failed on one copy. A test cannot hold a `mkdir` at that point, but it can hold two lookups.
+The test fails without sidecar/patches/posix-raced-handles.patch. A `mkdir` that loses this race fails on one
+copy. A test cannot hold a `mkdir` at that point, but it can hold two lookups.
 """
 
 from __future__ import annotations

@@ -108,7 +108,7 @@ def test_a_heal_daemon_that_hangs_is_ended_and_started_again(pool: Pool, unharme
 
 @pytest.mark.thorough
 def test_a_heal_daemon_that_glusterd_has_forgotten_is_ended(pool: Pool, unharmed: None) -> None:
-    """Each new heal daemon found its socket in use and exited, so nothing healed. `make chaos` found this."""
+    """Otherwise each new heal daemon finds its socket in use and exits, so nothing heals."""
     all_well(pool)
     old = pool.shell(NODE, f"cat {HEALER}; rm {HEALER}").strip()
     lives = f"p=$(cat {HEALER} 2>/dev/null) && test $p != {old} && kill -0 $p && echo lives || true"

@@ -1,7 +1,6 @@
 """A rename across replica sets takes effect completely or not at all, wherever it is interrupted.
 
-The tests fail without sidecar/patches/rename-across-sets.patch. `make chaos` found a doubled name with
-seed 46.
+The tests fail without sidecar/patches/rename-across-sets.patch.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A listing has every name or fails. Nobody may take a file that is out of reach for a deleted one.
 
-`make chaos` found that with seed 46. The tests fail without sidecar/patches/dht-missing-sets.patch, unless
-they name another patch or guard against a false error.
+The tests fail without sidecar/patches/dht-missing-sets.patch, unless they name another patch or guard against
+a false error.
 """
 
 from __future__ import annotations

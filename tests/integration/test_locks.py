@@ -229,7 +229,7 @@ def test_two_machines_that_both_make_a_shared_lock_exclusive_do_not_block_each_o
 
 
 def test_a_mount_survives_when_many_lock_waiters_are_killed_at_once(pool: Pool) -> None:
-    """Without the patch, the mount hung forever after the second or third round."""
+    """Without the patch, the mount hangs forever after a few rounds."""
     with application(pool, OTHER) as other:
         assert other.asks("LOCK_EX", "waits")
         for _ in range(4):

@@ -103,7 +103,7 @@ def test_an_append_after_a_chmod_is_not_lost(folder: Misplaced) -> None:
 
 @pytest.mark.thorough
 def test_the_source_stays_if_its_copy_is_removed(folder):
-    """Another node's rebalance daemon took the copy for a stale link file: dht-keep-source.patch."""
+    """Another node's rebalance daemon takes the copy for a stale link file: dht-keep-source.patch."""
     folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > $F && echo tail >> $F && sync $F")
     copies = [place / folder.file for place in folder.copies("a")]
     with stopped_move(folder, MOVER, lambda: _has_data(copies[0]), then=signal.SIGCONT):

@@ -92,9 +92,9 @@ def await_heals(pool: Pool) -> None:
 
 
 def test_all_copies_lose_power(pool: Pool) -> None:
-    """Seen on 11.1-6: without sidecar/patches/posix-fsync-directories.patch the changes that an fsync had
-    covered were undone; without `state.renew_volume_files` no brick started on xfs; without the options of
-    "acknowledged" the last changes were undone, and one copy had what the other had not."""
+    """Without sidecar/patches/posix-fsync-directories.patch, changes that an fsync has covered are undone.
+    Without the renewal of the volume files, no brick starts on xfs. Without the options of "acknowledged",
+    the last changes are undone, and the copies differ."""
     names = " ".join(f"old{number}" for number in range(FILES))
     # a bare `sync` flushes all host disks
     pool.shell(CLIENT, f"cd /m/synced && touch {names} gone && sync .")

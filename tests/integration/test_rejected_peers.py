@@ -126,7 +126,7 @@ def test_a_leader_cut_off_from_kubernetes_is_replaced(pool: Pool, unharmed: None
 
 @pytest.mark.parametrize("second", [5, 10])
 def test_two_nodes_that_probed_each_other_at_once_rejoin(pool: Pool, unharmed: None, second: int) -> None:
-    """After a disk was lost, two glusterd probed each other at the same moment and were stuck forever."""
+    """After a lost disk, two glusterd may probe each other at the same moment, and are then stuck."""
     all_well(pool)
     for one, other, stuck in ((3, 4, 5), (4, 3, second)):
         asked = f"sed -i s/state=3/state={stuck}/ $(grep -l {HOST.format(other)} /data/glusterd/peers/*)"
@@ -256,7 +256,7 @@ def test_a_full_disk_is_reported_and_nothing_is_lost(pool: Pool, unharmed: None)
 
 
 def test_a_glusterd_that_dropped_a_peer_gets_it_back(pool: Pool, unharmed: None) -> None:
-    """glusterd drops a peer that it cannot store. If that was the leader, glusterd refused its commands."""
+    """glusterd drops a peer that it cannot store. If that is the leader, glusterd refuses its commands."""
     all_well(pool)
     pool.want(*NODES, grace=3600)
     wait_for("the spare has left the pool", lambda: not pool.data("gluster-member-5"))

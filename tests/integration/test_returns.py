@@ -87,7 +87,7 @@ def test_a_rename_takes_the_same_file_on_both_copies(pool: Pool) -> None:
 
 def test_a_file_without_a_name_leaves_no_mark(pool: Pool) -> None:
     """Power failed after the name was removed but before the handle was: posix-nameless-files.patch. Without
-    it the heal stayed pending forever."""
+    it the heal stays pending forever."""
     pool.shell(CLIENT, "echo deleted > /m/nameless")
     gfid = str(UUID(bytes=os.getxattr(pool.files(LEAVES) / "data/brick/nameless", "trusted.gfid")))
     handle = f"/data/brick/.glusterfs/{gfid[:2]}/{gfid[2:4]}/{gfid}"
@@ -111,7 +111,7 @@ def test_two_removed_links_of_a_file_stay_removed(pool: Pool) -> None:
 
 def test_the_times_of_a_folder_are_no_split_brain(pool: Pool) -> None:
     """Each copy got a timestamp while it was alone, and the latest wins: afr-folder-times.patch. Without it
-    the folder was in split-brain; `make chaos` hit this on the volume's root."""
+    the folder is in split-brain."""
     pool.shell(CLIENT, "mkdir /m/timed")
     with unhealed(pool, "touch -d @2000000000 timed"):
         blame(pool, LEAVES, "/data/brick/timed", STAYS, "000000000000000100000000")

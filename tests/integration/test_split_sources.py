@@ -1,7 +1,7 @@
 """A copy has the right contents of an entry, but missed a `chmod` (afr-split-sources.patch).
 
-`make chaos SEED=84` found this with three copies. The set lost power, and the copy that won the ranking came
-back last. A client had changed modes on the other two meanwhile. Until the heal, it then saw the old modes.
+A set of three loses power, and the copy that wins the ranking comes back last. A client changes modes on the
+other two meanwhile. Without the patch, it then sees the old modes until the heal.
 """
 
 from __future__ import annotations

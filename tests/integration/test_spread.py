@@ -45,8 +45,8 @@ def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path)
 
 
 def test_data_is_not_moved_before_a_client_knows_of_the_new_bricks(tmp_path: Path) -> None:
-    """Such a client cannot see moved files. In the lab it missed a third of them for a while, just after the
-    pod of its volfile server was replaced. This test pauses the client itself."""
+    """Such a client cannot see moved files. A client is late when the pod of its volfile server has just been
+    replaced; this test pauses the client itself."""
     with running(tmp_path, *NODES) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)

@@ -46,8 +46,8 @@ def volume(folder: Path, copies: tuple[int, ...], options: Mapping[str, str]) ->
 
 
 def test_a_read_only_copy_does_not_serve_old_names(tmp_path: Path) -> None:
-    """Fails without afr-unhealed-names.patch. `make chaos` found it with seed 46: two clients renamed the
-    same file, and both succeeded. The brick's health check is off, because it would end the brick."""
+    """Without afr-unhealed-names.patch, two clients rename the same file, and both succeed. The brick's
+    health check is off, because it would end the brick."""
     with volume(tmp_path, (1, 2), {"storage.health-check-interval": "0"}) as pool:
         pool.shell(2, "mount -o remount,abort /data")
         pool.shell(1, "cd /m/folder && rm deleted && mv new replaced")
@@ -64,8 +64,8 @@ def test_a_read_only_copy_does_not_serve_old_names(tmp_path: Path) -> None:
 def test_a_copy_that_was_away_does_not_undo_the_deletion_of_a_dead_client(
     tmp_path: Path, copies: tuple[int, ...], durability: str
 ) -> None:
-    """Fails without afr-unfinished-changes.patch. `make chaos` found it with seed 82. The client dies before
-    it gets the bricks' answers, so it cannot blame the missing copy afterwards."""
+    """Fails without afr-unfinished-changes.patch. The client dies before it gets the bricks' answers, so it
+    cannot blame the missing copy afterwards."""
     *good, away = copies
     with volume(tmp_path, copies, {**DURABILITY[durability], **slow_disk("unlink", 3)}) as pool:
         files = {node: pool.files(node) / "data/brick/folder/deleted" for node in copies}

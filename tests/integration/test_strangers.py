@@ -136,7 +136,7 @@ def test_only_cluster_machines_reach_the_listening_ports(pool: Pool) -> None:
 
 
 def test_dns_replies_from_outside_pass_the_filter(pool: Pool) -> None:
-    """Without DNS replies, glusterd hung while it resolved the name of a dead node."""
+    """Without DNS replies, glusterd hangs while it resolves the name of a dead node."""
     command = ["ip", "netns", "exec", f"{pool.name}-hub", sys.executable, "-c", ANSWER]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
         assert server.stdout

@@ -1,6 +1,6 @@
 """A copy loses power, starts while the other copy cannot answer, and restarts before that one is back.
 
-The restart used to erase the record of the cut. Both copies then counted as in sync, and differed forever.
+If the restart erased the record of the cut, both copies would count as in sync, and differ forever.
 """
 
 from __future__ import annotations

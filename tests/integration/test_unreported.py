@@ -1,6 +1,6 @@
 """A copy misses synced changes, and the other copies lose power before any sidecar has reported that.
 
-Only the marks on the disks know. The stale copy used to win, and its heal undid the changes.
+Only the marks on the disks know. If the stale copy won, its heal would undo the changes.
 """
 
 from __future__ import annotations

@@ -33,8 +33,8 @@ def bricks(name: str) -> list[str]:
 
 
 def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool: Pool) -> None:
-    """On 11.1-6 without sidecar/patches/client-all-servers.patch, the client retried that server forever.
-    After the next growth it got "No such file" for half of the files."""
+    """Without sidecar/patches/client-all-servers.patch, the client retries that server forever. After the
+    next growth it gets "No such file" for the files that have moved."""
     servers = " ".join(f"--volfile-server={host(node)}" for node in (1, 2, 3))
     pool.shell(1, f"mkdir -p /m; glusterfs {servers} --volfile-id=/data --log-file={LOG} /m")
     wait_for("it is mounted", lambda: "data-client-1" in graph(pool))

@@ -173,7 +173,7 @@ class SimulatedCluster(Looks):
                 self.gluster.apply(node, step)
 
     def _let_in_halfway(self, new: Node) -> None:
-        """Makes some peers of a rejoining node leave the handshake unfinished (seen on 11.1)."""
+        """Makes some peers of a rejoining node leave the handshake unfinished (GlusterFS 11.1)."""
         for other in self.gluster.connected(new):
             if other is not new and self.whim() < 0.3:
                 other.halfway.add(new.number)

@@ -157,7 +157,7 @@ class GlusterPool(Machines):
 
     def _finds_a_source(self, volume: Volume, new: Brick) -> bool:
         """Whether a new brick finds its heal source. It misses a source whose glusterd is down. If that is
-        the only good copy, the new brick considers itself in sync (seen on 11.1)."""
+        the only good copy, the new brick considers itself in sync (GlusterFS 11.1)."""
         home, one = self._set_of(new.id)
         up = [b for b in self.sources(volume, one) if b != new and self.up(b)]
         in_sync = [b for b in up if home <= (self.data(b) or set())]

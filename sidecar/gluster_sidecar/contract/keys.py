@@ -24,7 +24,7 @@ class MemberKey(StrEnum):
     OP_VERSION = "opVersion"
     """The operating version of the node's glusterd, restored together with the UUID. With the UUID alone,
     glusterd assumes that its files predate operating versions and starts with version 1. A peer that has a
-    volume then refuses it ("cannot reduce operating version", seen on 11.1)."""
+    volume then refuses it ("cannot reduce operating version", GlusterFS 11.1)."""
     MAX_OP_VERSION = "maxOpVersion"
     """The operating version of the major release of GlusterFS in the node's image; empty if unknown."""
     BRICK = "brick"
@@ -211,7 +211,7 @@ class StatusKey(StrEnum):
     UNPROVEN = "unproven"
     """Replacement bricks, listed from before the `replace-brick` command until it is known to have succeeded.
     A command that fails halfway leaves an empty brick in the volume that nothing marks as empty. Its set then
-    appears to be in sync, and clients miss files (seen on 11.1)."""
+    appears to be in sync, and clients miss files (GlusterFS 11.1)."""
     REPLACED = "replaced"
     """Bricks that were replaced. The data left on their disks is needed only until the copies in the volume
     are in sync."""

@@ -27,8 +27,8 @@ WATCH_SECONDS: Final = 240
 """The API server ends a watch after this long."""
 SILENCE_SECONDS: Final = 90
 """A watch that is silent for this long is closed, because its connection may have died unnoticed. The server
-sends a bookmark about every minute, but does not guarantee it: for unchanged pods it sent none for twelve
-minutes (seen on 1.34)."""
+sends a bookmark about every minute, but does not guarantee it: Kubernetes 1.34 may send none for many minutes
+if no pod changes."""
 
 
 class Silence(ApiError):

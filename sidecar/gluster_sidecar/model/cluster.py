@@ -205,7 +205,7 @@ class Cluster:
 
         This includes a node whose deletion is pending: the stack wants it again, or somebody with an older
         plan deleted it. Its member object stays in use until the plan drops the node. Releasing and
-        recreating the object would signal that the node is drained, which has caused data loss.
+        recreating the object would signal that the node is drained, which can lose data.
         """
         return (self.plan.nodes if self.plan else frozenset(self.members)) - self.spares
 

@@ -71,7 +71,7 @@ def summary(found: Provisioned) -> Iterator[str]:
     if machines := found.without_limits:
         yield (
             f"Limits do not hold on {first_few(machines, MOST_NAMED)}: an old client runs there"
-            f" until you delete the machine's {CLIENT} pod (docs/how-to/upgrade-clients.md)"
+            f" until you delete the machine's {CLIENT} pod (docs/how-to/upgrade.md)"
         )
     if found.orphans:
         yield f"{count(found.orphans, 'orphan', 'orphans')}: `kubectl gluster claims orphans`"

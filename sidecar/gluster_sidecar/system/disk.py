@@ -53,7 +53,7 @@ def bricks_at(mount: str) -> list[str]:
 
 def pending_heals(brick: str) -> int | None:
     """Counts the entries in the brick's index of pending heals; None if it cannot be read. Writes in flight
-    are in another index (seen on 11.1: none in 150 samples under load)."""
+    are in another index (GlusterFS 11.1)."""
     if never_ran(brick):
         return 0
     try:

@@ -34,7 +34,7 @@ def announced(*waits: tuple[int, str]) -> list[str]:
 
 
 def test_a_count_that_changes_is_announced_every_few_minutes() -> None:
-    """Each observation made an Event, and those pushed the cause out of `kubectl gluster status`."""
+    """An Event for each observation would push the cause out of `kubectl gluster status`."""
     waits = [(minute, f"{1200 - minute} entries wait to be healed") for minute in range(11)]
     assert announced(*waits) == [waits[minute][1] for minute in (0, 5, 10)]
 

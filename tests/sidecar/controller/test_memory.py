@@ -123,7 +123,8 @@ def test_heals_of_pending_entries_are_retried_with_pauses() -> None:
 
 @pytest.mark.parametrize(("start", "nodes"), [(do.StartRebalance, 4), (do.StartRemoval, 2)])
 def test_heals_are_launched_while_data_moves(start: type, nodes: int) -> None:
-    """`make chaos`, seed 41: a set had no copy in sync for minutes, although one heal would have fixed it."""
+    """Otherwise a set can lack a copy in sync for as long as the move lasts, although one heal would fix
+    it."""
     world = formed()
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)

@@ -273,7 +273,7 @@ def test_a_rejected_peer_and_split_brain_stop_what_could_cost_a_copy() -> None:
 
 
 def test_growth_waits_while_entries_are_in_split_brain() -> None:
-    """A rebalance cannot move files in split-brain, so the leader used to restart it forever."""
+    """A rebalance cannot move files in split-brain, so the leader would restart it forever."""
     world = formed(1, 2)
     world.add_nodes(3, 4)
     world.want(1, 2, 3, 4)

@@ -34,8 +34,7 @@ def answers(server: ThreadingHTTPServer) -> bool:
 def test_idle_connections_cost_a_bounded_number_of_threads_and_probes_get_through(
     server: ThreadingHTTPServer,
 ) -> None:
-    """Regression: 300 idle connections held 300 threads. With a plain limit, they blocked all other
-    clients."""
+    """Each idle connection holds a thread. With a plain limit, they would block all other clients."""
     before = threading.active_count()
     callers = [socket.create_connection(("127.0.0.1", server.server_port)) for _ in range(300)]
     try:
@@ -47,7 +46,7 @@ def test_idle_connections_cost_a_bounded_number_of_threads_and_probes_get_throug
 
 
 def test_stale_readiness_fails_the_probe() -> None:
-    """A cycle that hangs left its pod Ready for as long as it hung."""
+    """Otherwise a cycle that hangs leaves its pod Ready."""
     health_ = Health(readiness=Readiness(True, "serves"))
     assert health_.answer("/readyz") == (200, "serves\n")
     health_.turned_at -= probes.STALE_SECONDS

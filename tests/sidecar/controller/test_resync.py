@@ -247,7 +247,7 @@ def test_a_leader_looks_for_troubles_once_in_a_cycle(
 def test_disk_usage_is_reported_as_observed(
     site: Callable[[int], Site], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Regression: the usage was read again, once for the metrics and once for the membership object."""
+    """The metrics and the membership object share one reading of the usage."""
     one = site(1)
     one.values.usage, one.values.change = Usage(1000, 2000, 30, 40), 1
     monkeypatch.setattr(os, "statvfs", lambda _: pytest.fail("it is read again"))
@@ -297,7 +297,7 @@ def document(kind: Kind, **data: str) -> dict[str, Any]:
 
 
 def test_telemetry_wakes_no_sidecar_but_rule_inputs_do() -> None:
-    """Regression: under write load, each sidecar queried glusterd up to 230 times a minute."""
+    """Otherwise each sidecar queries glusterd all the time under write load."""
     seen = resync.coordination(document(Kind.MEMBER, usedBytes="1", joined="true"))
     assert resync.coordination(document(Kind.MEMBER, usedBytes="2", why="x", joined="true")) == seen
     assert resync.coordination(document(Kind.MEMBER, usedBytes="1", joined="no")) != seen
@@ -345,7 +345,7 @@ def test_a_full_disk_wakes_an_idle_sidecar() -> None:
 def test_a_sidecar_reports_disk_usage_without_a_new_observation(
     site: Callable[[int], Site],
 ) -> None:
-    """Regression: each percent caused an observation with glusterd commands, a few a minute on each node."""
+    """Otherwise each percent causes an observation with glusterd commands on each node."""
     one = site(3)
     for percent in range(50):
         one.values.usage = Usage(percent << 30, 100 - percent << 30, 1000, 9000)
@@ -357,7 +357,7 @@ def test_a_sidecar_reports_disk_usage_without_a_new_observation(
 
 
 def test_a_disk_is_full_without_free_bytes_or_inodes() -> None:
-    """700,000 empty files used up the inodes of a brick. Writers got ENOSPC, and nothing was reported."""
+    """Empty files can use up the inodes of a brick, and writers then get ENOSPC."""
     assert not is_full(98, 2)
     assert is_full(100, 1)
     assert not is_full(None, 1)

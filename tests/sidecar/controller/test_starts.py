@@ -1,7 +1,7 @@
 """A glusterd restart is harmless by itself, but during a replacement it could cost the last good copy.
 
-Seen on 11.1: the leader replaced a lost brick while the glusterd of the only good copy was restarting. The
-new brick did not find that copy, and the root folder went into split-brain.
+If the leader replaces a lost brick while the glusterd of the only good copy restarts, the new brick does not
+find that copy, and the root folder goes into split-brain.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ def words(cluster: Cluster) -> dict[str, str]:
 
 
 def test_a_stuck_handshake_restarts_glusterd_with_the_leaders_permission() -> None:
-    """Seen on 11.1: one node listed another as "Accepted peer request" and refused every replacement."""
+    """A node that lists another as "Accepted peer request" refuses every replacement."""
     cluster = stuck()
     asked = words(cluster)["startAsked"]
     assert asked
@@ -103,8 +103,7 @@ def test_no_restart_is_requested_if_it_is_useless_or_too_early() -> None:
 
 @pytest.mark.parametrize(("minutes", "asks"), [(2, False), (4, True)])
 def test_a_peer_without_a_brick_is_given_time_to_join_by_itself(minutes: int, asks: bool) -> None:
-    """A spare lost its disk. A peer that has not finished the handshake with it refuses every brick on it
-    (found by the simulation)."""
+    """A spare lost its disk. A peer that has not finished the handshake with it refuses every brick on it."""
     cluster = stuck()
     spare = replace(cluster.members[2], state=MemberState.PEER)
     since = cluster.at - minutes * MINUTE
@@ -117,9 +116,8 @@ def test_a_peer_without_a_brick_is_given_time_to_join_by_itself(minutes: int, as
 
 
 def test_restarts_of_a_peer_do_not_reset_the_stuck_handshake_timer() -> None:
-    """Seen on 11.1: a node that had lost its disk restarted glusterd every minute, as it does until it knows
-    the volume. Each restart reset the timers of the other nodes, so they never requested their own
-    restart."""
+    """A node that has lost its disk restarts glusterd every minute until it knows the volume. If that reset
+    the timers of the other nodes, they would never request their own restart."""
     memory, cluster = Memory(), stuck()
     away = with_peer(cluster, in_cluster=False, connected=False)
     for minute in range(5):
@@ -177,8 +175,8 @@ def test_the_leader_grants_a_restart_before_anything_else() -> None:
 
 @pytest.mark.parametrize("node", [2, 3, 4], ids=["another set's", "the last good copy's", "the lost brick's"])
 def test_the_leader_waits_while_a_glusterd_has_permission_to_restart(node: int) -> None:
-    """Seen on 11.1: another set changed while the glusterd of a last copy was down. That glusterd then
-    restarted its brick, and no other copy was left to confirm that it was in sync."""
+    """If another set changes while the glusterd of a last copy is down, that glusterd restarts its brick. No
+    other copy is then left to confirm that it is in sync."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     world.decide()

@@ -169,7 +169,7 @@ def test_the_last_brick_of_each_set_is_an_arbiter(tmp_path: Path, number: int, e
 
 
 def test_a_replaced_copy_lacks_nothing(disk: Path) -> None:
-    """The replaced copy was down and needs permission to start. Its node used to wait ten minutes for it."""
+    """The replaced copy was down and needs permission to start. Its node must not wait ten minutes for it."""
     bricks = disk / "glusterd/vols/data/bricks"
     bricks.mkdir(parents=True)
     (bricks / "gluster-3").write_text("hostname=gluster-3\npath=/data/brick\nbrick-id=data-client-2\n")

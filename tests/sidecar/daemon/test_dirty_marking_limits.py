@@ -51,7 +51,7 @@ def test_its_own_marks_do_not_make_a_copy_the_newest(tmp_path: Path, monkeypatch
 def test_the_folder_where_a_heal_sets_entries_aside_is_not_marked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """No heal clears a mark there, so the set stayed out of sync for ever."""
+    """No heal clears a mark there, so the set would stay out of sync for ever."""
     gfid, name = uuid.uuid4(), ".glusterfs-anonymous-inode-6098a4ea"
     (tmp_path / name).mkdir()
     monkeypatch.setattr(os, "getxattr", lambda *_, follow_symlinks: gfid.bytes)

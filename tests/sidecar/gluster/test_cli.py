@@ -47,7 +47,7 @@ def test_an_answer_without_xml_is_an_error(tmp_path: Path) -> None:
 
 
 def test_a_heal_that_was_launched_is_no_error(tmp_path: Path) -> None:
-    """This command has no XML output, so every heal was reported as a failed step (found by `make chaos`)."""
+    """This command has no XML output, which must not count as a failed step."""
     said = "Launching heal operation to perform index self heal on volume data has been"
     cli(tmp_path, f"echo '{said} successful'").change("volume", "heal", "data")
     with pytest.raises(ActionError, match="unsuccessful"):

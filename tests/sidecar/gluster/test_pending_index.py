@@ -166,8 +166,7 @@ def test_entries_that_blame_others_for_long_are_named(
 
 
 def test_an_entry_is_named_by_its_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Seen on 11.1: a directory's handle is a symlink through its parent's handle, a file's is a hard
-    link."""
+    """A directory's handle is a symlink through its parent's handle; a file's is a hard link."""
     handles = tmp_path / ".glusterfs"
     for folder in ("00/00", "dd/11", "ff/22", "ee/33"):
         (handles / folder).mkdir(parents=True)

@@ -111,8 +111,7 @@ def test_a_released_lease_is_acquired_at_once() -> None:
 
 
 def test_the_lease_is_kept_during_a_slow_step() -> None:
-    """Regression: only the loop renewed the lease, so a command of over 15 seconds allowed a second
-    leader."""
+    """If only the loop renewed the lease, a command that outlasts it would allow a second leader."""
     now, may, api, stop = [0.0], [True], OneLease(), threading.Event()
     a, b = pair(api)
     assert a.contend(0)

@@ -99,7 +99,7 @@ class Long(Api):
 
 
 def test_a_long_list_is_paginated_and_objects_are_trimmed() -> None:
-    """Regression: listing 1,000 Nodes at once left each sidecar holding 71 MB."""
+    """A sidecar that lists 1,000 Nodes at once keeps the memory for all of them."""
     api = Long([thing(str(number), 1, status="long") for number in range(2 * PAGE + 1)])
     mirror = Mirror(
         api, "/many", {"labelSelector": "x"}, lambda: None, keep=lambda item: {"metadata": item["metadata"]}
@@ -140,7 +140,7 @@ def test_a_broken_mirror_is_distrusted_until_it_is_listed_again(
 
 
 def test_a_quiet_mirror_is_relisted_and_stays_trusted(script: Script, mirror: Mirror) -> None:
-    """Regression: on a quiet cluster, cycles failed briefly every 90 seconds."""
+    """Otherwise cycles fail briefly each time a watch on a quiet cluster is closed for its silence."""
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
     script.events.put(Silence("nothing for so long"))

@@ -98,7 +98,7 @@ def test_yielding_is_rate_limited() -> None:
 
 
 def test_a_forgotten_peer_is_probed_again() -> None:
-    """Seen on 11.1: the disk was full when glusterd learned of the peer."""
+    """glusterd forgets a peer if its disk is full when it learns of it."""
     cluster = seen(3, ())
     assert cluster.pool
     peers = {name: peer for name, peer in cluster.pool.peers.items() if name != host(1)}

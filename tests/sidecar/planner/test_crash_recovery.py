@@ -79,7 +79,7 @@ def test_a_survivor_answers_only_when_its_marks_are_set() -> None:
 
 
 def test_a_copy_that_a_disk_blames_is_no_survivor() -> None:
-    """Seen on 11.1: it was away too briefly for any report, and its heal deleted a synced file."""
+    """It was away too briefly for any report, and its heal would delete a synced file."""
     cluster = on_disks(three(1, 2), (2, 1))
     assert orders(cluster) == {2: BEHIND}
     two = replace(cluster, members={node: cluster.members[node] for node in (1, 2)})
@@ -130,7 +130,7 @@ def test_two_copies_compare_from_the_earlier_of_their_cuts() -> None:
 
 
 def test_a_copy_that_has_started_does_not_rank_itself_again() -> None:
-    """Seen on 11.1: a stale third copy cleared it, and it overruled the winner, which had not started yet."""
+    """Otherwise a stale third copy can clear it, and it overrules the winner, which has not started yet."""
     done = {one.name: one.answer for one in to_mark(three(3, 2, 3))}
     assert orders(knows(three(3, 2), marked=done)) == {}
 

@@ -76,7 +76,7 @@ def test_a_copy_is_not_in_sync_by_itself_while_another_may_take_writes() -> None
 
 
 def test_a_new_brick_is_not_replaced_on_a_report_about_its_predecessor() -> None:
-    """Seen on 11.1: the new brick was not up and its node did not know of it yet, so it was created twice."""
+    """The new brick is not up and its node does not know of it yet. It must not be created twice."""
     world = formed(1, 2, 3, 4)
     lose_disk(world, 4)
     for step in world.decide().steps:
@@ -484,8 +484,7 @@ def test_a_broken_pod_of_an_old_template_goes_first_and_at_once() -> None:
 
 
 def test_a_pod_is_outdated_when_its_controller_would_create_another_whatever_the_plan_says() -> None:
-    """Regression: an interrupted `up` left a reverted template in the plan, and pods were deleted
-    endlessly."""
+    """An interrupted `up` can leave a reverted template in the plan. Pods must not be deleted endlessly."""
     world = formed(1, 2, 3, 4)
     assert world.plan
     world.plan = replace(world.plan, template="taken back")
@@ -569,7 +568,8 @@ def test_no_volume_is_made_over_a_disk_that_was_a_brick() -> None:
 
 
 def test_a_folder_from_a_failed_volume_creation_is_kept_and_blocks_nothing() -> None:
-    """Creating a volume with 60 nodes timed out, and the empty folders that it left looked like lost data."""
+    """The creation of a large volume can time out, and the empty folders that it leaves look like lost
+    data."""
     world = World()
     world.add_nodes(1, 2)
     world.places[2] = "/data/brick-2"
@@ -631,7 +631,7 @@ def test_entries_pending_for_an_absent_brick_blame_no_other() -> None:
 
 
 def test_removed_options_are_reset_and_manual_options_stay() -> None:
-    """Regression: the cluster reported `settled`, and the options of a profile stayed set forever."""
+    """Otherwise the cluster reports `settled`, and the options of a profile stay set forever."""
     world = formed(1, 2)
     assert world.volume
     world.volume = replace(world.volume, options={**world.volume.options, "auth.allow": "10.*"})

@@ -218,7 +218,7 @@ def test_a_detached_node_is_invited_again() -> None:
 
 
 def test_two_nodes_with_lost_disks_contact_a_node_that_has_the_volume() -> None:
-    """Regression: both were still listed as members, so they probed each other and formed their own pool."""
+    """Both are still listed as members, and must not probe each other and form their own pool."""
     world = formed(1, 2, 3, 4)
     world.notes = replace(world.notes, peers=frozenset({1, 2, 3, 4}))
     cluster = world.cluster(1)
@@ -248,8 +248,7 @@ def test_two_nodes_with_lost_disks_contact_a_node_that_has_the_volume() -> None:
 
 
 def test_peered_blank_nodes_do_not_record_themselves_as_the_pool() -> None:
-    """Regression: all nodes with a brick were healing and not ready, so a blank node led and excluded
-    them."""
+    """While all nodes with a brick are healing and not ready, a blank node must not lead and exclude them."""
     world = formed(1, 2, 3, 4)
     cluster = world.cluster(1)
     met = Pool("uuid-1", {host(2): Peer(host(2), "uuid-2", True, True)}, None)

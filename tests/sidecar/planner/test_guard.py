@@ -159,7 +159,7 @@ def test_a_node_goes_when_its_walk_found_nothing_or_its_copies_are_in_sync() -> 
 
 
 def test_a_node_that_handed_its_brick_over_stays_until_the_new_copy_is_in_sync() -> None:
-    """Regression: the node was released at once, although its disk held one of only two copies."""
+    """Its disk still holds one of only two copies."""
     world = formed(1, 2)
     world.add_nodes(3)
     world.spares = {3}
@@ -205,8 +205,8 @@ def settled(world: World) -> str:
 
 
 def test_up_waits_for_bricks_of_nodes_that_have_no_member_any_more() -> None:
-    """Regression: a destroy was interrupted after all members were deleted, then `up` ran with fewer nodes.
-    The first observation reported `settled`, and nothing blocked the deletion of the other nodes."""
+    """A destroy is interrupted after all members are deleted, and `up` runs with fewer nodes. If the first
+    observation reported `settled`, nothing would block the deletion of the other nodes."""
     world = formed(1, 2, 3, 4)
     destroyed_up_to_its_members(world, 1, 2, 3, 4)
     world.living, world.terminating = {1, 2}, set()
@@ -307,8 +307,8 @@ def test_the_next_leader_deletes_a_member_recreated_for_a_leaving_node() -> None
 
 
 def test_any_remaining_node_finishes_a_teardown() -> None:
-    """Regression: members went one by one and the last one's machine was dead. No node led, so the guards
-    stayed."""
+    """Members go one by one, and the last one's machine is dead. If no other node led, the guards would
+    stay."""
     world = formed(1, 2)
     world.pods[2] = replace(world.pods[2], running=False, ready=False)
     world.down = world.away = {2}

@@ -181,7 +181,7 @@ def test_a_removal_with_files_that_did_not_move_is_never_committed() -> None:
 
 
 def test_files_found_on_a_leaving_brick_are_moved_before_its_removal() -> None:
-    """GlusterFS reported that all files had moved. After the removal, an operator had to copy some back."""
+    """GlusterFS can report that all files have moved when some have not."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     assert world.volume is not None
@@ -454,7 +454,7 @@ def test_new_members_wait_until_the_plan_names_them() -> None:
 
 
 def test_growth_after_an_interrupted_shrink_reuses_the_remaining_nodes() -> None:
-    """One of two members was deleted already, and the other stays (found by the model of the three views)."""
+    """One of two members was deleted already, and the other stays."""
     world = formed(1, 2, 3, 4)
     world.want(1, 2)
     world.run()

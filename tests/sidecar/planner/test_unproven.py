@@ -2,7 +2,7 @@
 
 glusterd marks on the other bricks of the set that the new one lacks everything, then starts it. If the
 marking fails, or the node dies before it, the brick still comes up at the next start. No brick blames it, the
-set appears in sync, and clients miss files (seen on 11.1).
+set appears in sync, and clients miss files (GlusterFS 11.1).
 """
 
 from __future__ import annotations
@@ -48,8 +48,8 @@ def replaced(world: World) -> list[tuple[str, str]]:
 
 
 def test_an_operator_decides_when_the_other_disk_is_lost_before_it_is_replaced() -> None:
-    """No brick blames an unproven one, so the lost brick's last report does not clear it. The simulation
-    found that the leader waited forever and reported nothing."""
+    """No brick blames an unproven one, so the lost brick's last report does not clear it. The leader must not
+    wait in silence."""
     world = failed_halfway()
     world.decide()
     world.blames[3] = {NEW: Blame(process(4), blamed=False)}
@@ -71,8 +71,7 @@ def half_replaced_beside_a_restarted_copy() -> World:
 
 
 def test_an_operator_decides_if_the_brick_exited_and_the_other_restarted() -> None:
-    """Its node does not start an unproven brick, so nothing can clear the other copy (found by the
-    simulation)."""
+    """Its node does not start an unproven brick, so nothing can clear the other copy."""
     world = half_replaced_beside_a_restarted_copy()
     assert not replaced(world)
     told = "\n".join(trouble.troubles(world.cluster(world.cluster(1).server1 or 1)))
@@ -97,7 +96,6 @@ def test_a_new_brick_is_noted_as_unproven_until_the_replacement_succeeds() -> No
 
 
 def test_a_replacement_that_needs_a_second_try_starts_no_rebalance() -> None:
-    """Found by `make chaos` with seed 21."""
     world = failed_halfway()
     world.run()
     assert [step.new for step in world.done if isinstance(step, do.ReplaceBrick)] == [NEW, NEXT]
@@ -130,7 +128,7 @@ def test_copies_beside_an_unproven_brick_get_back_in_sync_after_a_restart() -> N
 
 
 def test_a_brick_stays_unproven_until_it_is_replaced() -> None:
-    """The leader may die after the note and before the command (found by the simulation)."""
+    """The leader may die after the note and before the command."""
     world = failed_halfway()
     _, noted, _, _, cleared, *_ = world.decide().steps
     assert noted == do.NoteUnproven(frozenset({NEW, NEXT}))
@@ -215,7 +213,7 @@ def test_a_brick_that_never_ran_has_no_pending_heals(tmp_path: Path) -> None:
 
 
 def test_a_new_brick_does_not_inherit_the_lost_bricks_downtime() -> None:
-    """Regression: its node restarted glusterd during the replacement, which made the command fail."""
+    """A restart of glusterd during the replacement would make the command fail."""
     memory, cluster = Memory(), seen("")
     lost = replace(cluster, own=replace(cluster.own, lost=frozenset({brick(NODE)})))
     first = memory.added_to(lost).own.unwell_since
