@@ -12,7 +12,8 @@ from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.firewall.rules import for_machines, parse, removal
 
 from bench import table
-from bench.pool import CLIENT, SERVERS, Pool
+from bench.machines import CLIENT, SERVERS
+from bench.pool import Pool
 from bench.profiles import large_files, small_files
 
 VOLUME: Final = "data"

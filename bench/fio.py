@@ -6,7 +6,7 @@ import json
 import shutil
 from typing import Final
 
-from bench.pool import run
+from bench.machines import run
 
 SIZE: Final = "256M"
 JOBS: Final = {

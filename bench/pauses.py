@@ -10,7 +10,8 @@ import subprocess
 from collections.abc import Callable
 from typing import Final
 
-from bench.pool import CLIENT, SERVERS, Pool, wait_for
+from bench.machines import CLIENT, SERVERS, wait_for
+from bench.pool import Pool
 
 WRITER: Final = """
 import json, os, sys, time

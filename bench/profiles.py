@@ -11,7 +11,8 @@ from typing import Final
 from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 
 from bench import fio, table
-from bench.pool import CLIENT, Pool
+from bench.machines import CLIENT
+from bench.pool import Pool
 
 FILES: Final = 400
 SCRIPT: Final = Path(__file__).parent / "small_files.py"
