@@ -2,7 +2,7 @@
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [preview] [profiles] [encryption]
                     [durability] [search] [latency] [pauses] [driver] [claim] [limits] [snapshots]
-                    [many-claims]
+                    [many-claims] [peers] [peers-delayed] [requests] [sets]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -10,12 +10,10 @@ packages. `claim` and `many-claims` measure in the lab that `make up` started.
 
 from __future__ import annotations
 
-import shutil
 import subprocess
 import sys
-import tempfile
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Final
 
@@ -38,6 +36,7 @@ from bench import (
     search,
     sidecars,
 )
+from bench.comparison import peers, requests, sets
 from bench.preview import compare
 from lab import rootfs, stock
 from lab.errors import LabError
@@ -77,17 +76,9 @@ def preview() -> None:
     )
 
 
-@contextmanager
-def a_pool(image: Path | None = None) -> Iterator[pool.Pool]:
-    """Yields a running pool of that image, by default the product's."""
-    folder = Path(tempfile.mkdtemp(prefix="gluster-bench-"))
-    made = pool.Pool(folder, image or rootfs.image())
-    try:
-        made.start()
-        yield made
-    finally:
-        made.stop()
-        shutil.rmtree(folder)
+def a_pool(image: Path | None = None) -> AbstractContextManager[pool.Pool]:
+    """A running pool of that image, by default the product's."""
+    return pool.Pool.running(image or rootfs.image())
 
 
 def say(text: str) -> None:
@@ -139,6 +130,10 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
     "snapshots": lambda: limits.snapshots(say),
     "many-claims": lambda: many_claims.report(say),
+    "peers": lambda: peers.report(say),
+    "peers-delayed": lambda: peers.report_delayed(say),
+    "requests": lambda: requests.report(say),
+    "sets": lambda: sets.report(say),
 }
 
 WITH_FIO: Final = ("profiles", "encryption", "latency", "pauses", "driver", "claim")

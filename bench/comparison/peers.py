@@ -1,0 +1,119 @@
+"""Measures ours, stock GlusterFS and the peers with three copies (`make bench`, `peers`, `peers-delayed`)."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from pathlib import Path
+from typing import Final
+
+from bench.comparison import chart, delay, tables, turns
+from bench.comparison.systems import OURS, STOCK, Mounts, cephfs, gluster, moosefs, seaweedfs
+from bench.comparison.turns import Load, Player, Size
+from bench.comparison.workloads import LARGE_READ, LARGE_WRITE, OPERATIONS, PROGRAMS
+from bench.pool import ROOT
+from lab.errors import LabError
+
+Say = Callable[[str], None]
+Systems = Mapping[str, Callable[[], AbstractContextManager[Mounts]]]
+
+SYSTEMS: Final[Systems] = {
+    OURS: gluster.ours,
+    STOCK: gluster.unpatched,
+    "MooseFS": moosefs.mounted,
+    "CephFS": cephfs.mounted,
+    "SeaweedFS": seaweedfs.mounted,
+}
+SIZE: Final = Size(files=600, mebibytes=256, tree_files=200, rounds=3)
+DELAYED_SIZE: Final = Size(files=200, mebibytes=64, tree_files=100, rounds=3)
+ROUND_TRIP_SECONDS: Final = 0.0005
+CHART: Final = ROOT / "docs/peers.svg"
+MEAN: Final = "geometric mean of the above"
+DISTURBING_CORES: Final = 0.1
+
+
+def report(say: Say, size: Size = SIZE, picture: Path = CHART) -> None:
+    """Prints the tables and writes the chart. Raises LabError."""
+    with turns.load_of(size) as load, started(SYSTEMS, say) as players:
+        found = _measure(load, players, "no delay between machines", say)
+    title = f"Speed with three copies and FUSE clients, median of {size.rounds} rounds"
+    picture.write_text(chart.svg(title, ratios(found), MEAN))
+
+
+def report_delayed(say: Say, size: Size = DELAYED_SIZE) -> None:
+    """Raises LabError."""
+    with turns.load_of(size) as load, started(SYSTEMS, say) as players, ExitStack() as relays:
+        first = players[STOCK].mounts.machines
+        direct = delay.throughput(first)
+        seconds = delay.holding_time(first, ROUND_TRIP_SECONDS)
+        for player in players.values():
+            relays.enter_context(delay.delayed(player.mounts.machines, seconds))
+        reached = [1000 * delay.round_trip(player.mounts.machines) for player in players.values()]
+        relayed = delay.throughput(first)
+        network = f"a round trip of {min(reached):.2f} to {max(reached):.2f} ms between idle machines"
+        found = _measure(load, players, network, say)
+    say(
+        f"One TCP stream carries {relayed:,.0f} MiB a second through the relay, and {direct:,.0f} without it."
+    )
+    say(relay_verdict(found, relayed) + "\n")
+
+
+@contextmanager
+def started(systems: Systems, say: Say) -> Iterator[dict[str, Player]]:
+    """Yields the systems that could be started. Ours and stock are required."""
+    with ExitStack() as running:
+        players = {}
+        for name, start in systems.items():
+            turns.progress(f"starting {name}")
+            try:
+                players[name] = Player(running.enter_context(start()))
+            except (LabError, TimeoutError, subprocess.SubprocessError) as error:
+                if name in (OURS, STOCK):
+                    raise
+                say(f"{name} is left out: {error}")
+        yield players
+
+
+def _measure(load: Load, players: Mapping[str, Player], network: str, say: Say) -> tables.Found:
+    turns.play(load, list(players.values()))
+    found, size = {name: player.medians() for name, player in players.items()}, load.size
+    say(
+        f"Three copies, {network}, {size.files} files of 4 KiB and one of {size.mebibytes} MiB,"
+        f" median of {size.rounds} rounds:\n"
+    )
+    say(tables.rates("operations a second", found, OPERATIONS))
+    say(tables.rates(f"files a second, in a tree of {size.tree_files}", found, PROGRAMS))
+    means = (tables.mean_ratio(found, OURS, name, OPERATIONS) for name in found)
+    at_rest = {name: player.cores_at_rest() for name, player in players.items()}
+    rows = (
+        ["version", *(player.mounts.version for player in players.values())],
+        [f"{OURS} : this, geometric mean of the operations", *(f"{mean:.2f}" for mean in means)],
+        ["% of a core used between its turns", *(f"{100 * cores:.1f}" for cores in at_rest.values())],
+    )
+    say(tables.markdown(["system", *players], rows))
+    for name, cores in at_rest.items():
+        if cores > DISTURBING_CORES:
+            say(f"{name} kept working between its turns, which may have slowed the others.")
+    return found
+
+
+def ratios(found: tables.Found) -> chart.Ratios:
+    """Returns the chart's rows: the operations, their mean, and the programs."""
+    systems = [name for name in found if name != STOCK]
+    rows = {**{row: [row] for row in OPERATIONS}, MEAN: [*OPERATIONS], **{row: [row] for row in PROGRAMS}}
+    return {
+        label: {name: tables.mean_ratio(found, name, STOCK, own) for name in systems}
+        for label, own in rows.items()
+    }
+
+
+def relay_verdict(found: tables.Found, capacity: float) -> str:
+    """Says whose large transfers need more than half of the relay's MiB a second. Each written byte passes
+    the relay three times, once for each copy."""
+    limited = [
+        name for name, own in found.items() if max(3 * own[LARGE_WRITE], own[LARGE_READ]) > capacity / 2
+    ]
+    if limited:
+        return f"The relay probably limits the large transfers of: {', '.join(limited)}."
+    return "All large transfers stay below half of that. The relay still takes CPU from every system."

@@ -1,0 +1,78 @@
+"""Measures how ours and stock GlusterFS change with the number of replica sets (`make bench`, `sets`)."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from typing import Final
+
+from bench.comparison import delay, single_changes, tables, turns
+from bench.comparison.systems import Mounts, gluster
+from bench.comparison.turns import PYTHON, Player, Size
+from bench.comparison.workloads import OPERATIONS
+
+SETS: Final = (1, 2, 4)
+COPIES: Final = 2
+IN_FULL: Final = 2
+"""The number of sets at which all operations are measured."""
+NAMES: Final = ("create", "rename", "mkdir")
+ELSEWHERE: Final = (*NAMES, "chmod")
+"""The operations of the other volumes. In the full run, chmod fills the caches before rename, so it does
+here too."""
+SIZE: Final = Size(files=300, mebibytes=128, tree_files=1, rounds=3)
+ROUND_TRIPS_SECONDS: Final = (0.004, 0.012)
+"""Both are long enough for the work in the background to end within one wait."""
+CHANGES: Final = 16
+
+
+def report(say: Callable[[str], None], size: Size = SIZE, changes: int = CHANGES) -> None:
+    """Raises LabError."""
+    with turns.load_of(size) as load, gluster.both(servers=COPIES * max(SETS)) as pools:
+        players = {
+            _layout(sets): {
+                system: Player(pool.volume(sets, COPIES), OPERATIONS if sets == IN_FULL else ELSEWHERE)
+                for system, pool in pools.items()
+            }
+            for sets in SETS
+        }
+        turns.play(load, [player for own in players.values() for player in own.values()])
+        rates = {at: {name: one.medians() for name, one in own.items()} for at, own in players.items()}
+        say(
+            f"Sets x copies, {size.files} files of 4 KiB and one of {size.mebibytes} MiB,"
+            f" median of {size.rounds} rounds:\n"
+        )
+        full = _layout(IN_FULL)
+        say(tables.rates(f"operations a second, {full}", rates[full], OPERATIONS))
+        say(tables.by_layout("operations a second", rates, NAMES, decimals=0))
+        waits = {
+            at: {name: _round_trips(one.mounts, changes) for name, one in own.items()}
+            for at, own in players.items()
+        }
+    short, long = (f"{1000 * seconds:.0f}" for seconds in ROUND_TRIPS_SECONDS)
+    say(f"From the mean time of {changes} operations with round trips of {short} ms and of {long} ms:\n")
+    say(tables.by_layout("serial round trips", waits, NAMES, decimals=1))
+
+
+def _layout(sets: int) -> str:
+    return f"{sets} x {COPIES}"
+
+
+def _round_trips(mounts: Mounts, changes: int) -> dict[str, float]:
+    machines, took = mounts.machines, {}
+    for seconds in ROUND_TRIPS_SECONDS:
+        folder = f"{machines.client_root}{mounts.here}/{seconds}"
+        with delay.delayed(machines, seconds / 2):
+            took[seconds] = json.loads(
+                machines.beside(*PYTHON, single_changes.__file__, folder, str(changes))
+            )
+    return slopes(took)
+
+
+def slopes(took: Mapping[float, Mapping[str, float]]) -> dict[str, float]:
+    """Returns how often each operation waits for the network, from its seconds at two round trips.
+
+    >>> slopes({0.25: {"mkdir": 1.0}, 0.75: {"mkdir": 2.5}})
+    {'mkdir': 3.0}
+    """
+    short, long = sorted(took)
+    return {name: (took[long][name] - took[short][name]) / (long - short) for name in took[short]}

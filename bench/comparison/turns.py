@@ -1,0 +1,111 @@
+"""Lets several systems take turns at the workloads, so that only one works at a time."""
+
+from __future__ import annotations
+
+import json
+import secrets
+import sys
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from statistics import median
+from typing import Final
+
+from bench.comparison import source_tree, workloads
+from bench.comparison.systems import Mounts
+from lab.tools import apt
+from lab.trees import work_folder
+
+PYTHON: Final = (sys.executable, "-I", "-S")
+"""Runs a standalone program, with a short start."""
+
+
+def progress(line: str) -> None:
+    print(f"bench: {line}", file=sys.stderr, flush=True)
+
+
+@dataclass(frozen=True)
+class Size:
+    files: int
+    """Of 4 KiB."""
+    mebibytes: int
+    """Of the large file."""
+    tree_files: int
+    rounds: int
+
+
+@dataclass(frozen=True)
+class Load:
+    """The workloads at one size."""
+
+    size: Size
+    source: Path
+
+    def run(self, mounts: Mounts, folder: str, steps: Sequence[str]) -> dict[str, tuple[int, float]]:
+        """Runs the steps in that folder of the file system. Returns the operations and seconds of each."""
+        places = (f"{mounts.machines.client_root}{point}/{folder}" for point in (mounts.here, mounts.there))
+        words = (*places, str(self.source), str(self.size.files), str(self.size.mebibytes), *steps)
+        found = json.loads(mounts.machines.beside(*PYTHON, workloads.__file__, *words))
+        return {step: (count, seconds) for step, (count, seconds) in found.items()}
+
+
+@contextmanager
+def load_of(size: Size) -> Iterator[Load]:
+    """Installs the programs that the workloads run, and makes their source tree. Raises LabError."""
+    apt.ensure(progress, source_tree.PACKAGES)
+    with work_folder() as source:
+        source_tree.make(source, size.tree_files)
+        yield Load(size, source)
+
+
+@dataclass
+class Player:
+    """One file system, and what was measured of it."""
+
+    mounts: Mounts
+    rows: Collection[str] = (*workloads.OPERATIONS, *workloads.PROGRAMS)
+    rates: dict[str, list[float]] = field(default_factory=dict)
+    rested_seconds: float = 0.0
+    rested_processor_seconds: float = 0.0
+    _rests_since: tuple[float, float] | None = None
+    """The clock and the machines' CPU time at the end of the last turn."""
+
+    def take_turn(self, load: Load, folder: str, rest: float, stage: Sequence[str]) -> None:
+        steps = [step for step in stage if step in self.rows or step == workloads.PREPARE]
+        if not steps:
+            return
+        machines = self.mounts.machines
+        if self._rests_since:
+            since, spent = self._rests_since
+            time.sleep(max(0.0, since + rest - time.monotonic()))
+            self.rested_seconds += time.monotonic() - since
+            self.rested_processor_seconds += machines.processor_seconds() - spent
+        for step, (count, seconds) in load.run(self.mounts, folder, steps).items():
+            self.rates.setdefault(step, []).append(count / seconds)
+        # Otherwise the kernel would write this system's data in the turn of the next.
+        machines.sync_disks()
+        self._rests_since = (time.monotonic(), machines.processor_seconds())
+
+    def medians(self) -> dict[str, float]:
+        """Operations a second, by row."""
+        return {row: median(self.rates[row]) for row in self.rows}
+
+    def cores_at_rest(self) -> float:
+        """Returns how much CPU the machines used between this player's turns."""
+        return self.rested_processor_seconds / self.rested_seconds
+
+
+def play(load: Load, players: Sequence[Player]) -> None:
+    """Turns change after each stage, so that one system rests while the others work. The order is reversed
+    every round, so that no system always follows the same other.
+
+    The files of a round stay, because some systems would free their space in the turns of others.
+    """
+    for number in range(load.size.rounds):
+        progress(f"round {number + 1} of {load.size.rounds}")
+        folder = secrets.token_hex(4)
+        for rest, stage in workloads.STAGES:
+            for player in players[:: -1 if number % 2 else 1]:
+                player.take_turn(load, folder, rest, stage)

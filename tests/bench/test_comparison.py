@@ -1,0 +1,119 @@
+"""The parts of the comparison with the peers that need no machines."""
+
+from contextlib import contextmanager, nullcontext
+from types import SimpleNamespace
+from xml.etree import ElementTree
+
+import pytest
+
+from bench.comparison import chart, peers, requests, source_tree, tables, turns, workloads
+from lab.errors import LabError
+
+FOUND = {
+    "ours": {"create": 800.0, "delete": 2000.0},
+    "stock": {"create": 100.0, "delete": 1000.0},
+    "peer": {"create": 1600.0, "delete": 250.0},
+}
+SVG = "{http://www.w3.org/2000/svg}"
+
+
+def test_a_table_compares_ours_with_stock_and_with_the_best_other():
+    assert tables.rates("a second", FOUND, ["create", "delete"]).splitlines() == [
+        "| a second | ours | stock | peer | ours : stock | ours : best other |",
+        "|---|---|---|---|---|---|",
+        "| create | 800 | 100 | 1,600 | 8.00 | 0.50 |",
+        "| delete | 2,000 | 1,000 | 250 | 2.00 | 2.00 |",
+        "| geometric mean : stock | 4.00 | 1.00 | 2.00 | 4.00 | 2.00 |",
+    ]
+
+
+def test_without_peers_a_table_has_no_best_other():
+    table = tables.rates("a second", {name: FOUND[name] for name in ("ours", "stock")}, ["create"])
+    assert table.splitlines()[::2] == [
+        "| a second | ours | stock | ours : stock |",
+        "| create | 800 | 100 | 8.00 |",
+    ]
+
+
+def test_the_charts_mean_leaves_the_programs_out():
+    stock = dict.fromkeys(workloads.STEPS, 1.0)
+    ours = dict.fromkeys(workloads.OPERATIONS, 2.0) | dict.fromkeys(workloads.PROGRAMS, 50.0)
+    assert peers.ratios({"ours": ours, "stock": stock})[peers.MEAN] == {"ours": pytest.approx(2)}
+
+
+def test_the_charts_axis_is_logarithmic_and_holds_all_ratios():
+    axis = chart.Axis.around({"row": {"slow": 0.3, "fast": 50}})
+    assert (axis.x(1 / 4), axis.x(4), axis.x(64)) == (chart.LEFT, (chart.LEFT + chart.RIGHT) / 2, chart.RIGHT)
+
+
+def test_the_chart_is_xml_with_a_mark_for_each_ratio():
+    drawn = ElementTree.fromstring(chart.svg("a & b", {"<row>": {"ours": 2, "peer": 0.5}}, ""))
+    places = {mark.findtext(f"{SVG}title"): mark.get("transform") for mark in drawn.iter(f"{SVG}path")}
+    assert places["ours, <row>: 2.00"].startswith(f"translate({chart.RIGHT}.0 ")
+    assert places["peer, <row>: 0.50"].startswith(f"translate({chart.LEFT}.0 ")
+
+
+PROFILE = """\
+Brick: s1:/data/1x3
+-------------------
+Interval 2 Stats:
+   Block Size:               4096b+
+ No. of Reads:                    0
+No. of Writes:                   20
+ %-latency   Avg-latency   Min-Latency   Max-Latency   No. of calls         Fop
+ ---------   -----------   -----------   -----------   ------------        ----
+      0.00       0.00 ns       0.00 ns       0.00 ns              7      FORGET
+      0.00       0.00 ns       0.00 ns       0.00 ns             20     RELEASE
+    100.00     180.52 ns      61.20 ns     903.11 ns             23      LOOKUP
+      0.00       0.00 us       0.00 us       0.00 us              4     CI_IATT
+
+    Duration: 3 seconds
+"""
+
+
+def test_requests_are_added_up_over_all_bricks():
+    assert requests.parse(PROFILE + PROFILE.replace("s1", "s2")) == {"release": 40, "lookup": 46}
+
+
+def test_a_write_passes_the_relay_once_for_each_copy():
+    found = {
+        "writer": {workloads.LARGE_WRITE: 200, workloads.LARGE_READ: 1},
+        "reader": {workloads.LARGE_WRITE: 1, workloads.LARGE_READ: 200},
+    }
+    assert peers.relay_verdict(found, 1000).endswith("of: writer.")
+
+
+def test_each_step_is_in_one_stage():
+    assert sorted(step for _, stage in workloads.STAGES for step in stage) == sorted(workloads.STEPS)
+
+
+def test_the_source_tree_is_nested_and_the_same_every_time():
+    tree = source_tree.contents(100)
+    assert len(tree) == 100
+    assert max(len(name.parts) for name in tree) > 2
+    assert tree == source_tree.contents(100)
+
+
+def test_systems_take_turns_at_each_stage_and_the_order_changes_each_round():
+    taken = []
+    players = [SimpleNamespace(take_turn=lambda *_, name=name: taken.append(name)) for name in "ab"]
+    turns.play(SimpleNamespace(size=turns.Size(1, 1, 1, rounds=2)), players)
+    assert "".join(taken) == "ab" * len(workloads.STAGES) + "ba" * len(workloads.STAGES)
+
+
+@contextmanager
+def missing():
+    raise LabError("it is not on the PATH")
+    yield
+
+
+def test_a_peer_that_cannot_be_had_is_left_out_with_one_line():
+    said = []
+    with peers.started({"ours": nullcontext, "peer": missing, "other": nullcontext}, said.append) as players:
+        assert list(players) == ["ours", "other"]
+    assert said == ["peer is left out: it is not on the PATH"]
+
+
+def test_there_is_no_comparison_without_stock():
+    with pytest.raises(LabError), peers.started({"stock": missing}, print):
+        pass
