@@ -1,11 +1,14 @@
 """Pools in which two machines without a brick share a volume."""
 
+import re
 import secrets
 from contextlib import contextmanager
 
 from gluster_sidecar.contract.volume_options import common
 
 from tests.integration.bare import bare, become_peers, mount, start_volume
+from tests.integration.commands import wait_for
+from tests.integration.machines import address
 from tests.sharing import remote
 
 CLIENTS = (5, 6)
@@ -31,3 +34,37 @@ def applications(pool, clients=CLIENTS):
     """As `remote.applications`, in a new folder."""
     enter = [["nsenter", *pool.into(client)] for client in clients]
     return remote.applications(enter, f"/m/{secrets.token_hex(4)}")
+
+
+@contextmanager
+def option(pool, name, value):
+    pool.gluster(1, "volume", "set", "data", name, value)
+    try:
+        yield
+    finally:
+        pool.gluster(1, "volume", "reset", "data", name)
+
+
+def await_volfile(pool, client, text, there=True):
+    volfile = "ls /m >/dev/null; cat /m/.meta/graphs/active/volfile"
+    wait_for(f"the client's volume file: {text}", lambda: (text in pool.shell(client, volfile)) == there)
+
+
+def requests(pool, work):
+    """Returns how many requests of each kind the first brick gets during the work."""
+    pool.gluster(1, "volume", "profile", "data", "info", "clear")
+    work()
+    report = pool.gluster(1, "volume", "profile", "data", "info", "incremental").split("Brick: ")[1]
+    return {name: int(count) for count, name in re.findall(r" (\d+) +([A-Z]+)$", report, re.MULTILINE)}
+
+
+@contextmanager
+def cut_off(pool, client, *nodes):
+    """Drops what that client sends to these nodes."""
+    pool.shell(client, "nft add table ip t; nft add chain ip t out '{ type filter hook output priority 0; }'")
+    try:
+        for node in nodes:
+            pool.shell(client, f"nft add rule ip t out ip daddr {address(node)} drop")
+        yield
+    finally:
+        pool.shell(client, "nft delete table ip t")

@@ -119,7 +119,7 @@ def test_the_majority_wins_if_all_copies_blame_each_other(pool: Pool, kind: str)
     """Node 1 is away while files are renamed. Before it is healed, the others lose power in the middle of an
     operation."""
     if kind == "arbiter":
-        pytest.skip("a majority of which one has no data proves nothing: profiles.BY_MAJORITY")
+        pytest.skip("a majority of which one has no data proves nothing: volume_options.BY_MAJORITY")
     all_well(pool)
     brick = bricks(pool)[1][0]
     pool.shell(1, f"{MOUNT} mkdir /run/t/d && echo old > /run/t/d/a && sync /run/t/d/a")

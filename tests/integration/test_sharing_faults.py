@@ -2,16 +2,21 @@
 
 import errno
 import os
-import re
 import struct
-from contextlib import contextmanager
 
 import pytest
 
 from tests.integration.bare import await_bricks, bricks_away, heal, remount
 from tests.integration.commands import wait_for
-from tests.integration.machines import address
-from tests.integration.sharing import CLIENTS, applications, shared_volume
+from tests.integration.sharing import (
+    CLIENTS,
+    applications,
+    await_volfile,
+    cut_off,
+    option,
+    requests,
+    shared_volume,
+)
 from tests.sharing.programs import lines_of
 from tests.sharing.promises import FUTURE
 from tests.simulation.pool import host
@@ -34,30 +39,8 @@ def start(pool):
         yield start
 
 
-@contextmanager
-def option(pool, name, value):
-    pool.gluster(1, "volume", "set", "data", name, value)
-    try:
-        yield
-    finally:
-        pool.gluster(1, "volume", "reset", "data", name)
-
-
-def await_volfile(pool, client, text, there=True):
-    volfile = "ls /m >/dev/null; cat /m/.meta/graphs/active/volfile"
-    wait_for(f"the client's volume file: {text}", lambda: (text in pool.shell(client, volfile)) == there)
-
-
 def copies(pool, start, name):
     return [pool.files(node) / "data/brick" / start.name / name for node in NODES]
-
-
-def requests(pool, work):
-    """Returns how many requests of each kind the first brick gets during the work."""
-    pool.gluster(1, "volume", "profile", "data", "info", "clear")
-    work()
-    report = pool.gluster(1, "volume", "profile", "data", "info", "incremental").split("Brick: ")[1]
-    return {name: int(count) for count, name in re.findall(r" (\d+) +([A-Z]+)$", report, re.MULTILINE)}
 
 
 def test_an_open_and_a_lock_cost_one_lookup_each(pool, start):
@@ -65,7 +48,7 @@ def test_an_open_and_a_lock_cost_one_lookup_each(pool, start):
     a.write("f", "text")
     fd = a.call("open", "f", os.O_RDWR)
     pool.gluster(1, "volume", "profile", "data", "start")
-    opens = requests(pool, lambda: [a.read("f") for _ in range(times)])
+    opens = requests(pool, lambda: [a.call("close", a.call("open", "f", os.O_RDWR)) for _ in range(times)])
     locks = requests(pool, lambda: [(a.lock("fcntl", fd, "LOCK_EX"), a.pread(fd)) for _ in range(times)])
     pool.gluster(1, "volume", "profile", "data", "stop")
     # The kernel adds a few as its caches expire.
@@ -92,18 +75,13 @@ def test_no_machine_reads_a_copy_that_the_writer_could_not_reach(pool, start):
         a.write(name, "old" * 50_000)
         b.read(name)
     fds = [a.call("open", name, os.O_WRONLY) for name in names]
-    with option(pool, "cluster.self-heal-daemon", "off"):
-        pool.shell(A, "nft add table ip t; nft add chain ip t out '{ type filter hook output priority 0; }'")
-        pool.shell(A, f"nft add rule ip t out ip daddr {address(3)} drop")
-        try:
-            for name, fd in zip(names, fds, strict=True):
-                a.lock("fcntl", fd, "LOCK_EX")
-                a.pwrite(fd, "new" * 50_000)
-                a.lock("fcntl", fd, "LOCK_UN")
-                assert b.read(name) == "new" * 50_000
-            assert copies(pool, start, "f0")[2].read_text().startswith("old")
-        finally:
-            pool.shell(A, "nft delete table ip t")
+    with option(pool, "cluster.self-heal-daemon", "off"), cut_off(pool, A, 3):
+        for name, fd in zip(names, fds, strict=True):
+            a.lock("fcntl", fd, "LOCK_EX")
+            a.pwrite(fd, "new" * 50_000)
+            a.lock("fcntl", fd, "LOCK_UN")
+            assert b.read(name) == "new" * 50_000
+        assert copies(pool, start, "f0")[2].read_text().startswith("old")
     for fd in fds:
         a.call("close", fd)
     await_bricks(pool, A, len(NODES))

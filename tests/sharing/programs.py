@@ -213,6 +213,34 @@ def repeat(steps, seconds):
     return results
 
 
+def each(steps):
+    """Runs functions of this file one after the other, without a pause between them."""
+    return [globals()[name](*arguments) for name, *arguments in steps]
+
+
+def cached_pages(fd):
+    """Counts the pages of a file that the kernel has, by mincore(2)."""
+    with mmap.mmap(fd, 0, access=mmap.ACCESS_COPY) as mapped:
+        flags = ctypes.create_string_buffer(-(-len(mapped) // mmap.PAGESIZE))
+        start = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
+        assert ctypes.CDLL(None).mincore(start, ctypes.c_size_t(len(mapped)), flags) == 0
+    return sum(flag & 1 for flag in flags.raw)
+
+
+def exists(name):
+    return os.path.lexists(name)
+
+
+def create_until_it_exists(name):
+    """Keeps the folder busy. Returns how many names it has tried to create."""
+    tries = 0
+    while not exists(name):
+        tries += 1
+        with contextlib.suppress(OSError):
+            os.mknod(f"{name}-{tries}")
+    return tries
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

@@ -65,7 +65,7 @@ class Client:
         age = time.monotonic() - self._silent
         return Refusal(
             Code.UNAVAILABLE,
-            f"volume {self.volume} does not answer, because {age:.0f} s now ({self._who()}): `gluster volume"
+            f"volume {self.volume} does not answer, for {age:.0f} s now ({self._who()}): `gluster volume"
             f" status {self.volume}` in a storage pod shows whether its bricks run; if all of them do, delete"
             " the gluster-client pod of this machine, which restarts the clients of all pods here",
         )

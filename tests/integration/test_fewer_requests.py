@@ -1,0 +1,147 @@
+"""A busy client needs few requests for each file, and other clients lose nothing by it."""
+
+import os
+import re
+
+import pytest
+from gluster_sidecar.daemon.blame import LACKS, blame
+from gluster_sidecar.gluster.pending_index import DIRTY
+
+from tests.integration.bare import await_bricks, bricks_away, heal
+from tests.integration.commands import wait_for
+from tests.integration.sharing import CLIENTS, applications, requests, shared_volume
+from tests.sharing.remote import together
+
+pytestmark = [pytest.mark.lab]
+
+NODES = (1, 2, 3)
+A, B = CLIENTS
+TIMES = 40
+CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
+DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    with shared_volume(tmp_path_factory.mktemp("requests"), "1x3") as pool:
+        pool.gluster(1, "volume", "profile", "data", "start")
+        yield pool
+
+
+@pytest.fixture
+def start(pool):
+    with applications(pool) as start:
+        yield start
+
+
+def each_costs(pool, side, steps):
+    asked = requests(pool, lambda: side.each(steps))
+    return {kind: round(count / TIMES) for kind, count in asked.items() if count > TIMES / 2}
+
+
+def test_a_busy_folder_needs_no_lock_and_no_lookup_for_each_name(pool, start):
+    """A busy machine can pause for so long that the folder is idle, so this has several tries."""
+    a = start(0)
+
+    def are_few():
+        folder = os.urandom(4).hex()
+        a.call("mkdir", folder)
+        names = [f"{folder}/{number}" for number in range(TIMES)]
+        create = each_costs(pool, a, [("write", name, "text") for name in names])
+        rename = each_costs(pool, a, [("call", "rename", name, f"{name}-new") for name in names])
+        # The profile counts the two locks, although they come with the marks.
+        written = {"CREATE": 1, "FINODELK": 2, "FXATTROP": 2, "WRITE": 1, "RELEASE": 1}
+        # The brick itself looks for the new name of a rename.
+        return create == written and rename == {"RENAME": 1, "LOOKUP": 1}
+
+    wait_for("the requests are few", are_few)
+
+
+def test_the_lock_of_a_write_comes_and_goes_with_its_marks(pool, start):
+    """A new file then takes a create, a mark, the write, an unmark and a release."""
+
+    def sent():
+        state = pool.shell(A, "cat /m/.meta/graphs/active/data-client-0/private")
+        return int(re.search(r"\bmsgs_sent = (\d+)", state)[1])
+
+    def are_few():
+        before = sent()
+        a.each([("write", os.urandom(4).hex(), "text") for _ in range(TIMES)])
+        return round((sent() - before) / TIMES) == 5
+
+    a = start(0)
+    wait_for("the requests are few", are_few)
+
+
+def test_two_writers_leave_no_mark_and_no_lock_behind(pool, start):
+    """A request for the lock and the mark often succeeds on only some copies, and is taken back."""
+    a, b = start(0), start(1)
+    a.write("f", "")
+    together(*((side, "each", [("write", "f", text * 100)] * 150) for side, text in ((a, "a"), (b, "b"))))
+    copies = [pool.files(node) / "data/brick" / start.name / "f" for node in NODES]
+    wait_for("no mark", lambda: not any(any(os.getxattr(copy, DIRTY)) for copy in copies), 120)
+    assert len({copy.read_text() for copy in copies}) == 1
+    wait_for("no lock", lambda: all("(ACTIVE)" not in pool.shell(node, DUMP) for node in NODES))
+
+
+def test_a_client_finds_the_names_that_others_have_made(start):
+    a, b = start(0), start(1)
+    b.each([("write", f"old-{number}", "b") for number in range(TIMES)])
+    steps = [step for n in range(TIMES) for step in (("call", "mkdir", f"d{n}"), ("exists", f"old-{n}"))]
+    assert all(a.each(steps)[1::2])
+
+    a.begin("repeat", [("write", "busy"), ("unlink", "busy"), ("stat", "missing")], 2)
+    names = [f"new-{number}" for number in range(TIMES)]
+    b.each([("write", name, "b") for name in names])
+    a.end()
+    assert a.each([("read", name) for name in names]) == ["b"] * TIMES
+
+
+def test_a_client_finds_its_own_new_names(start):
+    """A second name of a file is never cached, so it is looked up each time."""
+    a = start(0)
+    a.write("f", "")
+    steps = [step for n in range(TIMES) for step in (("call", "link", "f", str(n)), ("exists", str(n)))]
+    assert all(a.each(steps)[1::2])
+
+
+@pytest.mark.thorough
+def test_a_client_that_has_lost_the_lock_of_a_folder_asks_again(pool, start):
+    a, b = start(0), start(1)
+    a.begin("create_until_it_exists", "from-b")
+
+    def stopped_with_the_lock():
+        pool.shell(A, f"kill -STOP {CLIENT}")
+        if "basename=(null)" in pool.shell(1, DUMP):
+            return True
+        pool.shell(A, f"kill -CONT {CLIENT}")
+        return False
+
+    wait_for("the client keeps the lock", stopped_with_the_lock)
+    try:
+        pool.cut(A)  # the bricks drop its connections, and its locks with them
+        b.write("from-b", "")
+    finally:
+        pool.shell(A, f"kill -CONT {CLIENT}")
+        pool.mend(A)
+    assert a.end() > 0
+    await_bricks(pool, A, len(NODES))
+    heal(pool, *NODES)
+
+
+def test_the_heal_of_a_folder_visits_only_the_names_that_differ(pool, start):
+    """The copy lacks one name, has one too many, and has lost the handle of another."""
+    a, many = start(0), 200
+    a.each([("write", f"f{number}", "text") for number in range(many)])
+    brick = pool.files(3) / "data/brick"
+    folder = brick / start.name
+    (folder / "f0").rename(folder / "extra")
+    gfid = os.getxattr(folder / "f1", "trusted.gfid").hex()
+    [handle] = (brick / ".glusterfs" / gfid[:2] / gfid[2:4]).glob(f"{gfid[:8]}-*")
+    with bricks_away(pool, A, [3], "brick"):  # it remembers the names
+        handle.unlink()
+    blame(str(pool.files(1) / "data/brick"), f"/{start.name}", LACKS["names"], ["data-client-2"])
+    asked = requests(pool, lambda: heal(pool, *NODES))
+    assert sorted(file.name for file in folder.iterdir()) == sorted(f"f{number}" for number in range(many))
+    assert handle.exists()
+    assert asked["ENTRYLK"] < many
