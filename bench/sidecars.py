@@ -36,7 +36,7 @@ def by_hand() -> float:
     """Returns the seconds that a script takes to form the volume with the same commands.
 
     It waits for the peers to connect, as an experienced operator would. Creating the volume earlier may fail
-    with "Request timed out" after two minutes (seen on 11.1).
+    with "Request timed out" after two minutes.
     """
     with scratch() as folder, bare(folder, *NODES) as made:
         gluster = NodeGluster(made, 1)
@@ -46,7 +46,7 @@ def by_hand() -> float:
         wait_for("all have met", lambda: met(gluster))
         bricks = (f"{host(node)}:/data/brick" for node in NODES)
         gluster.change("volume", "create", "data", "replica", "2", "transport", "tcp", *bricks)
-        for key, value in sorted(volume_options.COMMON.items()):
+        for key, value in sorted(volume_options.common(2, arbiter=False).items()):
             gluster.change("volume", "set", "data", key, value)
         gluster.change("volume", "start", "data")
         return time.monotonic() - started

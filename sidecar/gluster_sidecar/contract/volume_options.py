@@ -12,26 +12,33 @@ from typing import Final
 COMMON: Final[Mapping[str, str]] = MappingProxyType(
     {
         # A machine that loses power does not close its connections. Clients wait one to two times this many
-        # seconds (with the default of 42, stalls of 46 to 80 s were measured).
+        # seconds; the default is 42.
         "network.ping-timeout": "10",
-        # ... and give up on bytes that are not acknowledged after this long: 5.3 to 5.5 s measured.
+        # ... and give up on bytes that are not acknowledged after this long.
         "client.tcp-user-timeout": "5",
-        # With the default (on), a client that knew the new bricks missed files and could not create others
-        # ("no subvolume in layout", ESTALE) during and right after a rebalance. Seen in two of two lab runs
-        # on 11.1, and not with it off. The cause is unknown.
+        # With the default (on), a client misses files and cannot create others ("no subvolume in layout",
+        # ESTALE) during and right after a rebalance. The cause is unknown.
         "cluster.lookup-optimize": "off",
         # Backups by hard links and package stores need more than the default of 100.
         "storage.max-hardlinks": "10000",
     }
 )
 
+PARALLEL_HEALS: Final[Mapping[str, str]] = MappingProxyType(
+    {
+        # The heal of a small file mostly waits for syncs, and heals that run together share them.
+        "cluster.shd-max-threads": "16",
+        "performance.least-prio-threads": "16",
+    }
+)
+"""For volumes with several copies: glusterd refuses the first option for any other."""
+
 BY_MAJORITY: Final[Mapping[str, str]] = MappingProxyType(
     {
         # Resolves copies that blame each other (a second failure before the first was healed): data on two of
         # three copies was acknowledged, and data on only one was not. Without it such files return EIO
-        # forever (seen on 11.1). Not used with an arbiter: the policy compares size and modification time and
-        # counts the arbiter's empty file, which could join a stale copy to outvote the only one with the
-        # data.
+        # forever. Not used with an arbiter: the policy compares size and modification time and counts the
+        # arbiter's empty file, which could join a stale copy to outvote the only one with the data.
         "cluster.favorite-child-policy": "majority",
     }
 )
@@ -40,7 +47,11 @@ BY_MAJORITY: Final[Mapping[str, str]] = MappingProxyType(
 
 def common(replica: int, *, arbiter: bool) -> dict[str, str]:
     """Returns the options that every volume with this layout gets."""
-    return {**COMMON, **(BY_MAJORITY if replica >= 3 and not arbiter else {})}
+    return {
+        **COMMON,
+        **(PARALLEL_HEALS if replica >= 2 else {}),
+        **(BY_MAJORITY if replica >= 3 and not arbiter else {}),
+    }
 
 
 DURABILITY: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
@@ -89,7 +100,7 @@ PROFILES: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
     {
         "general": MappingProxyType({}),
         "small-files": MappingProxyType(_SMALL_FILES),
-        # A heal copies the file without comparing it: 1.4 times as fast for a 512 MB file.
+        # A heal copies the file without comparing it, which is faster if most of it has changed.
         "large-files": MappingProxyType({"cluster.data-self-heal-algorithm": "full"}),
     }
 )

@@ -106,3 +106,8 @@ def test_a_drivers_name_is_short_enough_and_tells_namespaces_apart() -> None:
 def test_every_profile_times_out_a_dead_machine_quickly() -> None:
     assert set(volume_options.PROFILES) == {"general", "small-files", "large-files"}
     assert int(volume_options.COMMON["network.ping-timeout"]) <= 10
+
+
+@pytest.mark.parametrize(("copies", "healed"), [(1, False), (2, True), (3, True)])
+def test_a_volume_of_one_copy_gets_no_option_that_glusterd_refuses_it(copies: int, healed: bool) -> None:
+    assert ("cluster.shd-max-threads" in volume_options.common(copies, arbiter=False)) == healed
