@@ -180,10 +180,10 @@ MISTAKES: Final = (
     mutant(
         "25",
         "planner",
-        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
+        "    if pool.brick_running is False and sound and may_restart(cluster, settled):\n",
         "    if not all(peer.connected for peer in pool.peers.values()):\n"
         '        yield RestartGlusterd("a peer is gone")\n'
-        "    if pool.brick_running is False and sound and may_restart(cluster):\n",
+        "    if pool.brick_running is False and sound and may_restart(cluster, settled):\n",
         "planner/test_mistakes.py::test_a_returning_peer_needs_no_command",
     ),
     mutant(

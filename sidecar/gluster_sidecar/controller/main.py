@@ -27,7 +27,7 @@ from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.tls.secrets import NodeKeys
 from gluster_sidecar.tls.stage import Encryption
 
-from . import node_watcher, released_volumes
+from . import daemon_watcher, node_watcher, released_volumes
 from .execute import Executor
 from .loop import Loop
 from .metrics import scrape
@@ -127,6 +127,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     outbox.start()
     to_users.start()
     released_volumes.keep_free(api, settings.namespace, lambda: loop.lease.held(clock.now()), loop.stop)
+    daemon_watcher.follow(wake.set, loop.stop)
     if settings.access == MACHINES:
         node_watcher.follow(api)
     log.info("node %d, pod %s, %s", identity.node, identity.pod_name, settings)

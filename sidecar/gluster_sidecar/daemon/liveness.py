@@ -4,8 +4,7 @@
 glusterd, bricks and heal daemons each have a management socket, where they list their RPC programs for any
 caller (GF_DUMP in rpc/rpc-lib/src/rpcsvc.c of GlusterFS). The threads that answer also take client requests.
 The probe avoids a brick's port, because with `server.ssl on` that requires a certificate. The disk is tested
-separately, because a brick on a hung disk still answers (seen on 11.1 during eleven minutes of `fsfreeze`, in
-which the whole volume hung).
+separately, because a brick on a hung disk still answers.
 """
 
 from __future__ import annotations
@@ -51,6 +50,7 @@ _CALL: Final = struct.pack(
     0,
 )
 _LAST_FRAGMENT: Final = 0x80000000
+_BRICK_PID_FILES: Final = "gluster/vols/*/*.pid"
 
 
 class Kind(StrEnum):
@@ -117,7 +117,7 @@ def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
     """Returns the running bricks and heal daemons, found through glusterd's PID files."""
     boot = (proc / "sys/kernel/random/boot_id").read_text()[:8]
     found = []
-    for kind, pattern in ((Kind.BRICK, "gluster/vols/*/*.pid"), (Kind.HEALER, "gluster/shd/*/*.pid")):
+    for kind, pattern in ((Kind.BRICK, _BRICK_PID_FILES), (Kind.HEALER, "gluster/shd/*/*.pid")):
         for file in sorted(run.glob(pattern)):
             # Skip a process that exits meanwhile.
             with contextlib.suppress(OSError, ValueError, IndexError):
@@ -125,6 +125,15 @@ def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
                 words = (proc / str(pid) / "cmdline").read_text().split("\0")
                 path = words[words.index("--brick-name") + 1] if kind is Kind.BRICK else ""
                 found.append(Part(kind, pid, process_of(pid, boot, proc), words[words.index("-S") + 1], path))
+    return found
+
+
+def expected_bricks(run: Path = Path("/run")) -> set[int]:
+    """Returns the PIDs in the bricks' PID files. glusterd deletes the file when it stops a brick."""
+    found = set[int]()
+    for file in run.glob(_BRICK_PID_FILES):
+        with contextlib.suppress(OSError, ValueError):
+            found.add(int(file.read_text()))
     return found
 
 
@@ -166,6 +175,7 @@ class Watcher:
     spent: Callable[[int], float] = processor_seconds
     brick_took: Callable[[float], None] = lambda seconds: None
     """Receives the duration of each answer of a brick."""
+    expected: Callable[[], set[int]] = expected_bricks
     turned_at: float = float("-inf")
     _silent_since: dict[str, tuple[float, float]] = field(default_factory=dict)
     """By process: when it fell silent, and its CPU time then."""
@@ -173,6 +183,8 @@ class Watcher:
     """By process: when it last answered. Omits processes that failed their last probe."""
     _started: set[str] = field(default_factory=set)
     """Processes that have answered once."""
+    _served: set[int] = field(default_factory=set)
+    """The PIDs of bricks that have answered once, and that glusterd has not stopped or replaced."""
     _taken_out_at: float = float("-inf")
     _pause: float = 0.0
     """The time after `_taken_out_at` before a brick may be killed because of its disk again."""
@@ -266,7 +278,10 @@ class Watcher:
     def _tell(self, found: list[Part]) -> None:
         bricks = [part for part in found if part.kind is Kind.BRICK]
         started = running_bricks(part for part in bricks if part.process in self._started)
+        self._served |= {part.pid for part in bricks if part.process in self._started}
+        self._served &= self.expected()
         service = Service(
+            crashed=bool(self._served - {part.pid for part in bricks}),
             silent=frozenset(part.path for part in bricks if part.process in self._silent_since),
             glusterd_silent=any(p.kind is Kind.GLUSTERD and p.process in self._silent_since for p in found),
             disk=self.disk.wrong(),

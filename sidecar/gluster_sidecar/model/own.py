@@ -33,6 +33,8 @@ class Service:
     """The unresponsive processes that the daemon killed last: one sentence each, with the time."""
     exposed: str = ""
     """Why the ports are open to everyone instead of only to machines; empty if they are not."""
+    crashed: bool = False
+    """Whether a brick that served has ended although glusterd did not stop it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,8 +18,8 @@ RESTART_AFTER: Final = timedelta(seconds=60)
 """The minimum time between restarts of glusterd, so that a crashing brick has time to log why."""
 
 SETTLED_AFTER: Final = timedelta(seconds=20)
-"""How long a brick must be down, or the volume unknown, to rule out a command in progress. Pool commands were
-seen to take up to 8 s on a busy machine."""
+"""How long a brick must be down, or the volume unknown, to rule out a command in progress. A pool command
+takes up to 8 s on a busy machine."""
 
 JOINED_AFTER: Final = timedelta(minutes=3)
 """How long a node may take to rejoin the pool through its own restarts, `RESTART_AFTER` apart."""
@@ -28,8 +28,7 @@ JOINED_AFTER: Final = timedelta(minutes=3)
 def rejoin_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Rejoins the pool after this node lost its disk: its glusterd is blank but has its UUID back.
 
-    The peers reject it until it probes one of them. It then learns the rest at a restart (seen on glusterd
-    10.3 and 11.1).
+    The peers reject it until it probes one of them. It then learns the rest at a restart.
     """
     pool = cluster.pool
     if pool is None or cluster.me not in cluster.notes.peers or pool.volume is not None:
@@ -52,7 +51,7 @@ def rejoin_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def probe_forgotten_peers(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Probes forgotten peers. A glusterd that learns of a peer while its disk is full forgets the peer and
-    then refuses its locks. If the peer is the leader, every pool command fails (seen on 11.1). Only a probe
+    then refuses its locks. If the peer is the leader, every pool command fails. Only a probe
     followed by a restart (`restart_when_granted`) fixes that."""
     since = cluster.own.unwell_since
     if since is None or cluster.at - since < SETTLED_AFTER or cluster.own.service.disk:
@@ -94,7 +93,9 @@ def revive_bricks(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         return
     mine = {brick.id for brick in pool.volume.bricks_of(cluster.host(cluster.me))}
     sound = own.writable and not own.service.disk and not own.lost and not mine & cluster.notes.unproven
-    if pool.brick_running is False and sound and may_restart(cluster):
+    # A crash is no stage of a command, so there is nothing to wait for.
+    settled = timedelta() if own.service.crashed else SETTLED_AFTER
+    if pool.brick_running is False and sound and may_restart(cluster, settled):
         yield RestartGlusterd("its brick is not running")
 
 
@@ -115,13 +116,12 @@ def restart_when_granted(cluster: Cluster, settings: Settings) -> Iterator[Step]
     """Restarts glusterd to finish admitting a half-joined peer, or to replace a dead or stuck heal daemon.
     Nothing else replaces the heal daemon.
 
-    A node with such a peer refuses every change that involves the peer's bricks. On 11.1 a peer stayed in
-    "Accepted peer request" for minutes after two nodes lost their disks at once, and a restart fixed it
-    immediately.
+    A node with such a peer refuses every change that involves the peer's bricks. After two nodes lose
+    their disks at once, a peer can stay in "Accepted peer request" until such a restart.
 
     The restart needs the leader's permission, because the leader relies on the rest of a set when it replaces
     a brick. If the last good copy's glusterd is down at that moment, the new brick does not find that copy
-    and considers itself the good one (on 11.1 this put the root folder in split-brain).
+    and considers itself the good one, which puts the root folder in split-brain.
     """
     asked, member = start_asked(cluster), cluster.members.get(cluster.me)
     if asked and member and member.start_granted == asked:
@@ -161,13 +161,12 @@ def _stuck(cluster: Cluster) -> list[str]:
     return sorted(peer.host for peer in peers if peer.halfway and peer.host in hosts)
 
 
-def may_restart(cluster: Cluster) -> bool:
+def may_restart(cluster: Cluster, settled: timedelta = SETTLED_AFTER) -> bool:
     """Whether this node can restart its glusterd without interrupting a command.
 
-    A glusterd that was killed while adding a brick to its store could no longer read the store (seen on
-    11.1).
+    A glusterd that is killed while it adds a brick to its store can no longer read the store.
     """
     own = cluster.own
-    if own.ending or own.unwell_since is None or cluster.at - own.unwell_since < SETTLED_AFTER:
+    if own.ending or own.unwell_since is None or cluster.at - own.unwell_since < settled:
         return False
     return own.restarted is None or cluster.at - own.restarted >= RESTART_AFTER

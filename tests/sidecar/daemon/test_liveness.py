@@ -72,6 +72,7 @@ class Machine:
     killed: list[int] = field(default_factory=list)
     work: float = 0.0
     """Share of a core that each part uses."""
+    pid_files: set[int] = field(default_factory=lambda: {BRICK.pid})
 
     def ask(self, path: str) -> Said:
         said = self.says.get(path, Said.ANSWERS)
@@ -85,7 +86,9 @@ class Machine:
         (self.folder / "end").parent.mkdir(exist_ok=True)
         files = (self.folder / "bricks", self.folder / "service", self.folder / "end")
         clock, spent = lambda: self.now, lambda _: self.work * self.now
-        return Watcher(lambda: self.parts, self, *files, self.ask, clock, spent=spent)  # type: ignore[arg-type]
+        return Watcher(
+            lambda: self.parts, self, *files, self.ask, clock, spent=spent, expected=lambda: self.pid_files
+        )
 
     def told(self) -> tuple[str, Service]:
         bricks, rest = ((self.folder / name).read_text() for name in ("bricks", "service"))
@@ -118,6 +121,26 @@ def test_a_brick_that_answers_serves(machine: Machine) -> None:
     turns(machine, machine.watcher(), 100)
     assert machine.told() == ("71.4711.boot /data/brick", Service(healer=False))
     assert not machine.killed
+
+
+@pytest.mark.parametrize(
+    ("said", "pid_files", "crashed"),
+    [
+        (Said.ANSWERS, {71}, True),
+        (Said.ANSWERS, set(), False),
+        (Said.ANSWERS, {99}, False),
+        (Said.ABSENT, {71}, False),
+    ],
+    ids=["killed", "stopped by glusterd", "being started again", "it never served"],
+)
+def test_a_brick_has_crashed_if_it_served_and_its_pid_file_is_left(machine, said, pid_files, crashed):
+    watcher = machine.watcher()
+    machine.says["/b.socket"] = said
+    watcher.turn()
+    assert not machine.told()[1].crashed
+    machine.parts, machine.pid_files = [GLUSTERD], pid_files
+    watcher.turn()
+    assert machine.told()[1].crashed == crashed
 
 
 def test_an_unresponsive_brick_is_not_serving_and_is_killed(machine: Machine) -> None:

@@ -78,6 +78,17 @@ def test_nothing_is_started_on_a_disk_that_hangs() -> None:
     assert not steps(seen(Service(disk="the disk hangs"), running=False))
 
 
+def test_a_crashed_brick_is_started_at_once_but_not_twice_a_minute():
+    def just_down(served, **own):
+        down = seen(served, running=False)
+        return steps(replace(down, own=replace(down.own, unwell_since=down.at, **own)))
+
+    assert [type(step) for step in just_down(Service(crashed=True))] == [do.RestartGlusterd]
+    assert not just_down(Service()), "a command may have stopped it"
+    assert not just_down(Service(crashed=True), restarted=seen(Service()).at)
+    assert not just_down(Service(crashed=True, disk="the disk hangs"))
+
+
 def test_a_heal_daemon_that_does_not_run_is_started() -> None:
     without = seen(Service(healer=False))
     assert without.unwell == NO_HEALER
