@@ -1,8 +1,8 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
-    python -m bench [sidecar] [sidecars] [many] [repairs] [preview] [profiles] [encryption]
-                    [durability] [search] [latency] [pauses] [driver] [claim] [limits] [snapshots]
-                    [many-claims] [peers] [peers-delayed] [requests] [sets]
+    python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles]
+                    [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits]
+                    [snapshots] [many-claims] [peers] [peers-delayed] [requests] [sets]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -10,6 +10,7 @@ packages. `claim` and `many-claims` measure in the lab that `make up` started.
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from collections.abc import Callable
@@ -21,6 +22,7 @@ from gluster_sidecar.contract.volume_options import COMMON, LATENCY
 
 from bench import (
     claim,
+    deploy,
     driver,
     durability,
     encryption,
@@ -32,6 +34,7 @@ from bench import (
     pauses,
     pool,
     profiles,
+    recovery,
     repairs,
     search,
     sidecars,
@@ -118,7 +121,9 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "sidecars": lambda: sidecars.report(say),
     "many": lambda: many.report(say),
     "repairs": lambda: repairs.report(say),
+    "recovery": lambda: recovery.report(say),
     "preview": preview,
+    "deploy": lambda: deploy.report(say),
     "profiles": against_stock,
     "encryption": encrypted,
     "durability": durable,
@@ -143,6 +148,8 @@ def main(wanted: list[str]) -> int:
     if unknown := [name for name in wanted if name not in PARTS]:
         print(f"bench: {unknown[0]} is not known; known are {', '.join(PARTS)}", file=sys.stderr)
         return 2
+    # Python does not start on the pools' machines with a relative path in it.
+    os.environ["PYTHONPATH"] = str(pool.ROOT / "sidecar")
     failed = 0
     for name in wanted or PARTS:
         why = fio.missing() if name in WITH_FIO else ""
