@@ -25,7 +25,7 @@ EVERY_SECONDS: Final = 30.0
 
 def free(api: Api, volume: Object) -> None:
     """Frees a Released volume by compare-and-swap, and leaves any other alone: clearing the UID of a bound
-    claim would lose that claim for good (seen on 1.34). Raises ApiError."""
+    claim would lose that claim for good. Raises ApiError."""
     if volume.get("status", {}).get("phase") == "Released":
         meta = volume["metadata"]
         seen = {"resourceVersion": meta["resourceVersion"]}

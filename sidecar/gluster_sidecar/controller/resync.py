@@ -1,6 +1,6 @@
 """Decides when a sidecar can skip an observation.
 
-A `gluster` command costs 75 ms of CPU time (measured on 11.1), and processing its output costs about as much.
+A `gluster` command costs 75 ms of CPU time, and processing its output costs about as much.
 Every five seconds, that is several percent of a core on every node. While the cluster is healthy and no cheap
 signal has changed, a cycle would only repeat its decisions and reports. So the leader observes only every
 `LOOK_SECONDS`, and the others less often. Changes still show: a dead brick in its node's object, a dead
@@ -31,8 +31,8 @@ LONGEST_PATIENCE: Final = 60.0
 def patience(members: int) -> float:
     """Returns the seconds that a non-leader waits before it reacts to other nodes' reports.
 
-    While a pool forms, each node reports a few times. When each report woke all others, 64 sidecars kept two
-    cores busy for ten minutes, and glusterd's commands timed out.
+    While a pool forms, each node reports a few times. If each report woke all others, the sidecars of a large
+    pool would take so much processor time that glusterd's commands time out.
 
     >>> patience(4), patience(64), patience(1000)
     (0.0, 12.0, 60.0)

@@ -2,8 +2,8 @@
 `hands-off-disks`).
 
 GlusterFS creates an entry, sets its GFID, and only then acknowledges it. A power cut between the first two
-steps leaves a name without a GFID. No client ever saw it, and its folder could never be healed on this copy
-(seen on 11.1: "Invalid argument").
+steps leaves a name without a GFID. No client ever saw it, and its folder can never be healed on this copy
+("Invalid argument").
 """
 
 from __future__ import annotations

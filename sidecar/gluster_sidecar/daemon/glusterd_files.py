@@ -2,7 +2,7 @@
 
 glusterd starts only if it can read all these files and knows a peer for each brick. A power cut leaves files
 half written or empty, and a glusterd that exits while it rejoins the pool may know the volume but not all
-peers (seen on 11.1). A restart does not repair that. The manual fix removes everything but glusterd.info
+peers. A restart does not repair that. The manual fix removes everything but glusterd.info
 (gluster's guide, "Resolving Peer Rejected"). This module removes nothing, and moves only the offending files.
 """
 
@@ -29,7 +29,7 @@ def renew_volume_files(state: Path) -> None:
     """Makes glusterd regenerate the volume files from its store at its next start. Raises OSError.
 
     glusterd syncs its store, but not these files. On xfs, a power cut within half a minute of a volume change
-    leaves them empty on all nodes at once, and then no brick starts (seen on 11.1).
+    leaves them empty on all nodes at once, and then no brick starts.
     """
     (state / WRITTEN_FOR).unlink(missing_ok=True)
 
@@ -116,7 +116,7 @@ def settle_requests(state: Path) -> None:
     """Completes the handshake of two glusterd that probed each other at the same time. Raises OSError.
 
     Otherwise they stay at "Sent and Received peer request" or "Peer is connected and Accepted" forever, even
-    after both restart, and a node that lost its disk never gets a new brick (seen on 11.1). Once both have
+    after both restart, and a node that lost its disk never gets a new brick. Once both have
     restarted with this fix, they are in the pool and compare their configurations.
     """
     for file in (state / "peers").glob("*"):

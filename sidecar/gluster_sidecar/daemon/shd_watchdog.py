@@ -1,7 +1,7 @@
 """Finds stuck or orphaned heal daemons, and kills them before glusterd next starts and replaces them.
 
-A heal daemon that answers may still be blocked forever. This was seen on 11.1 after a client died while
-writing a file that was to be deleted: all healing stopped until the heal daemon was restarted.
+A heal daemon that answers may still be blocked forever, for instance by the lock of a dead client. All
+healing then stops until the heal daemon is restarted.
 """
 
 from __future__ import annotations
@@ -76,9 +76,8 @@ def unknown(proc: Path = Path("/proc")) -> list[int]:
     """Returns the PIDs of running heal daemons that glusterd has forgotten: their PID file is missing or
     holds another PID.
 
-    Each later heal daemon finds the socket taken and exits, so none that glusterd knows ever runs. Seen on
-    11.1 after a glusterd was down while a brick was replaced ("Failed to create volfile", "Address already in
-    use").
+    Each later heal daemon finds the socket taken and exits, so none that glusterd knows ever runs. That
+    follows if a glusterd was down while a brick was replaced ("Address already in use").
     """
     found = []
     for folder in proc.glob("[0-9]*"):

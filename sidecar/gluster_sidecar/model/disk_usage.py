@@ -34,7 +34,7 @@ class Usage:
 def is_full(used: int | None, free: int | None) -> bool:
     """Whether at most about 1 % of the bytes or inodes is free; False if unknown.
 
-    glusterfs is meant to reserve the last 1 % (storage.reserve), but was not seen to: on 11.1 a brick accepts
+    glusterfs is meant to reserve the last 1 % (storage.reserve), but does not: a brick accepts
     writes until its file system refuses them, and its set continues with the other bricks.
     """
     return used is not None and free is not None and used + free > 0 and 100 * free <= used

@@ -2,7 +2,7 @@
 
 glusterd numbers each change of the volume and adopts a higher version from its peers. A glusterd that dies
 during a command may be the only one to have applied it. If the others then make another change, both sides
-have the same version with different contents, and reject each other forever ("Peer Rejected", seen on 11.1).
+have the same version with different contents, and reject each other forever ("Peer Rejected").
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ def _reported(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> int | N
 def launch_heal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Launches a heal when the backlog stalls. Heal daemons notice a returning brick, but not an outage that
     only a client saw. A client that reaches one brick later than another leaves entries unhealed for ten
-    minutes (seen on 11.1 with a file written in the second in which a brick restarted)."""
+    minutes."""
     volume, since = volume_of(cluster), cluster.own.heals_wait_since
     if volume is None or since is None or cluster.at - since < PATIENCE:
         return

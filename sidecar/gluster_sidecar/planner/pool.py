@@ -35,7 +35,7 @@ def grant_starts(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def await_starts(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Holds back volume changes while a glusterd restarts. It would learn of them late and then restart its
-    brick, even if that is the last good copy (seen on 11.1)."""
+    brick, even if that is the last good copy."""
     volume = volume_of(cluster)
     if volume and volume.started and (starting := nodes_starting(cluster)):
         yield Wait(f"glusterd on node {starting[0]} is restarting: the volume is changed when it answers")

@@ -1,7 +1,7 @@
 """Finds the pending heals for the leader.
 
 The copies' own reports are the primary source. `heal info` confirms that a set has no pending heals, and
-counts entries in split-brain. It visits every pending entry, at 2 ms each (measured on 11.1), and hangs if
+counts entries in split-brain. It visits every pending entry, at 2 ms each, and hangs if
 any brick hangs. So it runs in a worker thread.
 """
 

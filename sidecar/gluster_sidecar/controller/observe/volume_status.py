@@ -63,7 +63,7 @@ class Details:
 
     def _await_peers(self, peers: Mapping[str, Peer]) -> None:
         """Waits for joining peers: taking the pool's lock while a peer joins may leave it locked for three
-        minutes (seen on 11.1). Raises ActionError or ObservationError."""
+        minutes. Raises ActionError or ObservationError."""
         until = time.monotonic() + JOIN_SECONDS
         while (halfway := _halfway(peers)) - self._stay_halfway and time.monotonic() < until:
             time.sleep(LOOK_SECONDS)
@@ -90,7 +90,7 @@ class Details:
         """Adds the progress and failures of a rebalance, if they are needed.
 
         If the query fails, only these stay unknown. A node may have forgotten its share ("Rebalance not
-        started", seen on 11.1 soon after it joined). The leader then starts another rebalance.
+        started") soon after it has joined. The leader then starts another rebalance.
         """
         task = volume.rebalance
         if task is None or not (task.state is TaskState.RUNNING or judges_rebalance(cluster, volume)):
