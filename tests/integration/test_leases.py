@@ -111,6 +111,27 @@ def test_each_change_shows_without_an_open(sides):
     seen(lambda: reader.stat("f6")["nlink"] == 2)
 
 
+def test_a_rename_that_another_machine_has_just_made_fails(sides):
+    """Workers claim a job that way (fuse-renamed-files.patch)."""
+    writer, reader = sides
+    for name in NAMES[:10]:
+        writer.call("rename", name, f"taken-{name}")
+        with pytest.raises(FileNotFoundError):
+            reader.call("rename", name, f"taken-{name}")
+
+
+def test_a_file_that_another_machine_has_just_renamed_can_be_used(sides):
+    writer, reader = sides
+    for opened, stated, source, target, deleted in zip(*[iter(NAMES)] * 5, strict=True):
+        writer.each(
+            [("call", "rename", name, f"new-{name}") for name in (opened, stated, source, target, deleted)]
+        )
+        reader.call("rename", f"new-{source}", f"new-{target}")
+        assert reader.read(f"new-{opened}") == "old"
+        assert reader.stat(f"new-{stated}")["nlink"] == 1
+        reader.call("unlink", f"new-{deleted}")
+
+
 def test_a_file_stays_mounted_on_when_its_lease_is_revoked(pool, start, sides):
     """As a pod's `subPath` of a ConfigMap inside a claim."""
     writer, reader = sides
