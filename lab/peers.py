@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import shutil
-import tempfile
 from pathlib import Path
 from typing import Final
 
+from lab import stock
 from lab.errors import LabError
 from lab.run import run
 from lab.tools import cache, debian
-from lab.trees import OWN_MOUNTS, work_folder
+from lab.trees import work_folder
 
 MOOSEFS: Final = "fuse3,tini,moosefs-chunkserver,moosefs-client,moosefs-master"
 CEPH: Final = "fuse3,tini,ceph-fuse,ceph-mds,ceph-mon,ceph-osd"
@@ -37,14 +37,7 @@ def weed() -> Path:
 
 def _debian(kind: str, packages: str) -> Path:
     def make(draft: Path) -> None:
-        with tempfile.NamedTemporaryFile("w") as settings:
-            settings.write(debian.settings())
-            settings.flush()
-            options = (f"--aptopt={settings.name}", f"--include={packages}", *debian.OPTIONS)
-            run(
-                [*OWN_MOUNTS, "mmdebstrap", *options, debian.SUITE, str(draft), *debian.sources()],
-                timeout=1800,
-            )
+        stock.install(draft, packages, debian.SUITE)
         (draft / "etc/hosts").touch()
 
     return cache.obtain(cache.folder(kind, debian.SUITE, packages), make)

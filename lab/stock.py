@@ -35,14 +35,18 @@ def rootfs(suite: str = debian.SUITE) -> Path:
     return cache.obtain(cache.folder("stock", *pins), lambda draft: _make(draft, suite))
 
 
-def _make(draft: Path, suite: str) -> None:
+def install(draft: Path, packages: str, suite: str, *more: str) -> None:
+    """Fills the folder with that Debian release and these packages. `more` goes to mmdebstrap."""
     sources = [line.replace(f" {debian.SUITE}", f" {suite}") for line in debian.sources()]
     with tempfile.NamedTemporaryFile("w") as settings:
         settings.write(debian.settings())
         settings.flush()
-        options = (f"--aptopt={settings.name}", f"--include={PACKAGES}", *debian.OPTIONS)
-        hook = f"--customize-hook={AS_IN_THE_DOCKERFILE}"
-        run([*OWN_MOUNTS, "mmdebstrap", *options, hook, suite, str(draft), *sources], timeout=1800)
+        options = (f"--aptopt={settings.name}", f"--include={packages}", *debian.OPTIONS, *more)
+        run([*OWN_MOUNTS, "mmdebstrap", *options, suite, str(draft), *sources], timeout=1800)
+
+
+def _make(draft: Path, suite: str) -> None:
+    install(draft, PACKAGES, suite, f"--customize-hook={AS_IN_THE_DOCKERFILE}")
     if suite == OLDER:  # the sidecar needs urllib3 2, which that Debian lacks; it is plain Python
         packages = draft / "usr/local/lib/python3.11/dist-packages"
         shutil.copytree(Path(urllib3.__file__).parent, packages / "urllib3")
