@@ -4,6 +4,7 @@ import re
 import secrets
 from contextlib import contextmanager
 
+import pytest
 from gluster_sidecar.contract.volume_options import common
 
 from tests.integration.bare import bare, become_peers, mount, start_volume
@@ -30,10 +31,24 @@ def shared_volume(folder, layout, options=None, rootfs=None):
         yield pool
 
 
+@contextmanager
+def counting_volume(folder):
+    """One set of three copies, whose bricks count for `requests`."""
+    with shared_volume(folder, "1x3") as pool:
+        pool.gluster(1, "volume", "profile", "data", "start")
+        yield pool
+
+
 def applications(pool, clients=CLIENTS):
     """As `remote.applications`, in a new folder."""
     enter = [["nsenter", *pool.into(client)] for client in clients]
     return remote.applications(enter, f"/m/{secrets.token_hex(4)}")
+
+
+@pytest.fixture
+def start(pool):
+    with applications(pool) as start:
+        yield start
 
 
 @contextmanager

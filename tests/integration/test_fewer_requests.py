@@ -9,8 +9,10 @@ from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
-from tests.integration.sharing import CLIENTS, applications, requests, shared_volume
+from tests.integration.sharing import CLIENTS, counting_volume, requests, start
 from tests.sharing.remote import together
+
+__all__ = ["start"]
 
 pytestmark = [pytest.mark.lab]
 
@@ -23,15 +25,8 @@ DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; 
 
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory):
-    with shared_volume(tmp_path_factory.mktemp("requests"), "1x3") as pool:
-        pool.gluster(1, "volume", "profile", "data", "start")
+    with counting_volume(tmp_path_factory.mktemp("requests")) as pool:
         yield pool
-
-
-@pytest.fixture
-def start(pool):
-    with applications(pool) as start:
-        yield start
 
 
 def each_costs(pool, side, steps):

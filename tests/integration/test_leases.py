@@ -9,14 +9,16 @@ from tests.integration.bare import await_bricks, heal, remount
 from tests.integration.commands import wait_for
 from tests.integration.sharing import (
     CLIENTS,
-    applications,
     await_volfile,
+    counting_volume,
     cut_off,
     option,
     requests,
-    shared_volume,
+    start,
 )
 from tests.sharing.promises import FUTURE
+
+__all__ = ["start"]
 
 pytestmark = [pytest.mark.lab]
 
@@ -30,15 +32,8 @@ PAST_THE_TIMEOUTS = 2.1
 
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory):
-    with shared_volume(tmp_path_factory.mktemp("leases"), "1x3") as pool:
-        pool.gluster(1, "volume", "profile", "data", "start")
+    with counting_volume(tmp_path_factory.mktemp("leases")) as pool:
         yield pool
-
-
-@pytest.fixture
-def start(pool):
-    with applications(pool) as start:
-        yield start
 
 
 def lease(pool, reader):

@@ -10,16 +10,18 @@ from tests.integration.bare import await_bricks, bricks_away, heal, remount
 from tests.integration.commands import wait_for
 from tests.integration.sharing import (
     CLIENTS,
-    applications,
     await_volfile,
     cut_off,
     option,
     requests,
     shared_volume,
+    start,
 )
 from tests.sharing.programs import lines_of
 from tests.sharing.promises import FUTURE
 from tests.simulation.pool import host
+
+__all__ = ["start"]
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -31,12 +33,6 @@ A, B = CLIENTS
 def pool(tmp_path_factory):
     with shared_volume(tmp_path_factory.mktemp("faults"), "1x3") as pool:
         yield pool
-
-
-@pytest.fixture
-def start(pool):
-    with applications(pool) as start:
-        yield start
 
 
 def copies(pool, start, name):
