@@ -17,7 +17,7 @@ from lab.tools.progress import DIES_WITH_US, Say
 from lab.trees import OWN_MOUNTS, work_folder
 
 SCRIPT: Final = images.SIDECAR / "image/build-glusterfs"
-SANITIZER: Final = ("--enable-asan", "--disable-mempool")
+SANITIZER: Final = ("--enable-asan",)
 """Options of configure. A pool would hide from AddressSanitizer that an object is used after its release."""
 _ENTER: Final = """set -e
 root=$1 tree=$2 place=$3 script=$4

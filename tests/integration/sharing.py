@@ -15,6 +15,8 @@ from tests.sharing import remote
 CLIENTS = (5, 6)
 LAYOUTS = {"1x3": ((1, 2, 3), 3), "2x2": ((1, 2, 3, 4), 2)}
 """The nodes, and the copies in a set."""
+CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
+"""For a shell on a machine: the process of its mount."""
 
 
 @contextmanager
@@ -32,9 +34,9 @@ def shared_volume(folder, layout, options=None, rootfs=None):
 
 
 @contextmanager
-def counting_volume(folder):
-    """One set of three copies, whose bricks count for `requests`."""
-    with shared_volume(folder, "1x3") as pool:
+def counting_volume(folder, layout="1x3"):
+    """Its bricks count for `requests`."""
+    with shared_volume(folder, layout) as pool:
         pool.gluster(1, "volume", "profile", "data", "start")
         yield pool
 
@@ -71,6 +73,12 @@ def requests(pool, work):
     work()
     report = pool.gluster(1, "volume", "profile", "data", "info", "incremental").split("Brick: ")[1]
     return {name: int(count) for count, name in re.findall(r" (\d+) +([A-Z]+)$", report, re.MULTILINE)}
+
+
+def traffic(pool, client, counter, brick):
+    """Returns a counter of the client's connection to that brick, the first of which is 0."""
+    state = pool.shell(client, f"cat /m/.meta/graphs/active/data-client-{brick}/private")
+    return int(re.search(rf"\b{counter} = (\d+)", state)[1])
 
 
 @contextmanager

@@ -1,7 +1,6 @@
 """A busy client needs few requests for each file, and other clients lose nothing by it."""
 
 import os
-import re
 
 import pytest
 from gluster_sidecar.daemon.blame import LACKS, blame
@@ -9,7 +8,7 @@ from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
-from tests.integration.sharing import CLIENTS, counting_volume, requests, start
+from tests.integration.sharing import CLIENT, CLIENTS, counting_volume, requests, start, traffic
 from tests.sharing.remote import together
 
 __all__ = ["start"]
@@ -19,7 +18,6 @@ pytestmark = [pytest.mark.lab]
 NODES = (1, 2, 3)
 A, B = CLIENTS
 TIMES = 40
-CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
 DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
 
 
@@ -56,8 +54,7 @@ def test_the_lock_of_a_write_comes_and_goes_with_its_marks(pool, start):
     """A new file then takes a create, a mark, the write, an unmark and a release."""
 
     def sent():
-        state = pool.shell(A, "cat /m/.meta/graphs/active/data-client-0/private")
-        return int(re.search(r"\bmsgs_sent = (\d+)", state)[1])
+        return traffic(pool, A, "msgs_sent", 0)
 
     def are_few():
         before = sent()

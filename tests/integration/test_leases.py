@@ -8,6 +8,7 @@ import pytest
 from tests.integration.bare import await_bricks, heal, remount
 from tests.integration.commands import wait_for
 from tests.integration.sharing import (
+    CLIENT,
     CLIENTS,
     await_volfile,
     counting_volume,
@@ -15,6 +16,7 @@ from tests.integration.sharing import (
     option,
     requests,
     start,
+    traffic,
 )
 from tests.sharing.promises import FUTURE
 
@@ -69,6 +71,36 @@ def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
         return asked["OPEN"] == len(NAMES) and asked.get("LOOKUP", 0) < len(NAMES) / 3
 
     wait_for("the opens alone suffice", needs_none)
+
+
+def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
+    """fuse-stored-contents.patch. md-cache would hide a second one within a second of the listing."""
+    start(0).each([("write", name, "text") for name in NAMES])
+    reader = start(1)
+    reader.repeat([("stat", ".")], 2 * PAST_THE_TIMEOUTS)  # until the files are quiet
+    reader.call("listdir", ".")
+    reader.repeat([("stat", ".")], PAST_THE_TIMEOUTS)
+    asked = requests(pool, lambda: reader.each([("read", name) for name in NAMES]))
+    assert len(NAMES) <= asked["LOOKUP"] < 1.5 * len(NAMES)
+
+
+def test_a_listed_file_is_fetched_from_one_copy(pool, start):
+    """afr-contents-once.patch. If its name has expired, all copies send it, so this has several tries."""
+    text = "x" * 32768
+    writer, reader = start(0), start(1)
+
+    def received():
+        return sum(traffic(pool, B, "total_bytes_read", brick) for brick in range(len(NODES)))
+
+    def comes_once():
+        folder = os.urandom(4).hex()
+        writer.call("mkdir", folder)
+        writer.write(f"{folder}/f", text)
+        before = received()
+        assert reader.each([("call", "listdir", folder), ("read", f"{folder}/f")]) == [["f"], text]
+        return received() - before < 2 * len(text)
+
+    wait_for("the contents come once", comes_once)
 
 
 def test_an_open_sees_each_change_at_once(sides):
@@ -152,13 +184,12 @@ def test_a_client_that_is_cut_off_serves_nothing_from_its_leases(pool, sides):
 @pytest.mark.thorough
 def test_more_changes_than_a_brick_remembers_revoke_all_leases(pool, sides):
     writer, reader = sides
-    client = "$(pgrep -f 'glusterfs .*/m$')"
-    pool.shell(B, f"kill -STOP {client}")
+    pool.shell(B, f"kill -STOP {CLIENT}")
     try:
         writer.call("chmod", "f0", 0o604)
         writer.each([("call", "chmod", "f1", 0o600)] * 4200)
     finally:
-        pool.shell(B, f"kill -CONT {client}")
+        pool.shell(B, f"kill -CONT {CLIENT}")
     assert stat.S_IMODE(reader.stat(reader.call("open", "f0", os.O_RDONLY))["mode"]) == 0o604
 
 
