@@ -20,9 +20,10 @@ ELSEWHERE: Final = (*NAMES, "chmod")
 """The operations of the other volumes. In the full run, chmod fills the caches before rename, so it does
 here too."""
 SIZE: Final = Size(files=300, mebibytes=128, tree_files=1, rounds=3)
-ROUND_TRIPS_SECONDS: Final = (0.004, 0.012)
-"""Both are long enough for the work in the background to end within one wait."""
-CHANGES: Final = 16
+ROUND_TRIPS_SECONDS: Final = (0.001, 0.004)
+"""With longer ones a folder's lock is idle for too long to be kept, and the two times count different
+steps."""
+CHANGES: Final = 64
 
 
 def report(say: Callable[[str], None], size: Size = SIZE, changes: int = CHANGES) -> None:
