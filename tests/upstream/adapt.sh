@@ -33,12 +33,14 @@ test $# != 0 || set -- --file-system /d $(findmnt --noheadings --list --types fu
 exec sync.real "$@"
 END
 
-# First in the PATH. Neither build has NFS, and each new volume gets $VOLUME_OPTIONS.
+# First in the PATH. Neither build has NFS, and each new volume gets $VOLUME_OPTIONS. glusterd takes
+# $HEAL_OPTIONS only for a volume with copies.
 cat >/usr/bin/gluster <<'END'
 #!/bin/bash
 [[ "$*" != *" set "*" nfs.disable "* ]] || exit 0
 [[ "$VOLUME_OPTIONS" && "$*" =~ ^(.*)volume\ create\ ([^ ]+) ]] || exec /usr/sbin/gluster "$@"
 /usr/sbin/gluster "$@" || exit
+[[ "$*" != *" replica "* ]] || VOLUME_OPTIONS+=" $HEAL_OPTIONS"
 /usr/sbin/gluster ${BASH_REMATCH[1]} volume set "${BASH_REMATCH[2]}" $VOLUME_OPTIONS >/dev/null
 END
 chmod +x /usr/bin/sync /usr/bin/gluster

@@ -41,6 +41,6 @@ printf '127.0.0.1 localhost\n::1 localhost\n192.0.2.1 suite\n' >etc/hosts
 pivot_root . old
 cd / && hash -r && umount --lazy /old
 ulimit -c 0
-exec env -i PATH=/usr/bin:/usr/sbin HOME=/root VOLUME_OPTIONS="$VOLUME_OPTIONS" \
+exec env -i PATH=/usr/bin:/usr/sbin HOME=/root VOLUME_OPTIONS="$VOLUME_OPTIONS" HEAL_OPTIONS="$HEAL_OPTIONS" \
     setpriv --bounding-set -sys_module,-sys_time,-sys_boot,-sys_rawio \
     tini -- sh -c 'sh /adapt.sh && cd /src && exec bash "./$0"' "$test"

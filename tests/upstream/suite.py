@@ -7,6 +7,8 @@ import tarfile
 from dataclasses import dataclass
 from pathlib import Path
 
+from gluster_sidecar.contract.volume_options import PARALLEL_HEALS
+
 from lab import rootfs
 from lab.glusterfs import builder
 from lab.tools.progress import DIES_WITH_US
@@ -51,7 +53,9 @@ class Build:
         folder.mkdir(parents=True)
         alone = (*DIES_WITH_US, *OWN_MOUNTS, "--net", "--uts", "--ipc", "--pid", "--kill-child")
         command = [*alone, "sh", HERE / "isolate.sh", self.tools, self.files, folder, f"tests/{test}"]
-        options = " ".join(f"{key} {value}" for key, value in self.options.items())
+        options = {"VOLUME_OPTIONS": "", "HEAL_OPTIONS": ""}
+        for key, value in self.options.items():
+            options["HEAL_OPTIONS" if key in PARALLEL_HEALS else "VOLUME_OPTIONS"] += f" {key} {value}"
         with (
             (folder / "output").open("a") as output,
             subprocess.Popen(
@@ -59,7 +63,7 @@ class Build:
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                env=os.environ | {"VOLUME_OPTIONS": options},
+                env=os.environ | options,
             ) as process,
         ):
             try:

@@ -9,14 +9,14 @@ from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 
 import pytest
-from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
+from gluster_sidecar.contract.volume_options import DURABILITY, common
 
 from tests.upstream import suite
 from tests.upstream.verdicts import DIFFERENCES, LIKE_STOCK, ON_PURPOSE, PASSES, UNSTEADY, lines, verdict
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
-OPTIONS = {"default": {}, "product": {**COMMON, **DURABILITY["acknowledged"]}}
+OPTIONS = {"default": {}, "product": {**common(2, arbiter=False), **DURABILITY["acknowledged"]}}
 """Several patches act only with the product's options."""
 AT_ONCE = 3 * os.cpu_count()
 """The tests wait more than they work."""
