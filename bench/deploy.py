@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import time
 from collections.abc import Callable
 from functools import partial
-from statistics import median
+from pathlib import Path
+from statistics import median_low
 from typing import Final
 
 from bench.sidecars import scratch
@@ -17,10 +19,17 @@ NODES: Final = 4
 ROUNDS: Final = 3
 
 
-def seconds_of_up(stack: Stack) -> float:
-    began = time.monotonic()
+def processor_seconds() -> float:
+    """Returns the CPU time of the whole host, which runs all of the lab's machines."""
+    user, nice, system, _, _, irq, softirq = map(int, Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
+
+
+def cost_of_up(stack: Stack) -> tuple[float, float]:
+    """Returns its seconds, and the CPU time of the host in them."""
+    began, spent = time.monotonic(), processor_seconds()
     stack.up()
-    return time.monotonic() - began
+    return time.monotonic() - began, processor_seconds() - spent
 
 
 def report(say: Callable[[str], None]) -> None:
@@ -31,8 +40,9 @@ def report(say: Callable[[str], None]) -> None:
             lab.up(partial(print, file=sys.stderr, flush=True))
             stack = new_stack(lab, project)
             stack.set(nodeCount=NODES)
-            first = seconds_of_up(stack)
-            again = median(seconds_of_up(stack) for _ in range(ROUNDS))
+            first = cost_of_up(stack)
+            again = median_low(cost_of_up(stack) for _ in range(ROUNDS))
         finally:
             lab.down()
-    say(f"`pulumi up` of {NODES} nodes: {first:.0f} s; without a change {again:.1f} s (median of {ROUNDS})")
+    for what, (seconds, spent) in ((f"of {NODES} nodes", first), ("without a change", again)):
+        say(f"`pulumi up` {what}: {seconds:.1f} s, with {spent:.1f} s of CPU on {os.cpu_count()} cores")

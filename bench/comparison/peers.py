@@ -25,7 +25,7 @@ SYSTEMS: Final[Systems] = {
     "CephFS": cephfs.mounted,
     "SeaweedFS": seaweedfs.mounted,
 }
-SIZE: Final = Size(files=600, mebibytes=256, tree_files=200, rounds=3)
+SIZE: Final = Size(files=600, mebibytes=256, tree_files=200, rounds=5)
 DELAYED_SIZE: Final = Size(files=200, mebibytes=64, tree_files=100, rounds=3)
 ROUND_TRIP_SECONDS: Final = 0.0005
 CHART: Final = ROOT / "docs/peers.svg"
