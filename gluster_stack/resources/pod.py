@@ -279,7 +279,7 @@ def _sidecar(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
                 add=["DAC_READ_SEARCH"],
             ),
         ),
-        readiness_probe=_probe("/readyz", period=2, failures=8),
+        readiness_probe=_probe("/readyz", period=2, failures=6),
         liveness_probe=_probe("/healthz", period=20, failures=3),
         resources=_resources(args.sidecar_requests, args.sidecar_limits),
     )
