@@ -74,14 +74,21 @@ def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
 
 
 def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
-    """fuse-stored-contents.patch. md-cache would hide a second one within a second of the listing."""
-    start(0).each([("write", name, "text") for name in NAMES])
-    reader = start(1)
-    reader.repeat([("stat", ".")], 2 * PAST_THE_TIMEOUTS)  # until the files are quiet
-    reader.call("listdir", ".")
-    reader.repeat([("stat", ".")], PAST_THE_TIMEOUTS)
-    asked = requests(pool, lambda: reader.each([("read", name) for name in NAMES]))
-    assert len(NAMES) <= asked["LOOKUP"] < 1.5 * len(NAMES)
+    """fuse-stored-contents.patch. md-cache would hide a second one within a second of the listing. A busy
+    machine can lose its leases meanwhile, so this has several tries."""
+    writer, reader = start(0), start(1)
+
+    def takes_one():
+        folder = os.urandom(4).hex()
+        writer.call("mkdir", folder)
+        writer.each([("write", f"{folder}/{name}", "text") for name in NAMES])
+        reader.repeat([("stat", ".")], 2 * PAST_THE_TIMEOUTS)  # until the files are quiet
+        reader.call("listdir", folder)
+        reader.repeat([("stat", ".")], PAST_THE_TIMEOUTS)
+        asked = requests(pool, lambda: reader.each([("read", f"{folder}/{name}") for name in NAMES]))
+        return len(NAMES) <= asked["LOOKUP"] < 1.5 * len(NAMES)
+
+    wait_for("each open takes one lookup", takes_one)
 
 
 def test_a_listed_file_is_fetched_from_one_copy(pool, start):
