@@ -18,7 +18,7 @@ from lab.trees import OWN_MOUNTS, work_folder
 
 SCRIPT: Final = images.SIDECAR / "image/build-glusterfs"
 SANITIZER: Final = ("--enable-asan",)
-"""Options of configure. A pool would hide from AddressSanitizer that an object is used after its release."""
+"""Options of configure. The script builds without memory pools, which would hide a use after release."""
 _ENTER: Final = """set -e
 root=$1 tree=$2 place=$3 script=$4
 shift 4

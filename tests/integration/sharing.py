@@ -17,6 +17,8 @@ LAYOUTS = {"1x3": ((1, 2, 3), 3), "2x2": ((1, 2, 3, 4), 2)}
 """The nodes, and the copies in a set."""
 CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
 """For a shell on a machine: the process of its mount."""
+DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
+"""For a shell on a node: prints the state of its brick, with the locks."""
 
 
 @contextmanager

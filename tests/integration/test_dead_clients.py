@@ -9,14 +9,13 @@ import pytest
 from tests.integration.bare import bare, become_peers, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
-from tests.integration.sharing import CLIENT
+from tests.integration.sharing import CLIENT, DUMP
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
 
 WRITER, OTHER = 1, 2
 WRITE = "import os; f = os.open('/m/file', os.O_CREAT | os.O_WRONLY)\nwhile True: os.pwrite(f, b'x', 0)"
-DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
-from tests.integration.sharing import CLIENT, CLIENTS, counting_volume, requests, start, traffic
+from tests.integration.sharing import CLIENT, CLIENTS, DUMP, counting_volume, requests, start, traffic
 from tests.sharing.remote import together
 
 __all__ = ["start"]
@@ -18,7 +18,6 @@ pytestmark = [pytest.mark.lab]
 NODES = (1, 2, 3)
 A, B = CLIENTS
 TIMES = 40
-DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
 
 
 @pytest.fixture(scope="module")
