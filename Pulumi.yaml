@@ -108,7 +108,7 @@ config:
     type: string
     default: synced
     description: >-
-      What survives a power cut: synced (what was synced) or acknowledged (names and attributes as they were acknowledged, too; measured, files are created, renamed and deleted about half as fast)
+      What survives a power cut: synced (what was synced) or acknowledged (names and attributes as they were acknowledged, too; files are then created, renamed and deleted much more slowly, see docs/performance.md)
   diskSizeGb:
     type: integer
     default: 1000
