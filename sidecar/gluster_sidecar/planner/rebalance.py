@@ -73,6 +73,13 @@ def awaits_spread(cluster: Cluster, volume: Volume) -> bool:
     return len(volume.sets) > 1 and not bricks <= cluster.notes.balanced and not moves
 
 
+def spread_is_due(cluster: Cluster, volume: Volume) -> bool:
+    """Whether new bricks wait for their first rebalance. Repetitions do not count: beside busy applications
+    they may go on for good."""
+    notes, bricks = cluster.notes, frozenset(b.id for b in volume.bricks)
+    return bool(notes.balanced) and notes.rebalance_bricks != bricks and awaits_spread(cluster, volume)
+
+
 def late_clients(cluster: Cluster, volume: Volume) -> str:
     """Describes the clients that may not know the new bricks; empty if all do or the wait has timed out.
 

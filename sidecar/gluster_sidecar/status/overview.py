@@ -19,6 +19,7 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.firewall.rules import UNFILTERED, UNFILTERED_SECONDS, is_kept_out
 from gluster_sidecar.model import TaskState
+from gluster_sidecar.planner.rebalance import spread_is_due
 from gluster_sidecar.report.data import full_sets
 
 from . import backup, copies, rollout
@@ -73,6 +74,7 @@ def status(objects: Objects) -> View:
         full=full_sets(seen.cluster, volume) if volume else (),
         # Unreadable machines (zones) and Events do not affect the verdict.
         unknown=(*seen.wrong, *(why for kind, why in objects.missing.items() if kind in ("pods", "lease"))),
+        spread_is_due=volume is not None and spread_is_due(seen.cluster, volume),
     )
     verdict = judge(facts)
     return View(

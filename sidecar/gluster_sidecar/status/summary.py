@@ -38,6 +38,7 @@ class Facts:
     full: tuple[int, ...]
     """Sets whose disks are full."""
     unknown: tuple[str, ...]
+    spread_is_due: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +70,9 @@ def judge(facts: Facts) -> Verdict:
     if facts.volume.tasks or facts.waits:
         under_way = [_TASKS[task] for task in facts.volume.tasks] or ["A change is being carried out."]
         return Verdict(Level.WORKING, " ".join((data, *under_way)), ("nothing, this ends by itself.",))
+    if facts.spread_is_due:
+        soon = "Data is about to be spread over all sets."
+        return Verdict(Level.WORKING, f"{data} {soon}", ("nothing, this ends by itself.",))
     return Verdict(Level.HEALTHY, f"{data} Any one machine may fail.")
 
 

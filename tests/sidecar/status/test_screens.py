@@ -14,12 +14,14 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract import STATUS_NAME, StatusKey
 from gluster_sidecar.model import Blame, Move, Pace, Service
+from gluster_sidecar.planner import actions as do
 from gluster_sidecar.report.rates import text
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.render import screen
-from gluster_sidecar.status.view import View
+from gluster_sidecar.status.view import Level, View
 
+from tests.sidecar.controller.test_memory import run_until
 from tests.sidecar.objects import GIB, Written
 from tests.sidecar.world import NAMESPACE, World, brick, process
 
@@ -162,3 +164,16 @@ def test_a_move_without_a_measurement_has_unknown_progress() -> None:
     assert moving.volume
     unmeasured = replace(moving, volume=replace(moving.volume, progress=None))
     assert "Moving data: the progress is not known" in screen(unmeasured, 100)
+
+
+def test_a_grown_volume_is_working_until_its_data_has_been_spread():
+    written = cluster(2)
+    world = written.world
+    world.add_nodes(3, 4)
+    world.want(1, 2, 3, 4)
+    run_until(world, do.AddBricks)
+    grown = status(written.objects())
+    assert (grown.level, grown.waits) == (Level.WORKING, "")
+    assert grown.summary.endswith("Data is about to be spread over all sets.")
+    world.run()
+    assert status(written.objects()).level is Level.HEALTHY
