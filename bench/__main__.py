@@ -89,7 +89,7 @@ def say(text: str) -> None:
     print(text, flush=True)
 
 
-def against_stock() -> None:
+def each_profile() -> None:
     with a_pool() as made:
         profiles.compare(made, profiles.create(made), VOLUME_ROUNDS, say)
 
@@ -125,7 +125,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "recovery": lambda: recovery.report(say),
     "preview": preview,
     "deploy": lambda: deploy.report(say),
-    "profiles": against_stock,
+    "profiles": each_profile,
     "encryption": encrypted,
     "durability": durable,
     "search": lambda: search.report(say),

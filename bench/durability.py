@@ -11,8 +11,8 @@ from uuid import uuid4
 from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 
 from bench import table
+from bench.comparison.systems import STOCK
 from bench.pool import Pool
-from bench.profiles import STOCK
 
 SCRIPT: Final = Path(__file__).parent / "changes.py"
 WRITERS: Final = (1, 16)

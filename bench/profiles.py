@@ -1,4 +1,4 @@
-"""Compares each profile of volume options with the stock options, alternating on one pool in one run."""
+"""Compares each profile of volume options with GlusterFS's defaults, alternating on one pool of our image."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ FILES: Final = 400
 SCRIPT: Final = Path(__file__).parent / "small_files.py"
 STALENESS: Final = Path(__file__).parent / "staleness.py"
 CHANGES: Final = 10
-STOCK: Final = "stock"
+DEFAULTS: Final = "defaults"
 
 _folders = (f"r{number}" for number in itertools.count())
 
 
 def create(pool: Pool) -> list[str]:
-    """Creates a volume with stock options, and one for each profile. Returns their names."""
-    volumes: dict[str, Mapping[str, str]] = {STOCK: {}}
+    """Creates a volume with the default options, and one for each profile. Returns their names."""
+    volumes: dict[str, Mapping[str, str]] = {DEFAULTS: {}}
     volumes |= {name: {**COMMON, **options} for name, options in PROFILES.items()}
     for name, options in volumes.items():
         pool.create(name, options)

@@ -1,6 +1,6 @@
 """Measures the time from a fault to full redundancy, by the sidecars and by hand (`make bench`, `repairs`).
 
-"By hand" means stock GlusterFS with default options, and an operator who notices the fault at once and types
+"By hand" means no sidecars, default options, and an operator who notices the fault at once and types
 the right commands without a pause. Without that operator the volume is not repaired.
 """
 

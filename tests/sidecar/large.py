@@ -21,7 +21,7 @@ from gluster_sidecar import contract
 from gluster_sidecar.contract import Kind
 from gluster_sidecar.contract.lists import format_bricks, format_ranges
 from gluster_sidecar.contract.settings import Identity, Settings
-from gluster_sidecar.contract.volume_options import COMMON
+from gluster_sidecar.contract.volume_options import common
 from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.controller.loop import Loop
 from gluster_sidecar.controller.observe.observer import Observer
@@ -39,6 +39,7 @@ from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.world import START, brick, host, process
 
 RECORDED = Path(__file__).with_name("recorded") / "glusterfs-11.1"
+OPTIONS = common(2, arbiter=False)
 
 
 def _repeat(root: ET.Element, path: str, rows: Iterable[Mapping[str, str]]) -> None:
@@ -61,7 +62,7 @@ class Answers(Cli):
         names = [*(host(node) for node in nodes if node != me), "localhost"]
         _repeat(pool, "peerStatus/peer", ({"hostname": name, "uuid": str(uuid4())} for name in names))
         _repeat(info, ".//bricks/brick", ({"name": brick(node)} for node in nodes))
-        _repeat(info, ".//options/option", ({"name": key, "value": value} for key, value in COMMON.items()))
+        _repeat(info, ".//options/option", ({"name": key, "value": value} for key, value in OPTIONS.items()))
         healers = ({"hostname": "Self-heal Daemon", "path": host(node)} for node in nodes)
         _repeat(status, ".//volume/node", [*({"hostname": host(node)} for node in nodes), *healers])
         clients = (
@@ -74,6 +75,7 @@ class Answers(Cli):
             "info": ET.tostring(info),
             "status": ET.tostring(status),
             "getspec": "\n".join(clients).encode(),
+            "--version": b"glusterfs 11.1\n",
         }
 
     def _plain(self, words: tuple[str, ...], seconds: int) -> str:
@@ -88,7 +90,7 @@ class Stored:
         self.slice: Object = {"metadata": {}}
         everything = format_bricks(map(brick, nodes))
         notes = dict.fromkeys(("whole", "balanced", "rebalanceBricks"), everything)
-        self._add(contract.STATUS_NAME, Kind.STATUS, notes | {"options": " ".join(COMMON)})
+        self._add(contract.STATUS_NAME, Kind.STATUS, notes | {"options": " ".join(OPTIONS)})
         self._add(contract.PLAN_NAME, Kind.PLAN, {"nodes": contract.format_nodes(nodes)})
         self._add(contract.SETTLED_NAME, Kind.SETTLED, {})
         alike = {
