@@ -108,6 +108,10 @@ class Volume:
         return _sum(self.pending.get(brick.id) for brick in bricks)
 
     @cached_property
+    def brick_ids(self) -> frozenset[str]:
+        return frozenset(brick.id for brick in self.bricks)
+
+    @cached_property
     def sets(self) -> tuple[tuple[Brick, ...], ...]:
         """The replica sets, as glusterd orders them."""
         return tuple(self.bricks[i : i + self.replica] for i in range(0, len(self.bricks), self.replica))

@@ -19,7 +19,7 @@ def needs_heals(cluster: Cluster) -> bool:
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not is_leader(cluster) or not volume.started:
         return False
-    bricks = {brick.id for brick in volume.bricks}
+    bricks = volume.brick_ids
     untrusted, spreading = not bricks <= cluster.notes.in_sync, bricks != cluster.notes.balanced
     unready = any(brick.node and not is_ready(cluster.pod(brick.node)) for brick in volume.bricks)
     blaming = any(_blames_others(cluster, brick) for brick in volume.bricks)
@@ -38,7 +38,7 @@ def note_health(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def _in_sync(cluster: Cluster, volume: Volume) -> frozenset[str]:
     if all(_stays_in_sync(cluster, volume, brick) for brick in volume.bricks):  # nearly always
-        return frozenset(brick.id for brick in volume.bricks)
+        return volume.brick_ids
     found = set[str]()
     for one in volume.sets:
         unproven = cluster.notes.unproven & {brick.id for brick in one}

@@ -42,7 +42,7 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     volume = volume_of(cluster)
     if volume is None or leaving_sets(cluster, volume):
         return
-    bricks, notes, last = frozenset(b.id for b in volume.bricks), cluster.notes, volume.rebalance
+    bricks, notes, last = volume.brick_ids, cluster.notes, volume.rebalance
     if bricks == notes.balanced:
         return
     if len(volume.sets) == 1 or bricks < notes.balanced:
@@ -68,16 +68,17 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def awaits_spread(cluster: Cluster, volume: Volume) -> bool:
     """Whether data must move to new bricks and no task is moving it."""
-    bricks, running = frozenset(b.id for b in volume.bricks), volume.rebalance or volume.removal
+    bricks, running = volume.brick_ids, volume.rebalance or volume.removal
     moves = running is not None and running.state is TaskState.RUNNING
     return len(volume.sets) > 1 and not bricks <= cluster.notes.balanced and not moves
 
 
 def spread_is_due(cluster: Cluster, volume: Volume) -> bool:
     """Whether new bricks wait for their first rebalance. Repetitions do not count: beside busy applications
-    they may go on for good."""
-    notes, bricks = cluster.notes, frozenset(b.id for b in volume.bricks)
-    return bool(notes.balanced) and notes.rebalance_bricks != bricks and awaits_spread(cluster, volume)
+    they may go on for good. Without a record of an earlier spread, no brick is known to be new."""
+    notes = cluster.notes
+    is_first = bool(notes.balanced) and notes.rebalance_bricks != volume.brick_ids
+    return is_first and awaits_spread(cluster, volume)
 
 
 def late_clients(cluster: Cluster, volume: Volume) -> str:
@@ -103,7 +104,7 @@ def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
     """Returns the addresses with fewer connections to some new brick than to some old one, each with its
     number of connections to the new brick."""
     clients = volume.clients or {}
-    fresh = {b.id for b in volume.bricks} - cluster.notes.balanced
+    fresh = volume.brick_ids - cluster.notes.balanced
     counts = [(brick in fresh, seen) for brick, seen in clients.items()]
     found = dict[str, int]()
     for machine in {name for _, seen in counts for name in seen}:
@@ -115,7 +116,7 @@ def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
 
 def judges_rebalance(cluster: Cluster, volume: Volume) -> bool:
     """Whether the last rebalance is the requested one, has finished, and is not yet evaluated."""
-    bricks, notes, last = frozenset(b.id for b in volume.bricks), cluster.notes, volume.rebalance
+    bricks, notes, last = volume.brick_ids, cluster.notes, volume.rebalance
     return (
         last is not None
         and last.state is TaskState.DONE

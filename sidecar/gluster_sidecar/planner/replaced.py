@@ -22,9 +22,9 @@ def fenced(cluster: Cluster) -> list[str]:
         return []
     volume, me = cluster.pool.volume if cluster.pool else None, cluster.members.get(cluster.me)
     if volume is not None:
-        present = {brick.id for brick in volume.bricks}
+        present = volume.brick_ids
     elif me is not None and me.blames:  # its last report, until glusterd answers
-        present = {me.brick, *me.blames}
+        present = frozenset({me.brick, *me.blames})
     else:
         return []
     if present & cluster.notes.unproven:

@@ -149,7 +149,7 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def _replace(cluster: Cluster, volume: Volume, brick: Brick, new: str) -> Iterator[Step]:
     """Yields the steps of a replacement. The set heals the new brick, so no rebalance is needed."""
-    unproven = cluster.notes.unproven & {b.id for b in volume.bricks}
+    unproven = cluster.notes.unproven & volume.brick_ids
     yield from guard.hold(cluster, [new])
     yield NoteUnproven(unproven | {new})  # keep the old brick listed: the replacement may fail
     yield NoteReplaced(_with_replaced(cluster, brick))

@@ -33,7 +33,7 @@ def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -
         return f"glusterd does not see {the_bricks(down)} running"
     if peers:
         return f"glusterd is not connected to {the_nodes(peers)}"
-    if unproven := cluster.notes.unproven & {brick.id for brick in volume.bricks}:
+    if unproven := cluster.notes.unproven & volume.brick_ids:
         return f"the command that put {the_bricks(unproven)} into the volume may not have finished"
     if volume.split_brain:
         return f"{volume.split_brain} entries are in split-brain: no copy of them is known to be right"

@@ -126,7 +126,7 @@ class Paces:
 
     def _see_use(self, cluster: Cluster, volume: Volume) -> None:
         """Tracks usage. Resets the trend when the bricks change, and while moving data exists twice."""
-        bricks, room = frozenset(brick.id for brick in volume.bricks), room_of(cluster, volume)
+        bricks, room = volume.brick_ids, room_of(cluster, volume)
         moves = volume.removal or (volume.rebalance and volume.rebalance.state is TaskState.RUNNING)
         if moves or bricks != self._bricks:
             self._used, self._bricks = _of_use(), bricks

@@ -38,7 +38,8 @@ class Facts:
     full: tuple[int, ...]
     """Sets whose disks are full."""
     unknown: tuple[str, ...]
-    spread_is_due: bool = False
+    spread_is_due: bool
+    """New bricks wait for their first rebalance."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,13 +68,18 @@ def judge(facts: Facts) -> Verdict:
         return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
     if not all(one.is_in_sync for one in facts.sets):
         return Verdict(Level.DEGRADED, data, tuple(_heal(facts.sets)))
-    if facts.volume.tasks or facts.waits:
-        under_way = [_TASKS[task] for task in facts.volume.tasks] or ["A change is being carried out."]
-        return Verdict(Level.WORKING, " ".join((data, *under_way)), ("nothing, this ends by itself.",))
-    if facts.spread_is_due:
-        soon = "Data is about to be spread over all sets."
-        return Verdict(Level.WORKING, f"{data} {soon}", ("nothing, this ends by itself.",))
+    if work := _work(facts, facts.volume):
+        return Verdict(Level.WORKING, f"{data} {work}", ("nothing, this ends by itself.",))
     return Verdict(Level.HEALTHY, f"{data} Any one machine may fail.")
+
+
+def _work(facts: Facts, volume: Volume) -> str:
+    """Returns what is under way or about to begin; empty if nothing is."""
+    if volume.tasks:
+        return " ".join(_TASKS[task] for task in volume.tasks)
+    if facts.waits:
+        return "A change is being carried out."
+    return "Data is about to be spread over all sets." if facts.spread_is_due else ""
 
 
 def _without_volume(facts: Facts) -> Verdict:

@@ -177,3 +177,9 @@ def test_a_grown_volume_is_working_until_its_data_has_been_spread():
     assert grown.summary.endswith("Data is about to be spread over all sets.")
     world.run()
     assert status(written.objects()).level is Level.HEALTHY
+
+
+def test_a_volume_with_no_record_of_a_spread_is_not_working_for_good():
+    written = cluster()
+    written.changes[STATUS_NAME] = {StatusKey.BALANCED: "", StatusKey.REBALANCE_BRICKS: ""}
+    assert status(written.objects()).level is Level.HEALTHY
