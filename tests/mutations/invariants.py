@@ -613,7 +613,7 @@ INVARIANTS: Final = (
     mutant(
         "evidence-first: pods are rolled beside an empty brick",
         "planner",
-        "    if unproven := cluster.notes.unproven & {brick.id for brick in volume.bricks}:",
+        "    if unproven := cluster.notes.unproven & volume.brick_ids:",
         "    if unproven := cluster.notes.unproven & set[str]():",
         "planner/test_unproven.py::test_no_risky_step_runs_beside_an_unproven_brick",
     ),
