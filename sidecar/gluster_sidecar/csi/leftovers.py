@@ -17,14 +17,16 @@ from .target_store import Record
 
 RECORD: Final = "published.json"
 CSI_SOCKET: Final = "csi.sock"
-OTHER_POD_SECONDS: Final = 3.0
-"""How long a pod waits for the other. A destroy ends both at once."""
+HOLDER_WAITS: Final = 10.0
+PLUGIN_WAITS: Final = 3.0
+"""The seconds that each pod waits for the other. A destroy ends both, but a busy kubelet seconds apart. The
+holder waits longer, because only it can remove the folders."""
 LOOK_SECONDS: Final = 0.1
 
 
 def after_holder(folder: Path) -> None:
     """Call it when the holder's socket is closed. Only the holder sees the folder's parent."""
-    if not _empty(folder, other=CSI_SOCKET):
+    if not _empty(folder, other=CSI_SOCKET, seconds=HOLDER_WAITS):
         return
     # The kubelet creates these for each volume. It never removes them for a driver that does not stage.
     staging = folder.parent / "kubernetes.io/csi" / folder.name
@@ -37,12 +39,12 @@ def after_plugin(folder: Path, registration: Path) -> None:
     """Call it when the plugin's sockets are closed. A holder of an earlier release removes nothing itself."""
     registration.unlink(missing_ok=True)
     (folder / CSI_SOCKET).unlink(missing_ok=True)
-    _empty(folder, other=rpc.SOCKET)
+    _empty(folder, other=rpc.SOCKET, seconds=PLUGIN_WAITS)
 
 
-def _empty(folder: Path, other: str) -> bool:
+def _empty(folder: Path, other: str, seconds: float) -> bool:
     """Deletes the files once the pod at the socket `other` has ended. Returns False if they are needed."""
-    end = time.monotonic() + OTHER_POD_SECONDS
+    end = time.monotonic() + seconds
     while _is_unused(folder):
         if not _answers(folder / other):
             for name in (rpc.SOCKET, CSI_SOCKET, RECORD):

@@ -9,7 +9,7 @@ from gluster_sidecar.csi import leftovers, rpc
 
 @pytest.fixture
 def folder(tmp_path, monkeypatch):
-    monkeypatch.setattr(leftovers, "OTHER_POD_SECONDS", 0)
+    monkeypatch.setattr(leftovers, "HOLDER_WAITS", 0)
     monkeypatch.chdir(tmp_path)  # a socket's path is short
     made = Path("driver")
     made.mkdir()
@@ -33,3 +33,13 @@ def test_the_files_stay_while_the_other_pod_listens(folder):
         plugin.listen()
         leftovers.after_holder(folder)
     assert {path.name for path in folder.iterdir()} == {rpc.SOCKET, leftovers.CSI_SOCKET}
+
+
+def test_the_holder_waits_for_a_plugin_that_ends_after_it(folder, monkeypatch):
+    monkeypatch.setattr(leftovers, "HOLDER_WAITS", 600)
+    with socket.socket(socket.AF_UNIX) as plugin:
+        plugin.bind(str(folder / leftovers.CSI_SOCKET))
+        plugin.listen()
+        monkeypatch.setattr(leftovers.time, "sleep", lambda _: plugin.close())
+        leftovers.after_holder(folder)
+    assert not folder.exists()
