@@ -1,6 +1,6 @@
 """Changes a folder until stdin closes or a change fails. This standalone program needs only Python.
 
-    python3 changes.py FOLDER SEED
+    python3 changes.py FOLDER SEED [--no-renames]
 
 Prints a line for each acknowledged change. The last line is JSON: `there` has the expected mode and content
 by path (folders have no content), and `asked` has the paths of the change that failed. Nothing is synced.
@@ -21,7 +21,8 @@ MODES = (0o600, 0o640, 0o644, 0o755)
 class Changes:
     """Makes one random change at a time, based on the folder's current contents."""
 
-    def __init__(self, seed: str) -> None:
+    def __init__(self, seed: str, *, renames: bool) -> None:
+        self.renames = renames
         self.random = random.Random(seed)
         self.there: dict[str, Entry] = {}
         self.asked: list[str] = []
@@ -30,7 +31,8 @@ class Changes:
     def one(self) -> None:
         self.number += 1
         kinds = [self.create, self.create, self.make_folder, self.chmod, self.append]
-        kinds += [self.rename, self.rename, self.unlink, self.remove_folder]
+        kinds += [self.rename, self.rename] if self.renames else []
+        kinds += [self.unlink, self.remove_folder]
         self.random.choice(kinds if len(self.sorted(folders=False)) > 4 else kinds[:3])()
         self.asked = []
 
@@ -95,10 +97,10 @@ class Changes:
             del self.there[path]
 
 
-def main(folder: str, seed: str) -> None:
+def main(folder: str, seed: str, *flags: str) -> None:
     os.chdir(folder)
     os.umask(0)
-    changes = Changes(seed)
+    changes = Changes(seed, renames="--no-renames" not in flags)
     try:
         while not select.select([sys.stdin], [], [], 0)[0]:
             changes.one()
