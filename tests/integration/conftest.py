@@ -18,3 +18,13 @@ def unharmed(pool: Pool) -> Iterator[None]:
     yield
     assert pool.shell(1, SUM) == before
     await_alike(pool)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item):
+    """Adds the pool's state to a failure report: a wait that timed out does not say what held it up."""
+    report = yield
+    if report.failed and report.when == "call":
+        pools = [one for one in item.funcargs.values() if isinstance(one, Pool)]
+        report.sections += [("the pool", pool.as_it_is()) for pool in pools]
+    return report

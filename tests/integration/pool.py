@@ -212,6 +212,17 @@ class Pool(Machines):
     def data(self, name: str) -> dict[str, str]:
         return dict(api.get(self._proxy, f"configmaps/{name}").get("data", {}))
 
+    def as_it_is(self) -> str:
+        """Returns what the leader last reported, and the end of each sidecar's log."""
+        try:
+            lines = [self.kubectl("get", "configmap", STATUS_NAME, "--request-timeout=30s", "-o", "yaml")]
+        except subprocess.CalledProcessError as error:  # a test may have stopped the API server
+            lines = [error.stderr]
+        for log in sorted(self.folder.glob("n*/upper/var/log/sidecar.log")):
+            lines.append(f"-- {log.relative_to(self.folder)}")
+            lines += [line[:300] for line in log.read_text(errors="replace").splitlines()[-15:]]
+        return "\n".join(lines)
+
     def settled(self, *nodes: int) -> None:
         wait_for(f"nodes {nodes} settled", lambda: self.is_settled(*nodes))
 
