@@ -1,7 +1,8 @@
 """Changes a folder until stdin closes or a change fails. This standalone program needs only Python.
 
-    python3 changes.py FOLDER SEED [--no-renames]
+    python3 changes.py FOLDER SEED RENAMES
 
+RENAMES is `any`, `to-new-names` or `none`.
 Prints a line for each acknowledged change. The last line is JSON: `there` has the expected mode and content
 by path (folders have no content), and `asked` has the paths of the change that failed. Nothing is synced.
 """
@@ -21,7 +22,7 @@ MODES = (0o600, 0o640, 0o644, 0o755)
 class Changes:
     """Makes one random change at a time, based on the folder's current contents."""
 
-    def __init__(self, seed: str, *, renames: bool) -> None:
+    def __init__(self, seed: str, renames: str) -> None:
         self.renames = renames
         self.random = random.Random(seed)
         self.there: dict[str, Entry] = {}
@@ -31,7 +32,7 @@ class Changes:
     def one(self) -> None:
         self.number += 1
         kinds = [self.create, self.create, self.make_folder, self.chmod, self.append]
-        kinds += [self.rename, self.rename] if self.renames else []
+        kinds += [] if self.renames == "none" else [self.rename, self.rename]
         kinds += [self.unlink, self.remove_folder]
         self.random.choice(kinds if len(self.sorted(folders=False)) > 4 else kinds[:3])()
         self.asked = []
@@ -75,7 +76,8 @@ class Changes:
         """Renames a folder or a file. A file sometimes replaces another."""
         old = self.random.choice(sorted(self.there))
         is_folder = self.there[old][1] is None
-        new = str(self.number) if is_folder else self.random.choice([self.new(), *self.sorted(folders=False)])
+        taken = self.sorted(folders=False) if self.renames == "any" else []
+        new = str(self.number) if is_folder else self.random.choice([self.new(), *taken])
         self.asked = [old, new]
         os.rename(old, new)
         if old != new:
@@ -97,10 +99,10 @@ class Changes:
             del self.there[path]
 
 
-def main(folder: str, seed: str, *flags: str) -> None:
+def main(folder: str, seed: str, renames: str) -> None:
     os.chdir(folder)
     os.umask(0)
-    changes = Changes(seed, renames="--no-renames" not in flags)
+    changes = Changes(seed, renames)
     try:
         while not select.select([sys.stdin], [], [], 0)[0]:
             changes.one()

@@ -98,7 +98,8 @@ def test_all_copies_lose_power(pool: Pool) -> None:
     names = " ".join(f"old{number}" for number in range(FILES))
     # a bare `sync` flushes all host disks
     pool.shell(CLIENT, f"cd /m/synced && touch {names} gone && sync .")
-    with writer(pool, CLIENT, "/m/acknowledged/0", 0) as writes:
+    # If a rename over a file reaches only one copy, it takes sidecars to decide: see test_unclean.py.
+    with writer(pool, CLIENT, "/m/acknowledged/0", 0, renames="to-new-names") as writes:
         writes.go_on()
         pool.inside(CLIENT, "python3", "-c", RENAMES)
         pool.cut_power(*COPIES)

@@ -68,7 +68,7 @@ def test_a_pool_is_rolled_to_the_next_release_and_back(tmp_path: Path) -> None:
         assert reported(pool, MemberKey.MAX_OP_VERSION) == {"100000"}
         pool.shell(CLIENT, MOUNT)
         # Debian's build lacks afr-renamed-files.patch: a rename during a heal may leave a split-brain.
-        with writer(pool, CLIENT, "/run/t/files", seed=1, renames=False) as client:
+        with writer(pool, CLIENT, "/run/t/files", seed=1, renames="none") as client:
             for node in NODES:
                 assert "nfs.disable=" in pool.shell(node, "cat /var/lib/glusterd/vols/data/info")
                 pool.shell(node, PREPARE)

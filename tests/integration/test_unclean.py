@@ -8,10 +8,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from uuid import UUID
 
 import pytest
+from gluster_sidecar.contract.volume_options import DURABILITY
+from gluster_sidecar.daemon.blame import COUNTERS
+from gluster_sidecar.gluster.pending_index import DIRTY
 
-from tests.integration.observations import all_well, await_copies, come_back, starts
+from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running
 from tests.integration.writer import Tree, copy_of, writer
 from tests.simulation.pool import host
@@ -82,3 +86,36 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
     before = starts(pool, *COPIES)
     pool.shell(1, "kill -9 $(pidof glusterfsd)")
     await_copies(pool, before, 1)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("durability", DURABILITY)
+def test_a_rename_over_a_file_that_reached_one_copy_is_no_split_brain(tmp_path, durability):
+    """GlusterFS alone finds two files under one name and no blame. The sidecars' ranking decides."""
+    with running(tmp_path, *COPIES, CLIENT) as pool:
+        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
+        pool.settled(*COPIES)
+        for key, value in DURABILITY[durability].items():
+            pool.gluster(1, "volume", "set", "data", key, value)
+        all_well(pool)
+        pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
+        pool.shell(CLIENT, "mkdir -p /m/to/from && cd /m/to && echo old > file && echo new > from/file")
+        before = starts(pool, *COPIES)
+        for node in COPIES:
+            brick = pool.files(node) / "data/brick"
+            if durability == "acknowledged":  # it marks a folder before each change
+                for folder in ("to", "to/from"):
+                    os.setxattr(brick / folder, DIRTY, COUNTERS.pack(0, 0, 1))
+            if node == COPIES[-1]:
+                gfid = str(UUID(bytes=os.getxattr(brick / "to/file", "trusted.gfid")))
+                (brick / "to/from/file").rename(brick / "to/file")
+                (brick / ".glusterfs" / gfid[:2] / gfid[2:4] / gfid).unlink()
+            pool.shell(node, "sync -f /data")
+        pool.cut_power(*COPIES)
+        come_back(pool, before, *COPIES)
+        all_well(pool)
+        await_no_marks(pool, *COPIES)
+        one, other = (copy_of(pool, node, "brick/to") for node in COPIES)
+        assert one == other
+        contents = {path: text for path, (_, text) in one.items() if text}
+        assert contents in ({"file": "new\n"}, {"file": "old\n", "from/file": "new\n"})

@@ -49,12 +49,11 @@ class Writer:
 
 
 @contextmanager
-def writer(pool: Pool, node: int, folder: str, seed: int, *, renames: bool = True) -> Iterator[Writer]:
+def writer(pool: Pool, node: int, folder: str, seed: int, renames: str = "any") -> Iterator[Writer]:
     """Runs a writer in `folder`, which must not exist yet. The node must have the volume mounted."""
     pool.shell(node, f"mkdir {folder}")
     program = Path(changes.__file__).read_text()
-    command = ["nsenter", *pool.into(node), "python3", "-c", program, folder, str(seed)]
-    command += [] if renames else ["--no-renames"]
+    command = ["nsenter", *pool.into(node), "python3", "-c", program, folder, str(seed), renames]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         try:
             yield Writer(process)
