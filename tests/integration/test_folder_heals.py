@@ -174,3 +174,20 @@ def test_a_deleted_name_that_the_stale_copy_cannot_look_up_is_deleted_later(tmp_
         pool.shell(2, f"umount {deleted}")
         heal(pool, 1, 2)
         assert pool.shell(2, "ls /data/brick/folder") == ""
+
+
+@pytest.mark.parametrize("kind", ["folder", "file"])
+def test_a_deleted_name_that_never_got_its_gfid_is_healed_away(tmp_path, kind):
+    """Fails without afr-unfinished-entries.patch. A brick was stopped before it gave a new entry its GFID."""
+    make, remove = {"folder": ("mkdir", "rmdir"), "file": ("touch", "rm")}[kind]
+    with bare(tmp_path, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
+        mount(pool, 1, bricks=2)
+        pool.shell(1, "mkdir /m/folder")
+        with bricks_away(pool, 1, [2], "brick"):
+            pool.shell(2, f"{make} /data/brick/folder/deleted")
+            pool.shell(1, f"{make} /m/folder/deleted && {remove} /m/folder/deleted")
+        pool.gluster(1, "volume", "set", "data", DAEMON, "on")
+        heal(pool, 1, 2)
+        assert not os.listdir(pool.files(2) / "data/brick/folder")
