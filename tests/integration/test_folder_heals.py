@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -35,6 +36,16 @@ while not select.select([sys.stdin], [], [], 0)[0]:
 """Moves a folder back and forth until its input ends."""
 BREAK = "mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 none {} 3<>/dev/fuse"
 """Covers a folder with a mount that no process serves, so that its lookup fails."""
+
+
+@contextmanager
+def two_copies(folder, durability="synced"):
+    """Yields a pool whose volume is mounted on node 1, with the heal daemons off."""
+    with bare(folder, 1, 2) as pool:
+        become_peers(pool, 1, 2)
+        start_volume(pool, 1, 2, options={**COMMON, **DURABILITY[durability], DAEMON: "off"})
+        mount(pool, 1, bricks=2)
+        yield pool
 
 
 def test_a_mark_on_any_good_copy_heals_the_folder(tmp_path: Path) -> None:
@@ -94,10 +105,7 @@ def test_a_dead_client_does_not_bring_old_names_back(
 
 def test_a_file_that_was_written_on_the_blamed_copy_alone_is_kept(tmp_path: Path) -> None:
     """A client died when it had created the file on one copy only, and then each copy worked alone."""
-    with bare(tmp_path, 1, 2) as pool:
-        become_peers(pool, 1, 2)
-        start_volume(pool, 1, 2, options={**COMMON, **DURABILITY["acknowledged"], DAEMON: "off"})
-        mount(pool, 1, bricks=2)
+    with two_copies(tmp_path, "acknowledged") as pool:
         pool.shell(1, "mkdir /m/folder && echo synced > /m/folder/file && umount /m")
         first, second = (pool.files(node) / "data/brick" for node in (1, 2))
         (first / "folder/file").unlink()
@@ -113,10 +121,7 @@ def test_a_file_that_was_written_on_the_blamed_copy_alone_is_kept(tmp_path: Path
 @pytest.mark.parametrize("durability", DURABILITY)
 def test_a_copy_that_blames_itself_and_the_other_keeps_its_files(tmp_path, durability):
     """AFR ignores the blame of a copy that blames itself, but takes it as a reason to merge."""
-    with bare(tmp_path, 1, 2) as pool:
-        become_peers(pool, 1, 2)
-        start_volume(pool, 1, 2, options={**COMMON, **DURABILITY[durability], DAEMON: "off"})
-        mount(pool, 1, bricks=2)
+    with two_copies(tmp_path, durability) as pool:
         pool.shell(1, "mkdir /m/folder && touch /m/folder/first /m/folder/second && umount /m")
         first, second = (pool.files(node) / "data/brick" for node in (1, 2))
         (first / "folder/second").unlink()
@@ -134,10 +139,7 @@ def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Pat
     looks at the folder's old path and finds nothing, the heal has nothing to delete, and clears the mark."""
     kept = {f"kept{number}" for number in range(20)}
     deleted = {f"deleted{number}" for number in range(200)}
-    with bare(tmp_path, 1, 2) as pool:
-        become_peers(pool, 1, 2)
-        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
-        mount(pool, 1, bricks=2)
+    with two_copies(tmp_path) as pool:
         pool.shell(1, "mkdir -p /m/there /m/here/top/folder")
         pool.shell(1, f"cd /m/here/top/folder && touch {' '.join(kept | deleted)}")
         good, stale = (pool.files(node) / "data/brick" for node in (1, 2))
@@ -155,10 +157,7 @@ def test_a_folder_that_moves_during_its_heal_keeps_no_deleted_name(tmp_path: Pat
 def test_a_deleted_name_that_the_stale_copy_cannot_look_up_is_deleted_later(tmp_path: Path) -> None:
     """Fails without afr-unanswered-names.patch."""
     deleted = "/data/brick/folder/deleted"
-    with bare(tmp_path, 1, 2) as pool:
-        become_peers(pool, 1, 2)
-        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
-        mount(pool, 1, bricks=2)
+    with two_copies(tmp_path) as pool:
         pool.shell(1, "mkdir -p /m/folder/deleted")
         with bricks_away(pool, 1, [2], "brick"):
             pool.shell(1, "rmdir /m/folder/deleted")
@@ -180,10 +179,7 @@ def test_a_deleted_name_that_the_stale_copy_cannot_look_up_is_deleted_later(tmp_
 def test_a_deleted_name_that_never_got_its_gfid_is_healed_away(tmp_path, kind):
     """Fails without afr-unfinished-entries.patch. A brick was stopped before it gave a new entry its GFID."""
     make, remove = {"folder": ("mkdir", "rmdir"), "file": ("touch", "rm")}[kind]
-    with bare(tmp_path, 1, 2) as pool:
-        become_peers(pool, 1, 2)
-        start_volume(pool, 1, 2, options={**COMMON, DAEMON: "off"})
-        mount(pool, 1, bricks=2)
+    with two_copies(tmp_path) as pool:
         pool.shell(1, "mkdir /m/folder")
         with bricks_away(pool, 1, [2], "brick"):
             pool.shell(2, f"{make} /data/brick/folder/deleted")

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from uuid import UUID
 
 import pytest
 from gluster_sidecar.contract.volume_options import DURABILITY
 from gluster_sidecar.daemon.blame import COUNTERS
+from gluster_sidecar.gluster.gfid import gfid_at, handle_of
 from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
@@ -107,9 +107,9 @@ def test_a_rename_over_a_file_that_reached_one_copy_is_no_split_brain(tmp_path, 
                 for folder in ("to", "to/from"):
                     os.setxattr(brick / folder, DIRTY, COUNTERS.pack(0, 0, 1))
             if node == COPIES[-1]:
-                gfid = str(UUID(bytes=os.getxattr(brick / "to/file", "trusted.gfid")))
+                gfid = gfid_at(str(brick / "to/file"))
                 (brick / "to/from/file").rename(brick / "to/file")
-                (brick / ".glusterfs" / gfid[:2] / gfid[2:4] / gfid).unlink()
+                os.unlink(handle_of(str(brick), gfid))
             pool.shell(node, "sync -f /data")
         pool.cut_power(*COPIES)
         come_back(pool, before, *COPIES)
