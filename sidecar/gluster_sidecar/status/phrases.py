@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from datetime import datetime
 
 from gluster_sidecar.contract.amounts import about, count
@@ -33,6 +34,16 @@ def duration(seconds: float) -> str:
         if seconds >= 2 * size:
             return f"{seconds // size:.0f} {unit}"
     return f"{max(0, seconds):.0f} s"
+
+
+def unknown_volume(causes: Iterable[str]) -> str:
+    """Says that a command has found no volume, and the first thing that it could not read.
+
+    >>> unknown_volume(())
+    'the volume is not known: see `kubectl gluster status`'
+    """
+    cause = next(iter(causes), "")
+    return f"the volume is not known{f' ({cause})' if cause else ''}: see `kubectl gluster status`"
 
 
 def short(text: str, namespace: str) -> str:

@@ -245,6 +245,14 @@ def test_a_kubectl_error_gives_exit_code_2(kubectl: Path, capsys: pytest.Capture
     assert any("No such file" in line for line in found["unknown"])
 
 
+@pytest.mark.parametrize("command", ["scrub", "split-brain"])
+def test_a_command_that_needs_the_volume_says_why_it_is_not_known(kubectl, capsys, command):
+    assert main([command, "-n", "storage"]) == 2
+    (line,) = capsys.readouterr().err.splitlines()
+    assert "the volume is not known" in line
+    assert "No such file" in line
+
+
 def test_explain_and_can_i_ask_the_last_observation(
     kubectl: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

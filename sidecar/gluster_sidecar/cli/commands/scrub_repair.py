@@ -17,6 +17,7 @@ from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.tools import BLAME, Done
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, View
 from gluster_sidecar.tools.inventory import Question
@@ -54,7 +55,7 @@ class Repair:
     def run(self, question: Question, tell: Callable[[str], None]) -> Iterator[str]:
         """Yields the lines of the report, and passes the progress to `tell`. Raises Unavailable."""
         if self.view.volume is None:
-            raise Unavailable("the volume is not known: see `kubectl gluster status`")
+            raise Unavailable(unknown_volume(self.view.unknown))
         marked = healing = 0
         for one in self.view.sets:
             scrub = Scrub(self.source, one, question, lambda: self.wait(SETTLE_SECONDS), tell)

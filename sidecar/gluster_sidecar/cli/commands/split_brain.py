@@ -19,6 +19,7 @@ from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.tools import VERSIONS
 from gluster_sidecar.gluster.xml import split_brain_entries
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, Set, View
 from gluster_sidecar.tools.versions import COPY_SECONDS, Answer, Version
@@ -71,7 +72,7 @@ def listed(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tup
     """Returns the set and name of each entry that GlusterFS reports in split-brain, and the copies that it
     could not query. Raises Unavailable."""
     if view.volume is None:
-        raise Unavailable("the volume is not known: see `kubectl gluster status`")
+        raise Unavailable(unknown_volume(view.unknown))
     words = ("--xml", "volume", "heal", view.volume.name, "info", "split-brain")
     said = gluster(source, any_pod(view), words, LIST_SECONDS)
     try:
