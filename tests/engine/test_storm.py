@@ -3,7 +3,7 @@
 Each case continues with the stack of the previous case, so accumulated state is tested too.
 `STORM_ROUNDS=all` runs every scenario with every event and both signals; a number runs that many cases,
 evenly spaced. `make test` runs one: `kill -9` early in a shrink. `STORM_ONLY=12,40` selects cases by number,
-and `STORM_SHARE=2/20` the second twentieth of them.
+and `STORM_SHARE=2/20` every twentieth of them, from the second on.
 `STORM_LANES` stacks share the cases (pass the same number to `-n`). The flags of the next `up` are random.
 """
 
@@ -59,7 +59,8 @@ def chosen() -> list[int]:
         return [int(word) for word in only.split(",")]
     if share := os.environ.get("STORM_SHARE"):
         number, shares = map(int, share.split("/"))
-        return list(range((number - 1) * len(CASES) // shares, number * len(CASES) // shares))
+        # With all scenarios in each share, a case can mostly start where the last one ended.
+        return list(range(number - 1, len(CASES), shares))
     rounds = os.environ.get("STORM_ROUNDS", "1")
     count = len(CASES) if rounds == "all" else int(rounds)
     return sorted({int((k + 0.25) * len(CASES) / count) for k in range(count)})
