@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -152,6 +153,9 @@ class Project(Bench):
         lines = [line.partition(" ") for line in text.splitlines()]
         found = {name: rest for name, _, rest in lines if "gluster" in name}
         return {**found, **self.disks()}
+
+    def node_pods(self) -> set[str]:
+        return {name for name in self.everything() if re.match(r"Pod/gluster-\d+-", name)}
 
     def has_gone(self) -> None:
         """Asserts that nothing is left. A controller may create one more pod before it sees its own deletion;

@@ -57,7 +57,7 @@ def test_growth_only_adds_and_a_spare_becomes_a_node(project: Project) -> None:
 def test_a_settings_change_touches_only_the_expected_resources(project: Project) -> None:
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
-    pods = {name for name in project.everything() if name.startswith("Pod/")}
+    pods = project.node_pods()
     settings: dict[str, tuple[object, dict[str, list[str]]]] = {
         "profile": ("small-files", {"update": ["gluster-plan", "gluster-settled"]}),
         "graceSeconds": (600, {"update": ["gluster-plan", "gluster-settled"]}),
@@ -72,7 +72,7 @@ def test_a_settings_change_touches_only_the_expected_resources(project: Project)
         assert {op: set(names) for op, names in project.steps().items()} == planned, setting
     project.go().ok()
     project.unchanged("--refresh")
-    assert not {name for name in project.everything() if name.startswith("Pod/")} & pods, "rolled"
+    assert not project.node_pods() & pods, "rolled"
 
 
 def test_the_api_server_knows_every_field_that_is_written(project: Project) -> None:

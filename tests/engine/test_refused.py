@@ -189,7 +189,7 @@ def test_a_template_reverted_during_the_wait_deletes_no_pod_twice(project: Proje
     """Pods must not be deleted without end."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
-    before = pods(project)
+    before = project.node_pods()
     project.configure(sleepSeconds=8)
     with project.refused("no-roll"):
         process = project.start("up", "--skip-preview")
@@ -201,7 +201,7 @@ def test_a_template_reverted_during_the_wait_deletes_no_pod_twice(project: Proje
         project.configure(sleepSeconds=5)
         project.go().ok()
     holds(project, 2)
-    assert pods(project) == before
+    assert project.node_pods() == before
 
 
 @pytest.mark.thorough
@@ -209,12 +209,12 @@ def test_growth_together_with_a_template_ends(project: Project) -> None:
     """Each pod is replaced once, and no pod of a new node."""
     project.configure(nodeCount=2, sampleApp=False)
     project.go().ok()
-    before = pods(project)
+    before = project.node_pods()
     project.configure(nodeCount=4, sleepSeconds=7, graceSeconds=600)
     project.go().ok()
     holds(project, 4)
-    assert len(pods(project)) == 4
-    assert not before & pods(project)
+    assert len(project.node_pods()) == 4
+    assert not before & project.node_pods()
 
 
 @pytest.mark.thorough
@@ -234,10 +234,6 @@ def test_a_wrong_image_can_be_reverted(project: Project) -> None:
     project.go().ok()
     holds(project, 2)
     assert BAD_IMAGE not in images(project)
-
-
-def pods(project: Project) -> set[str]:
-    return {name for name in project.everything() if name.startswith("Pod/")}
 
 
 def images(project: Project) -> list[str]:

@@ -29,7 +29,8 @@ def equip(project: Project, every: float) -> None:
 
 def pods(project: Project) -> list[str]:
     assert project.plane
-    return project.plane.kubectl("get", "pods", "-n", project.namespace, "-o", "name").split()
+    of_nodes = ("-l", "role=gluster", "-n", project.namespace)
+    return project.plane.kubectl("get", "pods", *of_nodes, "-o", "name").split()
 
 
 def left(project: Project) -> list[str]:
