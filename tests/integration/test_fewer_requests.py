@@ -1,5 +1,6 @@
 """A busy client needs few requests for each file, and other clients lose nothing by it."""
 
+import errno
 import os
 
 import pytest
@@ -94,6 +95,11 @@ def test_a_client_finds_its_own_new_names(start):
     a.write("f", "")
     steps = [step for n in range(TIMES) for step in (("call", "link", "f", str(n)), ("exists", str(n)))]
     assert all(a.each(steps)[1::2])
+
+
+def test_a_name_that_is_too_long_is_not_called_missing_in_a_busy_folder(start):
+    steps = [step for n in range(TIMES) for step in (("call", "mknod", str(n)), ("stat_error", f"{n:0256}"))]
+    assert set(start(0).each(steps)[1::2]) == {errno.ENAMETOOLONG}
 
 
 @pytest.mark.thorough

@@ -231,6 +231,14 @@ def exists(name):
     return os.path.lexists(name)
 
 
+def stat_error(name):
+    try:
+        os.lstat(name)
+    except OSError as error:
+        return error.errno
+    return 0
+
+
 def create_until_it_exists(name):
     """Keeps the folder busy. Returns how many names it has tried to create."""
     tries = 0
