@@ -11,8 +11,7 @@ import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import bare, become_peers, mount, slow_disk, start_volume
-from tests.integration.commands import wait_for
-from tests.standins.control_plane import PATIENCE
+from tests.integration.commands import PATIENCE, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -16,6 +16,7 @@ from gluster_sidecar.model import Brick
 from gluster_sidecar.planner.queries import each_brick, said_lost, the_nodes
 from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
 from gluster_sidecar.status.objects import Objects
+from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import Picture, picture
 
@@ -46,7 +47,7 @@ def choice(objects: Objects, node: int) -> Choice:
     cluster = seen.cluster
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None:
-        raise Unavailable("the volume is not known: see `kubectl gluster status`")
+        raise Unavailable(unknown_volume(()))
     one, brick = next(((one, b) for one, b in each_brick(volume) if b.node == node), ((), None))
     if brick is None:
         raise Unavailable(f"node {node} holds no copy of the volume")
