@@ -14,8 +14,9 @@ from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
 
-SUMS = MOUNT + "cd /run/t && sha256sum f*"
 FILES = 60
+# By name: a listing can omit a file while it moves.
+SUMS = MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {FILES})"
 
 
 @pytest.fixture(scope="module")
@@ -74,6 +75,7 @@ def test_growth_by_a_full_set_spreads_the_data(pool: Pool, sums: dict[str, str])
     assert bricks(pool) == ["gluster-1", "gluster-2", "gluster-3", "gluster-4"]
     spread(pool)
     assert int(pool.shell(3, "ls /data/brick | wc -l")) > 0
+    assert sorted(pool.shell(1, MOUNT + "ls /run/t").split()) == sorted(sums)
     assert read(pool) == sums
 
 
@@ -81,11 +83,11 @@ def test_a_reverted_removal_keeps_the_nodes(pool: Pool, sums: dict[str, str]) ->
     pool.want(1, 2)
     wait_for("the removal begins", lambda: "StartRemoval" in pool.log(1))
     pool.want(1, 2, 3, 4)
+    # Until then, the status may be that from before the removal.
+    wait_for("the removal is stopped", lambda: "does StopRemoval" in pool.log(1))
     pool.settled(1, 2, 3, 4)
     assert len(bricks(pool)) == 4
-    spread(
-        pool
-    )  # a listing misses a file that moves from a set not yet read to one that has been (seen, 11.1)
+    spread(pool)
     assert read(pool) == sums
 
 
