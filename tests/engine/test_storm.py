@@ -149,7 +149,7 @@ def run(project: Project, case: int, at: dict[str, Any]) -> dict[str, Any]:
     before = at | {"nodeCount": SCENARIOS[name][0]}
     if before != at:
         project.configure(**before)
-        project.go().ok()
+        settle(project, (), set())  # a growth that was killed and taken back may have left objects
     after = before | {key: FLIPPED[key][before[key]] for key in SCENARIOS[name][1]}
     chance = random.Random(case)
     flags, back = chance.choice(((), ("--refresh=false",))), chance.random() < 0.5
