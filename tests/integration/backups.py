@@ -36,6 +36,7 @@ _NUMBERS = itertools.count(1)
 class Listed:
     present: list = field(default_factory=list)
     storage: str = "first"
+    placed: object = "at rest"
 
     def identity(self):
         return self.storage
@@ -48,6 +49,9 @@ class Listed:
 
     def doubt(self):
         return ""
+
+    def placement(self):
+        return self.placed
 
     def remove_leftovers(self):
         """There are no VolumeSnapshots."""

@@ -232,3 +232,18 @@ def test_a_busy_claim_is_backed_up_with_each_file_that_stays(site, backups):
     for backup in backups.of(claim):
         names = {entry["name"] for entry in backups.repository.entries(backup)}
         assert {f"kept{number}" for number in range(1, 31)} <= names
+
+
+@pytest.mark.thorough
+def test_restic_names_what_only_an_earlier_backup_has(backups):
+    claim, files = backups.claim("files")
+    (files / "folder").mkdir()
+    for name in ("stays", "folder/goes ü"):
+        (files / name).touch()
+    backups.run()
+    shutil.rmtree(files / "folder")
+    (files / "comes").touch()
+    backups.site.mount()
+    backups.run()
+    removed = backups.repository.removed(*(one.id for one in backups.of(claim)))
+    assert sorted(removed) == ["data/folder", "data/folder/goes ü"]

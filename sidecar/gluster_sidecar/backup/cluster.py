@@ -10,6 +10,7 @@ from typing import Final
 
 from gluster_sidecar.contract import (
     BACKUP_ANNOTATION,
+    PLAN_NAME,
     RESTORING_ANNOTATION,
     STATUS_NAME,
     volume_attributes,
@@ -21,8 +22,11 @@ from gluster_sidecar.kube.access import InPod
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.informer import PAGE
 from gluster_sidecar.kube.parse.claims import claims
+from gluster_sidecar.model import TaskState
+from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.status.snapshot import picture
 
 from .catalog import Description
 
@@ -109,6 +113,9 @@ class Cluster:
                 return f"replica set {one.number} {state}, so its files are missing or old"
         return ""
 
+    def placement(self) -> object:
+        return placement(self._reader.read())
+
     def _all(self, path: str) -> Iterator[Object]:
         query = {"limit": str(PAGE)}
         while True:
@@ -147,6 +154,19 @@ class Cluster:
             other_volume="" if shown == self._volume else shown,
             is_view=READ_ONLY_ATTRIBUTE in attributes,
         )
+
+
+def placement(objects: Objects) -> object:
+    """Returns a value that changes whenever files have moved between replica sets; None while they may."""
+    cluster = picture(objects).cluster
+    volume = cluster.pool.volume if cluster.pool else None
+    if volume is None or volume.removal or volume.brick_ids != cluster.notes.balanced:
+        return None
+    if volume.rebalance and volume.rebalance.state is TaskState.RUNNING:
+        return None
+    # A shrink that is taken back ends with the same bricks, but has rewritten the plan.
+    plans = (item["metadata"] for item in objects.maps if item["metadata"]["name"] == PLAN_NAME)
+    return volume.brick_ids, [plan.get("resourceVersion") for plan in plans]
 
 
 def find(api: Api, path: str) -> Object | None:

@@ -38,11 +38,15 @@ class Merge:
 
     def move(self, source: int, target: int, names: tuple[str, ...] = ()) -> None:
         """Moves what is in one folder into the other. What must not move stays behind."""
-        for name in sorted(os.listdir(source)):
-            try:
-                _rename_unless_there(name, source, target)
-            except FileExistsError:
-                self._meet(source, target, (*names, name))
+        met = set[str]()
+        # A listing can omit a file that moves between replica sets. The next one has it.
+        for _ in range(2):
+            for name in sorted(set(os.listdir(source)) - met):
+                met.add(name)
+                try:
+                    _rename_unless_there(name, source, target)
+                except FileExistsError:
+                    self._meet(source, target, (*names, name))
         os.fsync(target)
 
     def _meet(self, source: int, target: int, names: tuple[str, ...]) -> None:

@@ -178,6 +178,12 @@ class Repository:
         said = self.restic.messages("ls", "--no-lock", backup.id, *folders)
         return (one for one in said if kind(one) == "node")
 
+    def removed(self, earlier: str, later: str) -> Iterator[str]:
+        """Yields the paths that only the earlier snapshot has, from its top folder on."""
+        for message in self.restic.messages("diff", "--no-lock", earlier, later):
+            if kind(message) == "change" and message["modifier"] == "-":
+                yield message["path"].strip("/")
+
     def has(self, backup: Backup, path: str) -> bool:
         whole = f"/{backup.top}/{path}"
         # restic also lists the folders on the way.

@@ -114,7 +114,7 @@ class Run:
 
     def _back_up(self, claim: LiveClaim, storage: str, parent: Backup | None) -> None:
         _refuse_unfit(claim)
-        doubt, now = self.cluster.doubt(), self.clock()
+        doubt, placement, now = self.cluster.doubt(), self.cluster.placement(), self.clock()
         # A snapshot's files are all new to restic.
         is_fresh = self.request.reread or _wish(claim) == SNAPSHOT
         days = self.repository.restic.settings.reread_days
@@ -122,7 +122,12 @@ class Run:
         saved = None
         try:
             with self._folder(claim) as folder:
-                source = save.Source(claim.description, folder, [self.volume.hidden] * (not claim.folder))
+                source = save.Source(
+                    claim.description,
+                    folder,
+                    without=[self.volume.hidden] * (not claim.folder),
+                    may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
+                )
                 saved = save.save(self.repository, source, storage, now, parent)
         except Unusable:
             raise

@@ -109,11 +109,16 @@ class Job:
             raise Unsteady("the controller's machine runs an old client: delete its gluster-client pod")
 
     def _copy_still(self) -> datetime:
-        found = self._instant.latest = tree.survey(self._copier.source, is_still=True)
-        self._copier.update(found, self._paced)
-        if not self._copier.has(found):
-            raise Unsteady(f"{next(self._copier.behind(found), 'a folder')!r} is listed, but not found")
-        return self._copies.clock()
+        found = tree.survey(self._copier.source, is_still=True)
+        while True:
+            self._instant.latest = found
+            self._copier.update(found, self._paced)
+            if not self._copier.has(found):
+                raise Unsteady(f"{next(self._copier.behind(found), 'a folder')!r} is listed, but not found")
+            # A listing can omit a file that moves between replica sets. The next one has it.
+            found = tree.survey(self._copier.source, is_still=True)
+            if not any(self._copier.behind(found)):
+                return self._copies.clock()
 
     def _complete(self, instant: datetime) -> None:
         self._copier.finish(self._unpaced)
