@@ -135,7 +135,11 @@ def take_over(project: Project) -> None:
     """Adopts objects that a killed Pulumi created but did not record (docs/how-to/pulumi-killed.md)."""
     project.go().failed("already exists")
     project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"] = "true"
-    project.go().ok()
+    if (done := project.go()).status:  # the object is of other settings
+        done.failed("Apply failed with")
+        project.variables["PULUMI_K8S_ENABLE_PATCH_FORCE"] = "true"
+        project.go().ok()
+        del project.variables["PULUMI_K8S_ENABLE_PATCH_FORCE"]
     del project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"]
 
 
