@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.cli.commands.bundle import observed
 from gluster_sidecar.contract import OBSERVED_NAME
+from gluster_sidecar.gluster.gfid import handle_of
 from gluster_sidecar.status.reader import observations
 
 from tests.integration.command import kubectl_gluster
@@ -56,10 +57,7 @@ def test_of_two_files_with_one_name_one_is_kept_too(pool: Pool) -> None:
     all_well(pool)
     brick, made = bricks(pool)[2][0], uuid.uuid4()
     read = f"getfattr --only-values --absolute-names -n trusted.gfid {brick}/f2 | od -An -tx1 | tr -d ' \\n'"
-    old, new = (
-        f"{brick}/.glusterfs/{str(gfid)[:2]}/{str(gfid)[2:4]}/{gfid}"
-        for gfid in (uuid.UUID(pool.shell(2, read)), made)
-    )
+    old, new = (handle_of(brick, str(gfid)) for gfid in (uuid.UUID(pool.shell(2, read)), made))
     pool.shell(
         2,
         f"set -e; rm {old}; printf 'another file' > {brick}/f2;"

@@ -18,6 +18,7 @@ from uuid import UUID
 
 import pytest
 from gluster_sidecar.daemon.blame import LACKS, blame
+from gluster_sidecar.gluster.gfid import handle_of
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
 from tests.integration.commands import PATIENCE
@@ -75,7 +76,7 @@ def _remove_with_handle(file: Path) -> None:
     """Removes a file of a top folder from its brick."""
     gfid = UUID(bytes=os.getxattr(file, "trusted.gfid"))
     file.unlink()
-    (file.parents[1] / ".glusterfs" / gfid.hex[:2] / gfid.hex[2:4] / str(gfid)).unlink()
+    os.unlink(handle_of(str(file.parents[1]), str(gfid)))
 
 
 def data_files(folder: Misplaced) -> dict[str, bytes]:

@@ -13,6 +13,7 @@ from uuid import UUID
 
 import pytest
 from gluster_sidecar.daemon.blame import COUNTERS, DOUBT
+from gluster_sidecar.gluster.gfid import handle_of
 
 from tests.integration.bare import await_bricks, bare, become_peers, heal, start_volume
 from tests.integration.observations import blame
@@ -90,7 +91,7 @@ def test_a_file_without_a_name_leaves_no_mark(pool: Pool) -> None:
     it the heal stays pending forever."""
     pool.shell(CLIENT, "echo deleted > /m/nameless")
     gfid = str(UUID(bytes=os.getxattr(pool.files(LEAVES) / "data/brick/nameless", "trusted.gfid")))
-    handle = f"/data/brick/.glusterfs/{gfid[:2]}/{gfid[2:4]}/{gfid}"
+    handle = handle_of("/data/brick", gfid)
     with no_heals(pool):
         blame(pool, LEAVES, "/data/brick/nameless", STAYS)
         pool.shell(LEAVES, "rm /data/brick/nameless")

@@ -16,7 +16,9 @@ from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
-NODES = (1, 2, 3, 4)
+NODES, FILES = (1, 2, 3, 4), 80
+SUM_BY_NAME = MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {FILES})"
+"""A listing can omit a file while it moves."""
 
 
 def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path) -> None:
@@ -50,8 +52,8 @@ def test_data_is_not_moved_before_a_client_knows_of_the_new_bricks(tmp_path: Pat
     with running(tmp_path, *NODES) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)
-        fill(pool)
-        before = pool.shell(1, SUM)
+        fill(pool, FILES)
+        before, by_name = pool.shell(1, SUM), pool.shell(1, SUM_BY_NAME)
         client = pool.shell(1, f"{MOUNT} pgrep -ax glusterfs | grep /run/t").split()[0]
         pool.shell(1, f"kill -STOP {client}")
         try:
@@ -62,7 +64,7 @@ def test_data_is_not_moved_before_a_client_knows_of_the_new_bricks(tmp_path: Pat
         finally:
             pool.shell(1, f"kill -CONT {client}")
         wait_for("the rebalance begins", lambda: "StartRebalance" in pool.log(1))
-        assert pool.shell(1, SUM) == before
+        assert pool.shell(1, SUM_BY_NAME) == by_name
         wait_for("the data is spread", lambda: spread_over(pool, 4))
         assert pool.shell(1, SUM) == before
 
