@@ -18,6 +18,11 @@ MOUNT = f"mkdir -p /run/t; mountpoint -q /run/t || mount -t glusterfs {SERVER}:/
 SUM = MOUNT + "cd /run/t && find . -type f | sort | xargs sha256sum | sha256sum"
 
 
+def sums_by_name(files: int) -> str:
+    """Returns a command that reads the files of `fill` without a listing, which can omit a moving file."""
+    return MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {files})"
+
+
 def fill(pool: Pool, files: int = 80) -> None:
     """Writes `files` small files through a client on node 1, and waits until they are rebalanced.
 

@@ -9,14 +9,13 @@ from collections.abc import Iterator
 import pytest
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, changes
+from tests.integration.observations import MOUNT, changes, sums_by_name
 from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
 
 FILES = 60
-# By name: a listing can omit a file while it moves.
-SUMS = MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {FILES})"
+SUMS = sums_by_name(FILES)
 
 
 @pytest.fixture(scope="module")

@@ -11,14 +11,13 @@ from gluster_sidecar.gluster import xml
 from gluster_sidecar.model import Task, TaskState
 
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, SUM, fill, spread_over
+from tests.integration.observations import MOUNT, SUM, fill, spread_over, sums_by_name
 from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES, FILES = (1, 2, 3, 4), 80
-SUM_BY_NAME = MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {FILES})"
-"""A listing can omit a file while it moves."""
+SUM_BY_NAME = sums_by_name(FILES)
 
 
 def test_a_rebalance_completes_on_a_node_whose_glusterd_restarts(tmp_path: Path) -> None:
