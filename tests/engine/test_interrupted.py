@@ -131,15 +131,17 @@ def test_reverting_a_shrink_midway_keeps_the_nodes(four: Project) -> None:
     assert set(four.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2)}
 
 
-def take_over(project: Project) -> None:
-    """Adopts objects that a killed Pulumi created but did not record (docs/how-to/pulumi-killed.md)."""
+def take_over(project: Project, *, may_differ: bool = False) -> None:
+    """Adopts objects that a killed Pulumi created but did not record (docs/how-to/pulumi-killed.md).
+    `may_differ`: they may have been created with other settings."""
     project.go().failed("already exists")
     project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"] = "true"
-    if (done := project.go()).status:  # the object is of other settings
+    if (done := project.go()).status and may_differ:
         done.failed("Apply failed with")
         project.variables["PULUMI_K8S_ENABLE_PATCH_FORCE"] = "true"
-        project.go().ok()
+        done = project.go()
         del project.variables["PULUMI_K8S_ENABLE_PATCH_FORCE"]
+    done.ok()
     del project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"]
 
 

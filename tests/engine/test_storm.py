@@ -138,7 +138,7 @@ def settle(project: Project, flags: tuple[str, ...], blank: set[str]) -> None:
         delete_disks(project, blank)
         done = project.go()
     if done.status and "already exists" in done.text:
-        take_over(project)
+        take_over(project, may_differ=True)
     if done.status or flags:  # an `up` without a refresh relied on stale state
         project.go().ok()
 
