@@ -222,10 +222,16 @@ def _launcher(plugin: _Plugin, python: Path, arguments: str) -> str:
         line = f"#!/bin/sh\n'''exec' \"{python}\" \"$0\" \"$@\"\n' '''"
     return f"""{line}
 {MARK}
+import gc
 import sys
+from importlib.util import find_spec, module_from_spec
 from pathlib import Path
 
+gc.set_threshold(200_000)  # most runs are short, and little more than their imports
 sys.path[0] = {str(CHECKOUT)!r}
+# A plugin needs only `pulumi.runtime.proto`, and these two would import the whole SDK.
+for package in ("pulumi", "pulumi.runtime"):
+    sys.modules[package] = module_from_spec(find_spec(package))
 
 from {plugin.module} import main
 

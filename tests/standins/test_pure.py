@@ -261,7 +261,7 @@ def test_when_objects_are_ready() -> None:
 
 
 def test_values_round_trip_through_the_engine() -> None:
-    values = {"a": 1, "b": [1.5, True, {"c": Secret("s")}], "d": UNKNOWN, "e": {}, "gone": None}
+    values = {"a": 1, "b": [1.5, True, {"c": Secret("s")}], "d": UNKNOWN, "e": {}, "f": [], "gone": None}
     assert decode(encode(values)) == {name: value for name, value in values.items() if name != "gone"}
     assert has_unknown(values)
     assert reveal(values)["b"][2] == {"c": "s"}

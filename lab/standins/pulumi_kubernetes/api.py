@@ -133,9 +133,8 @@ def _cause(error: Exception) -> str:
 
 
 def _tls(connection: Connection) -> ssl.SSLContext:
-    context = ssl.create_default_context()
-    if connection.authority:
-        context = ssl.create_default_context(cadata=connection.authority.decode())
+    authority = connection.authority.decode() if connection.authority else None
+    context = ssl.create_default_context(cadata=authority)
     if connection.insecure:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if connection.certificate and connection.key:

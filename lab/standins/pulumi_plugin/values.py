@@ -41,8 +41,8 @@ class Secret:
 
 def decode(struct: struct_pb2.Struct) -> Object:
     """Keeps secrets and unknowns, leaves out nulls."""
-    found = {name: _decode(value) for name, value in struct.fields.items()}
-    return {name: value for name, value in found.items() if value is not None}
+    fields = struct.fields
+    return {name: value for name in fields if (value := _decode(fields[name])) is not None}
 
 
 def _decode(value: struct_pb2.Value) -> Any:
@@ -69,27 +69,36 @@ def _decode_struct(struct: struct_pb2.Struct) -> Any:
 def encode(values: Mapping[str, Any]) -> struct_pb2.Struct:
     """The reverse of `decode`."""
     struct = struct_pb2.Struct()
-    for name, value in values.items():
-        if value is not None:
-            struct.fields[name].CopyFrom(_encode(value))
+    _encode_struct(values, struct)
     return struct
 
 
-def _encode(value: Any) -> struct_pb2.Value:
+def _encode_struct(values: Mapping[str, Any], into: struct_pb2.Struct) -> None:
+    into.SetInParent()  # an empty one would stay unset
+    fields = into.fields
+    for name, value in values.items():
+        if value is not None:
+            _encode(value, fields[name])
+
+
+def _encode(value: Any, into: struct_pb2.Value) -> None:
+    """Writes in place, because protobuf copies a finished message at each level of nesting."""
     if isinstance(value, Secret):
-        return _encode({SIGNATURE: SECRET_SIGNATURE, "value": value.value})
-    if isinstance(value, Mapping):
-        return struct_pb2.Value(struct_value=encode(value))
-    if isinstance(value, list | tuple):
-        items = [_encode(item) for item in value]
-        return struct_pb2.Value(list_value=struct_pb2.ListValue(values=items))
-    if isinstance(value, bool):
-        return struct_pb2.Value(bool_value=value)
-    if isinstance(value, int | float):
-        return struct_pb2.Value(number_value=value)
-    if value is None:
-        return struct_pb2.Value(null_value=struct_pb2.NULL_VALUE)
-    return struct_pb2.Value(string_value=str(value))
+        _encode_struct({SIGNATURE: SECRET_SIGNATURE, "value": value.value}, into.struct_value)
+    elif isinstance(value, Mapping):
+        _encode_struct(value, into.struct_value)
+    elif isinstance(value, list | tuple):
+        into.list_value.SetInParent()
+        for item in value:
+            _encode(item, into.list_value.values.add())
+    elif isinstance(value, bool):
+        into.bool_value = value
+    elif isinstance(value, int | float):
+        into.number_value = value
+    elif value is None:
+        into.null_value = struct_pb2.NULL_VALUE
+    else:
+        into.string_value = str(value)
 
 
 def reveal(value: Any) -> Any:
