@@ -59,10 +59,17 @@ class Api:
 
     def list(self, kind: str, place: str = "") -> list[Object]:
         """Lists objects, or raises OSError. `place` is the API path if they are outside the namespace."""
-        answer = self._pool.request("GET", f"{self._at(place)}/{kind}", timeout=5)
+        return list(self._get(f"{self._at(place)}/{kind}")["items"])
+
+    def revision(self) -> str:
+        """Returns etcd's revision, which any write changes, or raises OSError. An empty list has it, too."""
+        return str(self._get(f"{self._url}/podtemplates")["metadata"]["resourceVersion"])
+
+    def _get(self, url: str) -> Object:
+        answer = self._pool.request("GET", url, timeout=5)
         if answer.status != 200:
-            raise OSError(f"{kind}: {answer.status}")
-        return list(json.loads(answer.data)["items"])
+            raise OSError(f"{url}: {answer.status}")
+        return dict(json.loads(answer.data))
 
     def _at(self, place: str) -> str:
         return self._server + place if place else self._url
@@ -93,6 +100,7 @@ class Agent:
     plan: Plan | None = None
     guarded: dict[str, dict[int, Guarded]] = field(default_factory=dict)
     pods: list[Object] = field(default_factory=list)
+    revision: str = ""
 
     def refuses(self, what: str) -> bool:
         return (self.folder / what).exists()
@@ -133,13 +141,16 @@ class Agent:
         self.settle()
 
     def observe(self) -> None:
-        """Reads the objects with the product's own parsers."""
+        """Reads the objects with the product's own parsers, unless nothing has changed."""
+        if (revision := self.api.revision()) == self.revision:
+            return
         maps = self.api.list("configmaps")
         self.documents = {m["metadata"]["name"]: m for m in maps}
         self.members = {m.node: m for item in maps if (m := parse.member(item)) is not None}
         self.plan = parse.plan(self.documents.get(contract.PLAN_NAME))
         self.guarded = {k: dict(filter(None, map(parse.guarded, self.api.list(k)))) for k in GUARDED}
         self.pods = self.api.list("pods")
+        self.revision = revision
 
     @property
     def named(self) -> frozenset[int]:
@@ -266,7 +277,7 @@ def _member(number: int) -> Object:
 def main() -> None:
     kubeconfig, folder, namespace = Path(sys.argv[1]), Path(sys.argv[2]), sys.argv[3]
     agent = Agent(Api(kubeconfig, namespace), folder)
-    for _ in looks():
+    for _ in looks(step=0.5):  # faster polls take the processor from Pulumi
         # The API server may be down. A real sidecar retries too.
         with contextlib.suppress(urllib3.exceptions.HTTPError, OSError):
             agent.cycle()

@@ -134,7 +134,6 @@ def test_reverting_a_shrink_midway_keeps_the_nodes(four: Project) -> None:
 def take_over(project: Project, *, may_differ: bool = False) -> None:
     """Adopts objects that a killed Pulumi created but did not record (docs/how-to/pulumi-killed.md).
     `may_differ`: they may have been created with other settings."""
-    project.go().failed("already exists")
     project.variables["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"] = "true"
     if (done := project.go()).status and may_differ:
         done.failed("Apply failed with")
@@ -158,6 +157,7 @@ def test_an_interrupted_first_up_resumes(project: Project, interrupt: Interrupt)
         output_of(process)
     before = project.disks()
     if interrupt is kill:
+        project.go().failed("already exists")
         take_over(project)
     project.go().ok()
     project.unchanged("--refresh")
@@ -171,6 +171,7 @@ def test_objects_missing_from_the_state_are_adopted_unchanged(project: Project) 
     project.go().ok()
     before = project.everything()
     assert project.forget("kubernetes:") > 30
+    project.go().failed("already exists")
     take_over(project)
     project.go().ok()
     project.unchanged("--refresh")
