@@ -35,7 +35,11 @@ def run(
         raise TimedOut(f"{' '.join(argv)}: not done after {timeout:.0f} s") from error
     if done.returncode != 0:
         said = (done.stderr.strip() or done.stdout.strip()).splitlines()
-        raise LabError(f"{' '.join(argv)}: {said[-1] if said else f'exit status {done.returncode}'}")
+        failure = LabError(f"{' '.join(argv)}: {said[-1] if said else f'exit status {done.returncode}'}")
+        # For tracebacks: the last line of `kubectl exec` has only the exit code.
+        for line in said[-20:-1]:
+            failure.add_note(line)
+        raise failure
     return done.stdout
 
 
