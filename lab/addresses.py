@@ -23,7 +23,7 @@ MAX_NODES: Final = 99
 def lab_id(state: str) -> str:
     """The id that every kernel object of the lab carries; `state` is the absolute state directory.
 
-    >>> lab_id("/work/main/.lab") == lab_id("/work/main/.lab") != lab_id("/work/other/.lab")
+    >>> lab_id("/srv/one/.lab") == lab_id("/srv/one/.lab") != lab_id("/srv/other/.lab")
     True
     """
     return "gl" + hashlib.sha256(state.encode()).hexdigest()[:6]
