@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import logging
 import os
-import signal
 import sys
 import threading
 import time
@@ -23,7 +22,7 @@ from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.kube.informer import Mirror
-from gluster_sidecar.system import clock, logs, threads
+from gluster_sidecar.system import clock, logs, signals, threads
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.tls.secrets import NodeKeys
 from gluster_sidecar.tls.stage import Encryption
@@ -126,8 +125,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     )
     if dry_run:
         return _dry_run(loop, settings)
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: loop.request_stop())
+    signals.on_stop(loop.request_stop)
     threads.end_process_with_any_thread()
     serve_text(HEALTH_PORT, loop.health.answer, look_seconds=3600)  # it is never shut down
     logs.keep_bounded(loop.stop)

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import logging
 import os
-import signal
 import sys
 import threading
 from collections.abc import Sequence
@@ -29,6 +28,7 @@ from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
 from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.system import signals
 from gluster_sidecar.system.threads import keep_on
 from gluster_sidecar.tls.secrets import ClientKeys
 from gluster_sidecar.tls.stage import Encryption
@@ -58,8 +58,7 @@ def main() -> int:
         stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
     )
     stop = threading.Event()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stop.set())
+    signals.on_stop(stop.set)
     try:
         settings, api = Settings.from_env(os.environ), Api.in_cluster(os.environ)
     except SettingsError as error:

@@ -13,7 +13,6 @@ from __future__ import annotations
 import json
 import logging
 import os
-import signal
 import sys
 import threading
 from dataclasses import replace
@@ -27,7 +26,7 @@ from gluster_sidecar.errors import SettingsError, SidecarError
 from gluster_sidecar.firewall import rules
 from gluster_sidecar.firewall.exposure import Door
 from gluster_sidecar.firewall.nftables import PacketFilter, machines_rules
-from gluster_sidecar.system import latency, logs
+from gluster_sidecar.system import latency, logs, signals
 from gluster_sidecar.system.run_files import (
     BRICK_LATENCY_FILE,
     DISK_LATENCY_FILE,
@@ -67,8 +66,7 @@ def main() -> int:
         stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
     )
     stop, note = threading.Event(), Path(PROBLEM_FILE)
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stop.set())
+    signals.on_stop(stop.set)
     try:
         settings, identity = Settings.from_env(os.environ), Identity.from_env(os.environ)
         disk = Path(settings.disk)

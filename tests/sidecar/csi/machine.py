@@ -58,14 +58,15 @@ while :; do wait -n || sleep 0.2; done'
 """
 
 HOLDER: Final = """
-import logging, pathlib, signal, sys, threading
+import logging, pathlib, sys, threading
 from gluster_sidecar import contract
 from gluster_sidecar.csi import hold
 from gluster_sidecar.csi.holder.service import Holder
 from gluster_sidecar.csi.target_store import Record
+from gluster_sidecar.system import signals
 logging.basicConfig(stream=sys.stderr, level=logging.INFO)
 stop = threading.Event()
-signal.signal(signal.SIGTERM, lambda *_: stop.set())
+signals.on_stop(stop.set)
 folder = pathlib.Path(contract.driver_folder("default"))
 folder.mkdir(parents=True, exist_ok=True)
 record = Record(folder / "published.json")

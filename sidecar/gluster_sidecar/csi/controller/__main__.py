@@ -9,7 +9,6 @@ from __future__ import annotations
 import argparse
 import logging
 import os
-import signal
 import sys
 import threading
 from functools import partial
@@ -22,7 +21,7 @@ from gluster_sidecar.csi import grpc_server, rpc
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.system import exposition
+from gluster_sidecar.system import exposition, signals
 from gluster_sidecar.system.http_server import serve_text
 
 from . import operator, report
@@ -45,8 +44,7 @@ def main() -> int:
     parser.add_argument("--evict", action="store_true")
     options = Options(**vars(parser.parse_args()))
     stop = threading.Event()
-    for kind in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(kind, lambda *_: stop.set())
+    signals.on_stop(stop.set)
     try:
         namespace, api = Settings.from_env(os.environ).namespace, Api.in_cluster(os.environ)
     except (SettingsError, ApiError) as error:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import logging
 import os
-import signal
 import sys
 import threading
 from functools import partial
@@ -29,6 +28,7 @@ from gluster_sidecar.csi.leftovers import CSI_SOCKET
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import SettingsError
 from gluster_sidecar.firewall.exposure import keep_knocking
+from gluster_sidecar.system import signals
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.system.threads import keep_on
 
@@ -44,8 +44,7 @@ def main() -> int:
         stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
     )
     stop = threading.Event()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stop.set())
+    signals.on_stop(stop.set)
     try:
         settings = Settings.from_env(os.environ)
         machine = os.environ.get(MACHINE_VARIABLE, "")
