@@ -7,14 +7,14 @@ from pathlib import Path
 import pytest
 
 PROGRAM = """
-import signal, sys, threading, time
+import signal, sys, threading
 from gluster_sidecar.system import signals
 
 def take_the_signal():
     asleep.wait()
-    time.sleep(0.1)  # a main thread that is still awake would run the handler
     signal.raise_signal(signal.Signals[sys.argv[1]])
 
+sys.setswitchinterval(600)  # so the other thread runs only once the main thread blocks
 stop, asleep = threading.Event(), threading.Event()
 signals.on_stop(stop.set)
 threading.Thread(target=take_the_signal).start()
