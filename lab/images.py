@@ -62,6 +62,7 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         SIDECAR / "Dockerfile",
         SIDECAR / ".dockerignore",
         SIDECAR / "image",
+        SIDECAR / "glusterfs",
         SIDECAR / "patches",
         SIDECAR / "gluster_sidecar",
         package or "",

@@ -37,6 +37,7 @@ RUN sh /usr/local/bin/fetch-glusterfs "$GLUSTERFS_VERSION" "$GLUSTERFS_SHA256" /
 # Stock GlusterFS loses files in a rebalance and in a power cut, among other things: see patches/README.md.
 FROM source AS patched
 COPY image/build-glusterfs /usr/local/bin/
+COPY glusterfs /src/
 COPY patches/series patches/*.patch /patches/
 RUN for name in $(grep -v '^#' /patches/series); do \
         patch --directory=/src --strip=1 --fuzz=0 --silent < "/patches/$name" \
@@ -96,9 +97,10 @@ RUN dpkg --log=/dev/null --install /tmp/glusterfs.deb \
     && cp -a /var/lib/glusterd /usr/share/gluster-stack/glusterd.d \
     && rm -rf /tmp/glusterfs.deb /var/lib/dpkg/*-old /var/cache/ldconfig/*
 
-# The patches go along: they are the part of the source that Debian's archive does not have.
+# Our C files and the patches go along: they are the part of the source that Debian's archive does not have.
 ARG VERSION=0.2.0
 COPY patches/series patches/*.patch /usr/share/gluster-stack/patches/
+COPY glusterfs /usr/share/gluster-stack/glusterfs/
 COPY image/bill_of_materials.py /tmp/
 RUN python3 /tmp/bill_of_materials.py "$VERSION" /usr/share/gluster-stack/patches \
         > /usr/share/gluster-stack/image.cdx.json \

@@ -108,6 +108,7 @@ def sanitized(say: Say) -> Path:
         if kept.exists():  # git touches only the files that differ
             kept.git("fetch", str(fresh.folder))
             kept.git("reset", "--hard", "FETCH_HEAD")
+            kept.copy_own_files()
         else:
             fresh.folder.rename(kept.folder)
         return build(kept, place, say, SANITIZER)

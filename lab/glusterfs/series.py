@@ -16,7 +16,8 @@ from lab.paths import CHECKOUT
 PATCHES: Final = CHECKOUT / "sidecar/patches"
 FIELDS: Final = ("Description", "Origin", "Forwarded", "Test", "Untested")
 NAME: Final = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*\.patch")
-_NO_TEXT: Final = re.compile(r"^(old mode |Binary files |new file mode (?!100644\n--- ))", re.MULTILINE)
+_NO_TEXT: Final = re.compile(r"^(old mode |Binary files )", re.MULTILINE)
+_NEW_FILE: Final = re.compile(r"^(new file mode |--- /dev/null)", re.MULTILINE)
 _TABLE: Final = "| patch | part | what it does |\n|---|---|---|\n"
 
 
@@ -55,8 +56,10 @@ class Patch:
             raise LabError(f"{self.name} names no part: begin as in `Description: cluster/afr: sync first`")
         if not self.diff:
             raise LabError(f"{self.name} changes nothing: drop it")
+        if _NEW_FILE.search(self.diff):
+            raise LabError(f"{self.name} adds a file: put it at the same path below sidecar/glusterfs")
         if _NO_TEXT.search(self.diff):
-            raise LabError(f"{self.name} has a mode, or a binary or empty file: a patch keeps only text")
+            raise LabError(f"{self.name} has a mode or a binary file: a patch keeps only text")
 
 
 def read(folder: Path = PATCHES) -> list[Patch]:

@@ -1,18 +1,18 @@
 """GlusterFS's source as a git repository: Debian's at the tag `stock`, and then a commit for each patch.
 
-A commit's subject is the name of its patch, and its body is the header.
+A commit's subject is the name of its patch, and its body is the header. Our own files are in no commit.
 """
 
 from __future__ import annotations
 
 import os
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
 from lab.errors import LabError
-from lab.glusterfs import series
+from lab.glusterfs import series, sources
 from lab.glusterfs.series import Patch
 from lab.run import run
 from lab.tools import cache
@@ -33,19 +33,19 @@ _FOR_GIT_ALONE: Final = re.compile(r"^(diff --git|index) .*\n", re.MULTILINE)
 class Worktree:
     folder: Path
     patches: Path = series.PATCHES
+    own_files: Path = sources.SOURCES
 
     def exists(self) -> bool:
         return self._known.exists()
 
     def create(self, source: Path) -> None:
         """Copies Debian's source and applies the series. Raises LabError."""
-        draft = Worktree(self.folder.with_suffix(".new"), self.patches)
+        draft = replace(self, folder=self.folder.with_suffix(".new"))
         remove_tree(draft.folder)
         self.folder.parent.mkdir(parents=True, exist_ok=True)
         run(["cp", "-a", str(source), str(draft.folder)])  # with the times, which make compares
         draft.git("init", "--quiet", f"--initial-branch={BRANCH}")
-        (draft.folder / ".git/info").mkdir(exist_ok=True)
-        (draft.folder / ".git/info/exclude").write_text(GENERATED.replace(" ", "\n") + "\n")
+        draft.copy_own_files()
         draft._commit("Debian's source")
         draft.git("tag", BASE)
         draft._known.write_text(self._digest())
@@ -54,8 +54,9 @@ class Worktree:
         self.resume()
 
     def resume(self) -> None:
-        """Applies the patches that an interrupted or failed `create` has left. Raises LabError."""
+        """Updates our own files, and applies the patches that `create` has left. Raises LabError."""
         self._check_series()
+        self.copy_own_files()
         if not self._unfinished.exists():
             return
         for patch in series.read(self.patches)[int(self.git("rev-list", "--count", f"{BASE}..")) :]:
@@ -66,12 +67,20 @@ class Worktree:
             self._commit(f"{patch.name}\n\n{patch.header}")
         self._unfinished.unlink()
 
+    def copy_own_files(self) -> None:
+        """Raises LabError if a copy was edited."""
+        sources.copy(self.own_files, self.folder, self.folder / ".git/own-files")
+        ignored = [*GENERATED.split(), *(f"/{name}" for name in sources.names(self.own_files))]
+        (self.folder / ".git/info").mkdir(exist_ok=True)
+        (self.folder / ".git/info/exclude").write_text("\n".join(ignored) + "\n")
+
     def export(self) -> list[Patch]:
         """Writes the commits as the series, and returns it. Raises LabError, and then writes nothing."""
         if self._unfinished.exists() or self.git("branch", "--show-current").strip() != BRANCH:
             raise LabError(
                 f"{self.folder} may lack patches: finish `make source` or your rebase, or switch to {BRANCH}"
             )
+        self.copy_own_files()
         if changed := self.git("status", "--porcelain").splitlines():
             raise LabError(f"{self.folder / changed[0][3:]} is in no commit: commit it, or take it back")
         self._check_series()
@@ -82,7 +91,10 @@ class Worktree:
 
     def changed_lines(self) -> dict[str, set[int]]:
         """The numbers of the lines that differ from Debian's, in a commit or not, by file."""
-        changed: dict[str, set[int]] = {}
+        changed = {
+            name: set(range(1, (self.own_files / name).read_text().count("\n") + 1))
+            for name in sources.names(self.own_files)
+        }
         for part in self.git("diff", "--unified=0", BASE).split("\n+++ b/")[1:]:
             lines = changed[part.partition("\n")[0]] = set()
             for start, count in re.findall(r"^@@ \S+ \+(\d+)(?:,(\d+))? @@", part, re.MULTILINE):

@@ -45,7 +45,8 @@ def component(row: list[str], system: str, patches: list[Path]) -> dict[str, Any
         diffs = [{"type": "unofficial", "diff": {"url": patch.as_uri()}} for patch in patches]
         found["pedigree"] = {
             "patches": diffs,
-            "notes": "Built from Debian's source with these patches, in this order.",
+            "notes": "Built from Debian's source, the files in /usr/share/gluster-stack/glusterfs,"
+            " and these patches in this order.",
         }
     return found
 

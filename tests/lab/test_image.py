@@ -14,7 +14,7 @@ import pytest
 from gluster_sidecar import __version__
 
 from lab import images, rootfs, tools
-from lab.glusterfs import series
+from lab.glusterfs import series, sources
 from lab.run import run
 from tests.lab.image_files import Image
 
@@ -123,6 +123,10 @@ def test_the_bill_of_materials_has_every_package(image: Image) -> None:
     assert patches == [patch.name for patch in series.read()]
     for name in patches:
         assert image.read(f"usr/share/gluster-stack/patches/{name}")
+    for name in sources.names():
+        assert (
+            image.read(f"usr/share/gluster-stack/glusterfs/{name}") == (sources.SOURCES / name).read_bytes()
+        )
 
 
 @pytest.mark.lab

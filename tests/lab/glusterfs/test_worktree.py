@@ -1,5 +1,7 @@
 """From the series to commits and back, with git and a source of one file."""
 
+import os
+
 import pytest
 
 from lab.errors import LabError
@@ -27,13 +29,15 @@ def tree(tmp_path):
     (tmp_path / "patches").mkdir()
     (tmp_path / "patches/README.md").write_text("# Patches\n")
     series.write([patch("one", "stock", "once"), patch("two", "once", "twice")], tmp_path / "patches")
-    return Worktree(tmp_path / "tree", tmp_path / "patches")
+    (tmp_path / "own/src").mkdir(parents=True)
+    (tmp_path / "own/src/ours.c").write_text("ours\n")
+    return Worktree(tmp_path / "tree", tmp_path / "patches", tmp_path / "own")
 
 
-def commit(tree, message, content=b"new\n", mode=0o644):
-    (tree.folder / "new.c").write_bytes(content)
-    (tree.folder / "new.c").chmod(mode)
-    tree.git("add", "new.c")
+def commit(tree, message, content=b"new\n", mode=0o644, name="a.c"):
+    (tree.folder / name).write_bytes(content)
+    (tree.folder / name).chmod(mode)
+    tree.git("add", name)
     tree.git("commit", "--message", message)
 
 
@@ -47,6 +51,20 @@ def test_each_patch_is_a_commit_and_comes_back_unchanged(tree, source):
     assert cache.digest(tree.patches) == before
 
 
+def test_the_copies_of_our_own_files_follow_them(tree, source):
+    tree.create(source)
+    original, copy = tree.own_files / "src/ours.c", tree.folder / "src/ours.c"
+    os.utime(copy, (1, 1))
+    tree.resume()
+    assert (copy.read_text(), copy.stat().st_mtime) == ("ours\n", 1)
+    original.write_text("two\nlines\n")
+    tree.resume()
+    assert (copy.read_text(), tree.changed_lines()["src/ours.c"]) == ("two\nlines\n", {1, 2})
+    original.rename(original.with_name("renamed.c"))
+    tree.resume()
+    assert os.listdir(copy.parent) == ["renamed.c"]
+
+
 def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tmp_path):
     tree.create(source)
     tree.git("reset", "--hard", "HEAD^")
@@ -55,7 +73,7 @@ def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tm
     assert (tree.patches / "series").read_text() == "# one\none.patch\nthree.patch\n"
     assert sorted(file.name for file in tree.patches.glob("*.patch")) == ["one.patch", "three.patch"]
     assert (tree.patches / "README.md").read_text().endswith("| [three](three.patch) | one | change it |\n")
-    again = Worktree(tmp_path / "again", tree.patches)
+    again = Worktree(tmp_path / "again", tree.patches, tree.own_files)
     again.create(source)
     assert again.git("rev-parse", "HEAD^{tree}") == tree.git("rev-parse", "HEAD^{tree}")
 
@@ -66,7 +84,7 @@ def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tm
         (lambda tree: commit(tree, "Fix it"), "'Fix it' is no name of a patch"),
         (lambda tree: commit(tree, "fixup! one.patch"), "git rebase -i --autosquash"),
         (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", mode=0o755), "keeps only text"),
-        (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", content=b""), "keeps only text"),
+        (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", name="new.c"), "adds a file: put it"),
         (lambda tree: commit(tree, f"new.patch\n\n{HEADER}", content=b"\0"), "keeps only text"),
         (lambda tree: tree.git("checkout", "stock"), "or switch to patched"),
         (lambda tree: commit(tree, "../out.patch"), "is no name of a patch"),
@@ -76,6 +94,7 @@ def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tm
         ),
         (lambda tree: commit(tree, f"two.patch\n\n{HEADER}"), "two.patch stands twice"),
         (lambda tree: (tree.folder / "a.c").write_text("edited"), "a.c is in no commit"),
+        (lambda tree: (tree.folder / "src/ours.c").write_text("edited"), "is a copy, and was edited"),
         (lambda tree: (tree.patches / "pulled.patch").write_text("new"), "has changed since `make source`"),
     ],
 )

@@ -13,7 +13,14 @@ from gluster_sidecar.kube.access import Unavailable
 PACKAGE: Final = Path(__file__).resolve().parents[2]
 PACKED: Final = PACKAGE / "build_context"
 """Where a wheel has the files that a checkout has beside the package (pyproject.toml)."""
-BESIDE: Final = ("Dockerfile", "image/*.py", "image/*-glusterfs", "patches/series", "patches/*.patch")
+BESIDE: Final = (
+    "Dockerfile",
+    "glusterfs/**/*.[ch]",
+    "image/*.py",
+    "image/*-glusterfs",
+    "patches/series",
+    "patches/*.patch",
+)
 
 
 def write(output: BinaryIO) -> None:

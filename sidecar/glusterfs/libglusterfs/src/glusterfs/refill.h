@@ -1,0 +1,41 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _REFILL_H
+#define _REFILL_H
+
+/* How a heal copies small files of a folder in batches.
+ *
+ * A batch is a sequence of records. A getxattr of GF_REFILL has one in xdata
+ * under that key, and returns those files of it that can be copied as they are.
+ * A setxattr creates the files. Only the heal daemon may send either. */
+
+#include <stdint.h>
+
+#define GF_REFILL "glusterfs.refill"
+/* In that xdata: return attributes and contents, too. */
+#define GF_REFILL_WHOLE "glusterfs.refill-whole"
+
+#define GF_REFILL_MOST_FILES 128
+#define GF_REFILL_FILE_BYTES (128 * 1024)
+#define GF_REFILL_BATCH_BYTES (1024 * 1024) /* the limit of a dict's value */
+
+/* Followed by the name with its NUL, a serialized dict of the extended
+ * attributes, and the contents. Numbers are big-endian. */
+typedef struct __attribute__((packed)) {
+    unsigned char gfid[16]; /* in a request, null stands for any */
+    uint32_t mode;
+    uint32_t uid;
+    uint32_t gid;
+    uint32_t size; /* in a request, the least that will do */
+    uint32_t name_length;
+    uint32_t xattrs_length; /* 0 if the contents are left out as well */
+} gf_refill_t;
+
+#endif /* _REFILL_H */

@@ -1,0 +1,407 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Checks a file on the bricks, past all caches: with each open, after each lock,
+ * and once in attribute-timeout while the file is read. The kernel then drops
+ * what differs. The check is a lookup, so AFR also learns which copies are good.
+ */
+
+#include "fuse-node.h"
+
+static void
+fuse_check_wind(fuse_state_t *state);
+
+/* The name has not led to the file. Asks for it by its GFID. */
+static void
+fuse_check_nameless(fuse_state_t *state)
+{
+    loc_t *loc = &state->check.loc;
+    inode_t *inode = inode_ref(loc->inode);
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        state->check.name_lost = fuse_name_is_cached(node, state->began);
+        if (fuse_node_has_name(node, loc->parent, loc->name))
+            node->name_lost = fuse_now();
+    }
+    loc_wipe(loc);
+    loc->inode = inode;
+    fuse_check_wind(state);
+}
+
+static int
+fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+               int32_t op_ret, int32_t op_errno, inode_t *inode,
+               struct iatt *attr, dict_t *xdata, struct iatt *postparent)
+{
+    fuse_state_t *state = frame->root->state;
+    fuse_check_t *check = &state->check;
+    uint64_t looked_up = LOOKUP_NOT_NEEDED;
+    uint64_t version = 0;
+
+    if (op_ret >= 0 && gf_uuid_compare(attr->ia_gfid, check->loc.inode->gfid)) {
+        op_ret = -1;
+        op_errno = ESTALE;
+    }
+
+    /* Any error may hide a new file: one that is being made gives ENODATA. */
+    if (op_ret < 0 && check->loc.name) {
+        fuse_check_nameless(state);
+    } else {
+        if (op_ret < 0) {
+            check->error = op_errno ?: EIO;
+        } else {
+            inode_ctx_set(check->loc.inode, this, &looked_up);
+            check->attr = *attr;
+            check->attr.ia_blksize = this->ctx->page_size;
+            check->foreign_appends = xdata &&
+                                     dict_get_sizen(xdata, GF_FOREIGN_APPENDS);
+            if (xdata && state->open.frame &&
+                (check->contents = dict_get_sizen(xdata, GF_CONTENT_KEY)))
+                data_ref(check->contents);
+        }
+        if (op_ret < 0 || !xdata ||
+            dict_get_uint64(xdata, GF_CONTENT_VERSION, &version))
+            check->version = 0;
+        else
+            check->version += version;
+        check->done(state);
+    }
+
+    STACK_DESTROY(frame->root);
+    return 0;
+}
+
+/* As root: the application may have reached the file by another path. */
+static void
+fuse_check_wind(fuse_state_t *state)
+{
+    fuse_private_t *priv = state->this->private;
+    loc_t *loc = &state->check.loc;
+    xlator_t *top = state->active_subvol;
+    call_frame_t *frame = create_frame(state->this, state->pool);
+    dict_t *xdata = dict_new();
+
+    gf_uuid_copy(loc->gfid, loc->inode->gfid);
+    if (frame && xdata && !dict_set_int8(xdata, GF_CONTENT_VERSION, 0) &&
+        (loc->name || !dict_set_int8(xdata, GF_EVEN_DELETED, 1)) &&
+        (loc->path || inode_path(loc->inode, NULL, (char **)&loc->path) > 0)) {
+        frame->root->state = state;
+        frame->root->op = frame->op = GF_FOP_LOOKUP;
+        frame->root->type = GF_OP_TYPE_FOP;
+        frame->root->pid = priv->client_pid_set ? priv->client_pid
+                                                : state->finh->pid;
+        STACK_WIND(frame, fuse_check_cbk, top, top->fops->lookup, loc, xdata);
+    } else {
+        if (frame)
+            STACK_DESTROY(frame->root);
+        state->check.error = ENOMEM;
+        state->check.version = 0;
+        state->check.done(state);
+    }
+    if (xdata)
+        dict_unref(xdata);
+}
+
+/* Fills state->check for a regular file, then calls done. */
+void
+fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    fuse_check_t *check = &state->check;
+    loc_t *loc = &check->loc;
+    gf_boolean_t is_cached = _gf_false;
+    char name[NAME_MAX + 1] = "";
+    uuid_t pargfid = {0};
+
+    check->done = done;
+    check->began = fuse_now();
+    loc->inode = inode_ref(state->fd ? state->fd->inode : state->loc.inode);
+
+    check->version = (uintptr_t)loc->inode;
+    WITH_NODE(node, state->this, loc->inode)
+    {
+        check->version += node->changes;
+    }
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        check->version -= node->own_changes;
+        node->refreshed = check->began;
+        is_cached = fuse_name_is_cached(node, state->began);
+        if (node->name && !node->name_lost) {
+            snprintf(name, sizeof(name), "%s", node->name);
+            gf_uuid_copy(pargfid, node->pargfid);
+        }
+    }
+
+    /* A lookup by name checks the name too, and asks only one replica set. */
+    if (*name && (loc->parent = inode_find(state->itable, pargfid)) &&
+        inode_path(loc->parent, name, (char **)&loc->path) > 0) {
+        gf_uuid_copy(loc->pargfid, pargfid);
+        loc->name = strrchr(loc->path, '/') + 1;
+    } else {
+        if (loc->parent)
+            inode_unref(loc->parent);
+        loc->parent = NULL;
+        check->name_lost = is_cached;
+    }
+    fuse_check_wind(state);
+}
+
+/* Whether a GETATTR must check the file, for those who keep it open. */
+gf_boolean_t
+fuse_check_is_due(fuse_state_t *state)
+{
+    fuse_private_t *priv = state->this->private;
+    uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
+    gf_boolean_t due = _gf_false;
+
+    if (!state->check.began && fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            due = node->readers &&
+                  state->began >= fuse_last_check(node) + timeout;
+        }
+    }
+    return due;
+}
+
+/* Whether a READ must let AFR look at the copies. Direct I/O sends no GETATTR. */
+gf_boolean_t
+fuse_refresh_is_due(fuse_state_t *state)
+{
+    fuse_private_t *priv = state->this->private;
+    uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
+    gf_boolean_t due = _gf_false;
+
+    if (!state->check.began && fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            due = state->began >= node->refreshed + max(timeout, SLACK);
+        }
+    }
+    return due;
+}
+
+static void
+fuse_record_check(fuse_node_t *node, fuse_check_t *check)
+{
+    if (!check->error && check->began > node->checked) {
+        node->attr = check->attr;
+        node->looked_up = node->checked = check->began;
+        node->checked_end = fuse_now();
+    }
+}
+
+static gf_boolean_t
+fuse_pages_are_stale(fuse_node_t *node, fuse_check_t *check)
+{
+    return !check->version || (check->began > node->pages_at &&
+                               check->version != node->pages_version);
+}
+
+/* Makes the kernel ask for the attributes again if they have changed. */
+static void
+fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
+{
+    fuse_record_check(node, &state->check);
+    if (!state->check.error && node->told == fuse_digest(&node->attr))
+        return;
+
+    if (fuse_attr_is_cached(node, fuse_now()))
+        fuse_drop_attr(state->this, state->finh->nodeid);
+    node->attr_until = 0;
+    node->lease.attr = _gf_false;
+    node->unsettled = _gf_true;
+    node->settles = 0;
+}
+
+/* Whether the kernel can take the contents that came with the check of a file's
+ * first open. That spares a READ, and the GETATTR for the access time. With no
+ * page and no other descriptor, nothing can hold the kernel up. */
+static gf_boolean_t
+fuse_can_store(fuse_state_t *state, fuse_node_t *node)
+{
+    fuse_check_t *check = &state->check;
+
+    return check->contents && check->contents->len && check->version &&
+           check->contents->len == node->told_size &&
+           node->checked == check->began && !node->unsettled &&
+           !node->has_pages && node->opens == 1 && !node->own_changes &&
+           !node->changes && !check->foreign_appends &&
+           fuse_kernel_inode(state) == state->loc.inode &&
+           (state->flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY;
+}
+
+/* After the check of an open. Returns whether the kernel may keep the pages. */
+gf_boolean_t
+fuse_settle_open(fuse_state_t *state)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->fd, state->this);
+    fuse_check_t *check = &state->check;
+    gf_boolean_t keep = _gf_false;
+
+    if (!fdctx->opened)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, fdctx->opened)
+    {
+        fuse_settle_attr(state, node);
+        if (fuse_can_store(state, node))
+            fuse_store(state->this, state->finh->nodeid, check->contents);
+        if (!node->has_pages)
+            fuse_pages_dropped(node, check->began, check->version);
+        node->has_pages = _gf_true;
+
+        keep = !fuse_pages_are_stale(node, check);
+        if (keep) {
+            node->pages_good = max(node->pages_good, check->began);
+        } else {
+            fdctx->dropped_at = check->began;
+            fdctx->dropped_version = check->version;
+        }
+    }
+    return keep;
+}
+
+static void
+fuse_settle_dropped(fuse_state_t *state)
+{
+    if (state->drop.pages_from == 0) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            fuse_pages_dropped(node, state->check.began, state->check.version);
+        }
+    }
+    state->check.done(state);
+}
+
+static void
+fuse_settle_pages(fuse_state_t *state, gf_boolean_t stale,
+                  fuse_resume_fn_t done)
+{
+    state->check.done = done;
+    state->drop.pages_from = stale ? 0 : -1;
+    fuse_drop(state, state->drop.pages_from, fuse_settle_dropped);
+}
+
+/* After the check of a lock. The holder of a lock file compares it with the
+ * file that has its name, so a lost name goes too. */
+void
+fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    gf_boolean_t stale = _gf_true;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        fuse_settle_attr(state, node);
+        stale = fuse_pages_are_stale(node, &state->check);
+        if (node->name && node->name_lost &&
+            fuse_name_is_cached(node, fuse_now())) {
+            state->drop.parent = node->parent;
+            state->drop.name = gf_strdup(node->name);
+        }
+    }
+    fuse_settle_pages(state, stale, done);
+}
+
+/* After the check of a GETATTR. The kernel drops the pages itself if the size
+ * has changed, and would ignore the new size if we did. Without a version, the
+ * mtime is all there is. */
+void
+fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    fuse_check_t *check = &state->check;
+    gf_boolean_t stale = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        fuse_record_check(node, check);
+        stale = check->version && fuse_pages_are_stale(node, check) &&
+                check->attr.ia_size == node->told_size;
+        /* The answer is this check's own. */
+        if (node->checked == check->began)
+            state->began = node->checked_end;
+    }
+    fuse_settle_pages(state, stale, done);
+}
+
+/* -- requests that a lease spares */
+
+/* Returns for how many milliseconds no other client has changed the file, or 0.
+ * The kernel asks despite a lease after each READ, for the access time. */
+uint32_t
+fuse_known_quiet(fuse_state_t *state)
+{
+    fuse_news_t news = fuse_news();
+    uint64_t since = state->began;
+
+    if (fuse_is_about_file(state) && state->began < news.heard + SLACK / 2) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            if (node->lease.attr && !node->opens && fuse_lease_holds(node))
+                since = min(since, node->lease.since);
+        }
+    }
+    return (state->began - since) / 1000000;
+}
+
+/* Larger files get a check: it tells the version, without which a later one
+ * would drop their pages. */
+#define SMALL (1024 * 1024)
+
+static gf_boolean_t
+fuse_needs_no_check(fuse_node_t *node)
+{
+    fuse_lease_t *lease = &node->lease;
+
+    return fuse_lease_holds(node) && lease->name && !node->name_lost &&
+           !node->unsettled && node->told_size <= SMALL &&
+           node->looked_up >= lease->since &&
+           (!node->has_pages || node->pages_good >= lease->since);
+}
+
+/* Returns for how many milliseconds the bricks must know of no change, so that
+ * the open needs no check; 0 if it needs one anyway. */
+uint32_t
+fuse_open_needs_quiet(fuse_state_t *state)
+{
+    fuse_news_t news = fuse_news();
+    uint64_t known = 0;
+
+    if ((state->flags & (O_ACCMODE | O_TRUNC)) != O_RDONLY || state->is_retry ||
+        !news.from_all || fuse_kernel_inode(state) != state->loc.inode)
+        return 0;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        if (fuse_needs_no_check(node))
+            known = max(news.heard, node->lease.since);
+    }
+    /* A brick counts back from when it gets the request. */
+    return known ? (state->began + SLACK - known) / 1000000 + 2 : 0;
+}
+
+/* The bricks have answered with GF_UNCHANGED. Returns whether that suffices. */
+gf_boolean_t
+fuse_open_confirmed(fuse_state_t *state)
+{
+    gf_boolean_t suffices = _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        suffices = fuse_now() < state->began + SLACK && fuse_needs_no_check(node);
+        if (suffices) {
+            node->has_pages = _gf_true;
+            node->pages_good = max(node->pages_good, state->began);
+            node->confirmed = max(node->confirmed, state->began);
+            node->refreshed = max(node->refreshed, state->began);
+        }
+    }
+    return suffices;
+}

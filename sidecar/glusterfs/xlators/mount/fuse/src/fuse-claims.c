@@ -1,0 +1,601 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Keeps each claim within its limit, and holds its changes for a snapshot.
+ *
+ * A claim uses NAME_BYTES for each name, and the length of each file. The client
+ * charges a request before it is sent. So all copies get it or none does, and
+ * heals and rebalances are not concerned. Clients learn of each other's charges
+ * through the claim's meter. The controller corrects the sum by counting the
+ * files, so a charge that is lost or wrong does not last.
+ *
+ * An inode inherits its claim from the folder in which the kernel finds it. */
+
+#include "fuse-claims.h"
+
+#define NAME_BYTES 4096
+#define MILLISECONDS(n) ((n) * (uint64_t)GF_MS_IN_NS)
+
+/* A change starts a reading if the last is this old, */
+#define READ_AGE MILLISECONDS(400)
+/* and waits for it at this age, */
+#define STALE_AGE MILLISECONDS(1000)
+/* but no longer than this: the meter may be on a set that hangs. */
+#define PATIENCE MILLISECONDS(1000)
+/* Charges are sent after this time, or with the next reading if they are many. */
+#define SEND_AGE MILLISECONDS(1000)
+#define SEND_BYTES (16 * GF_UNIT_MB)
+/* A hold that the controller does not renew ends by itself. */
+#define HOLD_TIME MILLISECONDS(5000)
+#define TICK MILLISECONDS(200)
+
+typedef struct fuse_claim {
+    struct list_head list;
+    struct list_head delayed;
+    int refs; /* of members */
+
+    fuse_reading_t reading;
+    int error;        /* why there has never been a reading, or 0 */
+    uint64_t read_at; /* when the last finished exchange began */
+    uint64_t held_at;
+
+    fuse_counters_t unsent;
+    uint64_t sent_at;
+    uint64_t deleted; /* the bytes of deleted files that are open here */
+
+    uint64_t asked_at; /* when the running exchange began, or 0 */
+    inode_t *meter;    /* only for that exchange */
+    char name[];
+} fuse_claim_t;
+
+typedef struct {
+    struct list_head list;
+    fuse_in_header_t *finh;
+    void *msg;
+    struct iobuf *iobuf;
+    struct iobref *kept; /* keeps iobuf */
+    fuse_member_t *member;
+    uint64_t arrived;
+} fuse_request_t;
+
+/* Guards all claims and members. No inode or node is locked under it. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t news;
+static struct list_head claims = {&claims, &claims};
+
+static gf_boolean_t
+fuse_limits_claims(xlator_t *this)
+{
+    return ((fuse_private_t *)this->private)->claims == FUSE_CLAIMS_LIMITED;
+}
+
+/* -- usage */
+
+static int64_t
+__fuse_claim_used(fuse_claim_t *claim)
+{
+    fuse_counters_t *shared = &claim->reading.counters;
+    int64_t used = claim->reading.base + shared->taken - shared->freed +
+                   claim->unsent.taken - claim->unsent.freed;
+
+    return max(used, 0) + claim->deleted;
+}
+
+static uint64_t
+__fuse_claim_room(fuse_claim_t *claim)
+{
+    int64_t room = claim->reading.limit - __fuse_claim_used(claim);
+
+    return max(room, 0);
+}
+
+static gf_boolean_t
+fuse_is_change(fuse_in_header_t *finh)
+{
+    switch (finh->opcode) {
+        case FUSE_CREATE:
+        case FUSE_FALLOCATE:
+        case FUSE_LINK:
+        case FUSE_MKDIR:
+        case FUSE_MKNOD:
+        case FUSE_REMOVEXATTR:
+        case FUSE_RENAME:
+        case FUSE_RENAME2:
+        case FUSE_RMDIR:
+        case FUSE_SETATTR:
+        case FUSE_SETXATTR:
+        case FUSE_SYMLINK:
+        case FUSE_UNLINK:
+        case FUSE_WRITE:
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
+static gf_boolean_t
+fuse_adds_name(fuse_in_header_t *finh)
+{
+    return finh->opcode == FUSE_CREATE || finh->opcode == FUSE_LINK ||
+           finh->opcode == FUSE_MKDIR || finh->opcode == FUSE_MKNOD ||
+           finh->opcode == FUSE_SYMLINK;
+}
+
+/* The length that the file has after the request. */
+static uint64_t
+fuse_size_after(fuse_in_header_t *finh, uint64_t size)
+{
+    struct fuse_write_in *write = (void *)(finh + 1);
+    struct fuse_setattr_in *setattr = (void *)(finh + 1);
+    struct fuse_fallocate_in *allocate = (void *)(finh + 1);
+
+    if (finh->opcode == FUSE_WRITE && (write->flags & O_APPEND) &&
+        !(write->write_flags & FUSE_WRITE_CACHE))
+        return size + write->size;
+    if (finh->opcode == FUSE_WRITE)
+        return max(size, write->offset + write->size);
+    if (finh->opcode == FUSE_SETATTR && (setattr->valid & FATTR_SIZE))
+        return setattr->size;
+    if (finh->opcode == FUSE_FALLOCATE &&
+        !(allocate->mode & FALLOC_FL_PUNCH_HOLE))
+        return max(size, allocate->offset + allocate->length);
+    return size;
+}
+
+static uint64_t
+__fuse_growth(fuse_in_header_t *finh, fuse_member_t *member)
+{
+    uint64_t size = fuse_size_after(finh, member->size);
+
+    return fuse_adds_name(finh) ? NAME_BYTES
+                                : max(size, member->size) - member->size;
+}
+
+/* A count does not find a deleted file, so its bytes stay out of the meter. */
+static void
+__fuse_resize(fuse_member_t *member, uint64_t size)
+{
+    fuse_claim_t *claim = member->claim;
+
+    if (member->is_deleted)
+        claim->deleted += size - member->size;
+    else if (size > member->size)
+        claim->unsent.taken += size - member->size;
+    else
+        claim->unsent.freed += member->size - size;
+    member->size = size;
+}
+
+static void
+__fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
+{
+    claim->unsent.freed += NAME_BYTES;
+    if (!member || member->claim != claim || member->is_deleted ||
+        member->names-- > 1)
+        return;
+
+    claim->unsent.freed += member->size;
+    member->is_deleted = _gf_true;
+    if (member->opens)
+        claim->deleted += member->size;
+    else
+        member->size = 0;
+}
+
+/* -- exchanges with the meter */
+
+static int
+fuse_claim_exchange(void *opaque)
+{
+    fuse_claim_t *claim = opaque;
+    xlator_t *this = THIS;
+    xlator_t *top = NULL;
+    fuse_counters_t sent = {0};
+    fuse_reading_t reading = {0};
+    int ret = 0;
+
+    while (!(top = fuse_pin_graph(this)))
+        synctask_usleep(10000);
+
+    pthread_mutex_lock(&mutex);
+    if (claim->asked_at >= claim->sent_at + SEND_AGE ||
+        claim->unsent.taken + claim->unsent.freed >= SEND_BYTES) {
+        sent = claim->unsent;
+        claim->sent_at = claim->asked_at;
+    }
+    pthread_mutex_unlock(&mutex);
+
+    ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
+    if (ret == -ESTALE)
+        ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
+    /* Charges are sent once, whatever comes of it: a count finds what is lost,
+     * and the claim may be gone. */
+    if (!ret && (sent.taken || sent.freed))
+        fuse_meter_add(top, claim->meter, &sent);
+    if (ret)
+        gf_log(this->name, GF_LOG_WARNING, "the meter of claim %s: %s",
+               claim->name, strerror(-ret));
+    fuse_unpin_graph(this, top);
+
+    pthread_mutex_lock(&mutex);
+    if (!ret) {
+        if (reading.hold != claim->reading.hold)
+            claim->held_at = fuse_now();
+        claim->reading = reading;
+        claim->error = 0;
+    } else if (claim->error) {
+        claim->error = (ret == -ENOTCONN) ? ENOTCONN : EIO;
+    }
+    claim->reading.counters.taken += sent.taken;
+    claim->reading.counters.freed += sent.freed;
+    claim->unsent.taken -= sent.taken;
+    claim->unsent.freed -= sent.freed;
+    claim->read_at = claim->asked_at;
+    claim->asked_at = 0;
+    pthread_cond_signal(&news);
+    pthread_mutex_unlock(&mutex);
+    return 0;
+}
+
+static int
+fuse_claim_exchanged(int ret, call_frame_t *frame, void *opaque)
+{
+    return 0;
+}
+
+static void
+__fuse_claim_ask(fuse_claim_t *claim)
+{
+    if (claim->asked_at)
+        return;
+    claim->asked_at = fuse_now();
+    if (synctask_new(THIS->ctx->env, fuse_claim_exchange, fuse_claim_exchanged,
+                     NULL, claim)) {
+        claim->read_at = claim->asked_at;
+        claim->asked_at = 0;
+    }
+}
+
+/* -- requests that wait */
+
+static gf_boolean_t
+__fuse_must_wait(fuse_request_t *request)
+{
+    fuse_claim_t *claim = request->member->claim;
+    uint64_t now = fuse_now();
+    gf_boolean_t is_held = claim->reading.hold &&
+                           now < claim->held_at + HOLD_TIME &&
+                           fuse_is_change(request->finh);
+    /* Before a refusal, see whether the claim has grown or others have freed. */
+    gf_boolean_t is_due = __fuse_growth(request->finh, request->member) >
+                                  __fuse_claim_room(claim)
+                              ? claim->read_at < request->arrived
+                              : claim->read_at + STALE_AGE < request->arrived;
+
+    if (is_due || now >= claim->read_at + (is_held ? TICK : READ_AGE))
+        __fuse_claim_ask(claim);
+    return is_held || (is_due && claim->asked_at &&
+                       (claim->error || now < claim->asked_at + PATIENCE));
+}
+
+/* The member that a request is about, if it is in a claim. For a request that
+ * adds or removes a name, that is the folder. */
+static fuse_member_t *
+fuse_request_member(xlator_t *this, fuse_in_header_t *finh)
+{
+    fuse_member_t *member = NULL;
+
+    if (fuse_limits_claims(this) && finh->nodeid != 1 &&
+        (fuse_is_change(finh) || finh->opcode == FUSE_STATFS))
+        member = fuse_member(this, (inode_t *)(uintptr_t)finh->nodeid);
+    return member && member->claim ? member : NULL;
+}
+
+/* Returns true if the request is dispatched later. It has no state yet, so the
+ * graph may change meanwhile. */
+gf_boolean_t
+fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
+                  struct iobuf *iobuf)
+{
+    fuse_request_t request = {.finh = finh, .msg = msg, .iobuf = iobuf};
+    fuse_request_t *delayed = NULL;
+
+    if (!(request.member = fuse_request_member(this, finh)))
+        return _gf_false;
+    request.arrived = fuse_now();
+
+    pthread_mutex_lock(&mutex);
+    if (__fuse_must_wait(&request) && (request.kept = iobref_new()) &&
+        !iobref_add(request.kept, iobuf) &&
+        (delayed = gf_memdup(&request, sizeof(request))))
+        list_add_tail(&delayed->list, &request.member->claim->delayed);
+    pthread_mutex_unlock(&mutex);
+
+    if (request.kept && !delayed)
+        iobref_unref(request.kept);
+    return delayed != NULL;
+}
+
+/* Moves the requests that may go on to `ready`. Returns whether the claim is
+ * still needed. */
+static gf_boolean_t
+__fuse_claim_tend(fuse_claim_t *claim, struct list_head *ready)
+{
+    gf_boolean_t has_unsent = claim->unsent.taken || claim->unsent.freed;
+    fuse_request_t *request = NULL;
+    fuse_request_t *next = NULL;
+
+    list_for_each_entry_safe(request, next, &claim->delayed, list)
+    {
+        if (!__fuse_must_wait(request))
+            list_move_tail(&request->list, ready);
+    }
+    if (has_unsent && fuse_now() >= claim->sent_at + SEND_AGE)
+        __fuse_claim_ask(claim);
+    return claim->refs || claim->asked_at || has_unsent;
+}
+
+static void *
+fuse_claims_thread(void *data)
+{
+    xlator_t *this = THIS = data;
+    fuse_private_t *priv = this->private;
+    fuse_claim_t *claim = NULL;
+    fuse_claim_t *next = NULL;
+    fuse_request_t *request = NULL;
+    struct list_head ready = {&ready, &ready};
+    struct list_head unused = {&unused, &unused};
+    struct timespec until;
+
+    for (;;) {
+        pthread_mutex_lock(&mutex);
+        list_for_each_entry_safe(claim, next, &claims, list)
+        {
+            if (!__fuse_claim_tend(claim, &ready))
+                list_move(&claim->list, &unused);
+        }
+        if (list_empty(&ready)) {
+            timespec_now(&until);
+            timespec_adjust_delta(&until, (struct timespec){0, TICK});
+            pthread_cond_timedwait(&news, &mutex, &until);
+        }
+        pthread_mutex_unlock(&mutex);
+
+        while (!list_empty(&ready)) {
+            request = list_first_entry(&ready, fuse_request_t, list);
+            list_del(&request->list);
+            priv->fuse_ops[request->finh->opcode](this, request->finh,
+                                                  request->msg, request->iobuf);
+            iobref_unref(request->kept);
+            GF_FREE(request);
+        }
+        list_for_each_entry_safe(claim, next, &unused, list)
+        {
+            list_del(&claim->list);
+            inode_unref(claim->meter);
+            GF_FREE(claim);
+        }
+    }
+    return NULL;
+}
+
+int
+fuse_claims_start(xlator_t *this)
+{
+    pthread_condattr_t attr;
+    pthread_t thread;
+
+    if (!fuse_limits_claims(this))
+        return 0;
+    pthread_condattr_init(&attr);
+    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    pthread_cond_init(&news, &attr);
+    pthread_condattr_destroy(&attr);
+    return gf_thread_create_detached(&thread, fuse_claims_thread, this,
+                                     "fuseclms");
+}
+
+/* -- charges */
+
+/* Takes what the request will add. Returns 0, or the error that refuses it. */
+int
+fuse_claim_charge(fuse_state_t *state)
+{
+    fuse_in_header_t *finh = state->finh;
+    fuse_member_t *member = NULL;
+    fuse_claim_t *claim = NULL;
+    uint64_t growth = 0;
+    int error = 0;
+
+    if (state->charge.member ||
+        !(member = fuse_request_member(state->this, finh)))
+        return 0;
+
+    pthread_mutex_lock(&mutex);
+    claim = member->claim;
+    growth = __fuse_growth(finh, member);
+    if (growth && finh->opcode == FUSE_FALLOCATE &&
+        (state->flags & FALLOC_FL_KEEP_SIZE)) {
+        error = EOPNOTSUPP; /* no count would see blocks past the end */
+    } else if (growth > __fuse_claim_room(claim)) {
+        error = claim->error ?: EDQUOT;
+    } else {
+        state->charge.member = member;
+        state->charge.bytes = growth;
+        member->resizing++;
+        if (fuse_adds_name(finh))
+            claim->unsent.taken += growth;
+        else
+            __fuse_resize(member, member->size + growth);
+    }
+    pthread_mutex_unlock(&mutex);
+    if (!error && !state->charge.inode)
+        state->charge.inode = inode_ref(fuse_kernel_inode(state));
+    return error;
+}
+
+/* Gives back what the request has freed, or its charge if it has failed. A
+ * success is settled before the answer, so that the next request has the room. */
+void
+fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
+{
+    fuse_member_t *member = state->charge.member;
+    fuse_member_t *named = NULL;
+    fuse_member_t *replaced = NULL;
+    fuse_in_header_t *finh = state->finh;
+    uint64_t bytes = state->charge.bytes;
+    fuse_claim_t *claim = NULL;
+
+    if (!member)
+        return;
+    state->charge.member = NULL;
+    if (state->loc.inode && !fuse_adds_name(finh))
+        named = fuse_member(state->this, state->loc.inode);
+    if (state->loc2.inode && state->loc2.inode != state->loc.inode)
+        replaced = fuse_member(state->this, state->loc2.inode);
+
+    pthread_mutex_lock(&mutex);
+    claim = member->claim;
+    member->resizing--;
+    member->resized = fuse_now();
+    if (!succeeded && fuse_adds_name(finh)) {
+        claim->unsent.freed += bytes;
+    } else if (!succeeded) {
+        __fuse_resize(member, member->size - min(bytes, member->size));
+    } else if (finh->opcode == FUSE_SETATTR) {
+        __fuse_resize(member, fuse_size_after(finh, member->size));
+    } else if (finh->opcode == FUSE_UNLINK || finh->opcode == FUSE_RMDIR) {
+        __fuse_lose_name(claim, named);
+    } else if (finh->opcode == FUSE_RENAME || finh->opcode == FUSE_RENAME2) {
+        if (replaced)
+            __fuse_lose_name(claim, replaced);
+        /* A count that runs now may miss what has moved, or see it twice. */
+        bytes = named && IA_ISREG(state->loc.inode->ia_type)
+                    ? named->size + NAME_BYTES
+                    : claim->reading.limit;
+        claim->unsent.taken += bytes;
+        claim->unsent.freed += bytes;
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+void
+fuse_claim_statfs(fuse_state_t *state, struct statvfs *buf)
+{
+    fuse_member_t *member = state->charge.member;
+    uint64_t available = buf->f_bavail * buf->f_frsize;
+
+    if (!member)
+        return;
+
+    pthread_mutex_lock(&mutex);
+    if (!member->claim->error) {
+        buf->f_frsize = buf->f_bsize = NAME_BYTES;
+        buf->f_blocks = member->claim->reading.limit / NAME_BYTES;
+        buf->f_bfree = __fuse_claim_room(member->claim) / NAME_BYTES;
+        buf->f_bavail = min(buf->f_bfree, available / NAME_BYTES);
+    }
+    pthread_mutex_unlock(&mutex);
+    fuse_claim_settle(state, _gf_true);
+}
+
+/* -- members */
+
+static fuse_claim_t *
+__fuse_claim_named(const char *name)
+{
+    fuse_claim_t *claim = NULL;
+
+    list_for_each_entry(claim, &claims, list)
+    {
+        if (!strcmp(claim->name, name))
+            return claim;
+    }
+    claim = GF_CALLOC(1, sizeof(*claim) + strlen(name) + 1, gf_fuse_mt_claim_t);
+    if (claim) {
+        strcpy(claim->name, name);
+        claim->error = EIO;
+        INIT_LIST_HEAD(&claim->delayed);
+        list_add(&claim->list, &claims);
+    }
+    return claim;
+}
+
+/* The kernel is told these attributes. */
+void
+fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
+{
+    fuse_member_t *member = NULL;
+
+    if (!fuse_limits_claims(state->this))
+        return;
+    fuse_claim_settle(state, _gf_true);
+    if (!IA_ISREG(inode->ia_type) || !(member = fuse_member(state->this, inode)))
+        return;
+
+    pthread_mutex_lock(&mutex);
+    if (attr->ia_nlink && !member->opens)
+        member->is_deleted = _gf_false; /* it had a name that was not known */
+    if (!member->is_deleted) {
+        member->names = attr->ia_nlink;
+        if (!member->resizing && state->began > member->resized)
+            member->size = attr->ia_size;
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* The kernel is told this entry of the folder that the request is about. */
+void
+fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
+                 struct iatt *attr)
+{
+    fuse_member_t *folder = NULL;
+    fuse_member_t *member = NULL;
+
+    if (!fuse_limits_claims(state->this) || !name || !strcmp(name, ".") ||
+        !strcmp(name, "..") || !(member = fuse_member(state->this, inode)))
+        return;
+    if (state->finh->nodeid != 1)
+        folder = fuse_member(state->this, fuse_kernel_inode(state));
+
+    pthread_mutex_lock(&mutex);
+    if (state->finh->nodeid == 1) {
+        member->is_claims_folder = !strcmp(name, FUSE_CLAIMS_FOLDER);
+    } else if (folder && !member->claim) {
+        member->claim = folder->is_claims_folder ? __fuse_claim_named(name)
+                                                 : folder->claim;
+        if (member->claim)
+            member->claim->refs++;
+    }
+    pthread_mutex_unlock(&mutex);
+    fuse_claim_attr(state, inode, attr);
+}
+
+void
+fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change)
+{
+    if (!fuse_limits_claims(this))
+        return;
+
+    pthread_mutex_lock(&mutex);
+    member->opens += change;
+    if (!member->opens && member->is_deleted)
+        __fuse_resize(member, 0);
+    pthread_mutex_unlock(&mutex);
+}
+
+void
+fuse_claim_leave(fuse_member_t *member)
+{
+    if (!member->claim)
+        return;
+
+    pthread_mutex_lock(&mutex);
+    member->claim->refs--;
+    pthread_mutex_unlock(&mutex);
+}

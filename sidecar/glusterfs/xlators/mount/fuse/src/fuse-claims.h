@@ -1,0 +1,106 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_CLAIMS_H_
+#define _GF_FUSE_CLAIMS_H_
+
+#include "fuse-coherence.h"
+
+/* The files of a claim are in /.gluster-claims/NAME/data. Beside that folder is
+ * the claim's meter: an empty file with two attributes. */
+#define FUSE_CLAIMS_FOLDER ".gluster-claims"
+#define FUSE_METER "meter"
+/* "LIMIT BASE HOLD" in decimal, written by the claims' controller. */
+#define FUSE_METER_TERMS "user.claim.terms"
+/* Two big-endian numbers of 64 bits to which the clients add: the bytes that
+ * they have taken and freed. Their difference plus BASE is the usage. */
+#define FUSE_METER_COUNTERS "user.claim.counters"
+
+typedef struct {
+    uint64_t taken;
+    uint64_t freed;
+} fuse_counters_t;
+
+typedef struct {
+    int64_t limit;
+    int64_t base;
+    uint64_t hold; /* while it is not 0, changes wait */
+    fuse_counters_t counters;
+} fuse_reading_t;
+
+/* What the client knows about one inode of a claim. Part of its node. */
+typedef struct fuse_member {
+    struct fuse_claim *claim;
+    gf_boolean_t is_claims_folder;
+    uint64_t size;
+    uint64_t resized; /* when this client last changed that */
+    uint32_t resizing; /* requests under way */
+    uint32_t names;
+    int opens;
+    gf_boolean_t is_deleted; /* and still open */
+} fuse_member_t;
+
+/* A controller that copies a claim must see each change at once. Files are
+ * checked when they are opened; the kernel may cache nothing else. */
+static inline gf_boolean_t
+fuse_is_uncached(xlator_t *this, ia_type_t type)
+{
+    return ((fuse_private_t *)this->private)->claims == FUSE_CLAIMS_MANAGED &&
+           !IA_ISREG(type);
+}
+
+/* fuse-coherence.c */
+
+uint64_t
+fuse_stamp(struct iatt *attr);
+/* Returns NULL without memory. */
+fuse_member_t *
+fuse_member(xlator_t *this, inode_t *inode);
+
+/* fuse-claims.c */
+
+int
+fuse_claims_start(xlator_t *this);
+gf_boolean_t
+fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
+                  struct iobuf *iobuf);
+int
+fuse_claim_charge(fuse_state_t *state);
+void
+fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded);
+void
+fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
+                 struct iatt *attr);
+void
+fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
+void
+fuse_claim_statfs(fuse_state_t *state, struct statvfs *buf);
+void
+fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change);
+void
+fuse_claim_leave(fuse_member_t *member);
+
+/* fuse-meter.c */
+
+int
+fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
+int
+fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
+                fuse_reading_t *reading);
+
+/* fuse-claims-folder.c */
+
+int
+fuse_claims_configure(xlator_t *this);
+int
+fuse_claims_folder_error(fuse_state_t *state);
+gf_boolean_t
+fuse_hide_claims_folder(call_frame_t *frame, gf_dirent_t *entries);
+
+#endif /* _GF_FUSE_CLAIMS_H_ */

@@ -1,0 +1,507 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Keeps the kernel's caches right when other machines change a file.
+ *
+ * The kernel caches a file's name, its attributes and its pages. A node records
+ * what it was told, and fuse-check.c compares that with the bricks.
+ *
+ * An invalidation makes the kernel ignore the answer to a GETATTR that is under
+ * way, and go on with the old size. So none is sent without need, and after a
+ * change the kernel gets attributes that it may not cache. */
+
+#include "fuse-node.h"
+
+/* The kernel has either of two sets of attributes. */
+#define MIXED 0
+
+uint64_t
+fuse_nanoseconds(double seconds)
+{
+    return seconds * GF_SEC_IN_NS;
+}
+
+/* Returns the node locked, or NULL without memory. */
+fuse_node_t *
+fuse_node_lock(xlator_t *this, inode_t *inode)
+{
+    fuse_node_t *node = NULL;
+    uint64_t value = 0;
+
+    LOCK(&inode->lock);
+    if (!__inode_ctx_get1(inode, this, &value)) {
+        node = (fuse_node_t *)(uintptr_t)value;
+    } else if ((node = GF_CALLOC(1, sizeof(*node), gf_fuse_mt_node_t))) {
+        pthread_mutex_init(&node->lock, NULL);
+        value = (uintptr_t)node;
+        __inode_ctx_set1(inode, this, &value);
+    }
+    UNLOCK(&inode->lock);
+
+    if (node)
+        pthread_mutex_lock(&node->lock);
+    return node;
+}
+
+fuse_member_t *
+fuse_member(xlator_t *this, inode_t *inode)
+{
+    fuse_member_t *member = NULL;
+
+    WITH_NODE(node, this, inode)
+    {
+        member = &node->member;
+    }
+    return member;
+}
+
+void
+fuse_node_forget(xlator_t *this, inode_t *inode)
+{
+    fuse_node_t *node = NULL;
+    uint64_t value = 0;
+
+    if (inode_ctx_get1(inode, this, &value))
+        return;
+    node = (fuse_node_t *)(uintptr_t)value;
+    fuse_claim_leave(&node->member);
+    pthread_mutex_destroy(&node->lock);
+    GF_FREE(node->name);
+    GF_FREE(node);
+}
+
+/* -- what the kernel is told */
+
+gf_boolean_t
+fuse_node_has_name(fuse_node_t *node, inode_t *parent, const char *name)
+{
+    return node->name && !strcmp(node->name, name) &&
+           !gf_uuid_compare(node->pargfid, parent->gfid);
+}
+
+gf_boolean_t
+fuse_name_is_cached(fuse_node_t *node, uint64_t now)
+{
+    return node->lease.name ||
+           (node->name_until && now < node->name_until + SLACK);
+}
+
+static void
+fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
+                   const char *name)
+{
+    if (!fuse_node_has_name(node, parent, name)) {
+        GF_FREE(node->name);
+        node->name = gf_strdup(name);
+        gf_uuid_copy(node->pargfid, parent->gfid);
+    }
+    node->parent = nodeid;
+    node->name_lost = 0;
+    node->was_found_renamed = _gf_false;
+}
+
+/* Returns for how many seconds the kernel may cache the name. */
+double
+fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
+               const char *name, struct iatt *attr)
+{
+    fuse_private_t *priv = state->this->private;
+    uint64_t now = fuse_now();
+    double seconds = 0;
+
+    if (!parent || !name || !strcmp(name, ".") || !strcmp(name, ".."))
+        return priv->entry_timeout;
+
+    WITH_NODE(node, state->this, inode)
+    {
+        if (IA_ISREG(inode->ia_type) && fuse_name_is_cached(node, now) &&
+            !fuse_node_has_name(node, parent, name))
+            continue;
+        /* After a graph switch the kernel may know the folder twice. */
+        if (node->lease.name && node->parent != state->finh->nodeid)
+            continue;
+        /* The news that the name is lost has overtaken this answer. */
+        if (state->began < node->name_lost)
+            continue;
+        fuse_node_set_name(node, parent, state->finh->nodeid, name);
+        if (state->finh->opcode != FUSE_READDIRPLUS)
+            node->looked_up = state->began;
+        /* A later open must not take itself for part of a second try. */
+        if (node->name && priv->entry_timeout > 0 &&
+            !(state->is_retry && IA_ISREG(inode->ia_type))) {
+            seconds = priv->entry_timeout;
+            node->name_until = now + fuse_nanoseconds(seconds);
+            /* Its other names could not be cached for as long. */
+            if (attr->ia_nlink == 1 && fuse_lease_grant(state, node, inode)) {
+                node->lease.name = _gf_true;
+                seconds = LEASE_SECONDS;
+            }
+        }
+    }
+    return seconds;
+}
+
+/* This machine has renamed the entry, or removed it if new is NULL. */
+void
+fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
+{
+    fuse_resolve_t *from = old == &state->loc ? &state->resolve
+                                              : &state->resolve2;
+    gf_boolean_t is_leased_one = _gf_false;
+
+    if (!old->inode)
+        return;
+
+    WITH_NODE(node, state->this, old->inode)
+    {
+        if (!fuse_node_has_name(node, old->parent, old->name))
+            continue;
+
+        /* After a graph switch the kernel may know the folder twice. */
+        is_leased_one = node->parent == inode_to_fuse_nodeid(from->parhint);
+        if (new && (is_leased_one || !node->lease.name)) {
+            fuse_node_set_name(node, new->parent,
+                               inode_to_fuse_nodeid(state->resolve2.parhint),
+                               new->name);
+            /* The kernel moves the name after the answer. */
+            if (node->lease.name)
+                node->lease.granted = fuse_now();
+        } else {
+            node->name_lost = fuse_now();
+            node->name_until = 0;
+            node->lease.name &= !is_leased_one;
+            node->lease.is_revoked = _gf_true;
+        }
+    }
+}
+
+/* The kernel asks for a name that it has cached only if it must be sure, as
+ * for O_EXCL. */
+gf_boolean_t
+fuse_is_forced_lookup(fuse_state_t *state)
+{
+    loc_t *loc = &state->loc;
+    gf_boolean_t forced = _gf_false;
+
+    if (!loc->inode || !loc->parent)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, loc->inode)
+    {
+        forced = fuse_node_has_name(node, loc->parent, loc->name) &&
+                 (node->name_lost || node->lease.name ||
+                  state->began < node->name_until);
+    }
+    return forced;
+}
+
+/* Whether this lookup is the first to show that a name in the kernel's cache is
+ * gone. The kernel must then walk its paths again: it takes a rename between
+ * two names of one file for done, without a request. */
+gf_boolean_t
+fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
+{
+    loc_t *loc = &state->loc;
+    gf_boolean_t finds = _gf_false;
+    inode_t *inode = NULL;
+
+    if (!IA_ISREG(attr->ia_type) || attr->ia_nlink != 1 || !loc->parent ||
+        !loc->name || !(inode = inode_find(state->itable, attr->ia_gfid)))
+        return _gf_false;
+
+    WITH_NODE(node, state->this, inode)
+    {
+        finds = !node->was_found_renamed &&
+                fuse_name_is_cached(node, fuse_now()) &&
+                !fuse_node_has_name(node, loc->parent, loc->name);
+        node->was_found_renamed |= finds;
+        node->lease.is_revoked |= finds && node->lease.inode;
+    }
+    inode_unref(inode);
+    return finds;
+}
+
+uint64_t
+fuse_digest(struct iatt *attr)
+{
+    uint64_t parts[] = {attr->ia_size,
+                        attr->ia_mtime,
+                        attr->ia_mtime_nsec,
+                        attr->ia_ctime,
+                        attr->ia_ctime_nsec,
+                        attr->ia_uid,
+                        attr->ia_gid,
+                        attr->ia_nlink,
+                        st_mode_from_ia(attr->ia_prot, attr->ia_type)};
+    uint64_t digest = 0;
+    int i = 0;
+
+    for (i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
+        digest = (digest ^ parts[i]) * 0x9e3779b97f4a7c15ULL;
+        digest ^= digest >> 32;
+    }
+    return digest | 1;
+}
+
+/* A number that changes with each change of the file, or 1 if that is not sure.
+ * Times in the attributes come from the clients, and only advance. */
+uint64_t
+fuse_stamp(struct iatt *attr)
+{
+    struct iatt more = {.ia_size = fuse_digest(attr),
+                        .ia_mtime = attr->ia_btime,
+                        .ia_mtime_nsec = attr->ia_btime_nsec,
+                        .ia_ctime = attr->ia_ino};
+
+    return GF_HAS_WRITE_TIME(attr) ? fuse_digest(&more) | 2 : 1;
+}
+
+gf_boolean_t
+fuse_attr_is_cached(fuse_node_t *node, uint64_t now)
+{
+    return node->lease.attr ||
+           (node->attr_until && now < node->attr_until + SLACK);
+}
+
+uint64_t
+fuse_last_check(fuse_node_t *node)
+{
+    return max(node->checked, node->confirmed);
+}
+
+/* Returns for how many seconds the kernel may cache the attributes. Replaces
+ * them if a check has overtaken a request that only reads. */
+double
+fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
+{
+    fuse_private_t *priv = state->this->private;
+    uint32_t opcode = state->finh->opcode;
+    uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
+    uint64_t now = fuse_now();
+    uint64_t until = now;
+    uint64_t digest = 0;
+
+    if (!IA_ISREG(inode->ia_type))
+        return priv->attribute_timeout;
+
+    WITH_NODE(node, state->this, inode)
+    {
+        if (state->began < node->checked && node->checked_end &&
+            (opcode == FUSE_GETATTR || opcode == FUSE_LOOKUP ||
+             opcode == FUSE_READDIRPLUS))
+            *attr = node->attr;
+
+        if (node->unsettled && !node->settles)
+            node->settles = now + SLACK;
+        if (node->unsettled && now >= node->settles)
+            node->unsettled = _gf_false;
+
+        if (!node->unsettled && state->began >= node->checked_end)
+            until = max(
+                now, (node->readers ? fuse_last_check(node) : now) + timeout);
+
+        digest = fuse_digest(attr);
+        if (fuse_attr_is_cached(node, now) && digest != node->told)
+            digest = MIXED;
+        node->told = digest;
+        node->told_size = attr->ia_size;
+        if (until > now)
+            node->attr_until = max(node->attr_until, until);
+
+        if (until > now && !node->opens && attr->ia_ctime &&
+            fuse_lease_grant(state, node, inode)) {
+            node->lease.attr = _gf_true;
+            until = now + fuse_nanoseconds(LEASE_SECONDS);
+        }
+    }
+    return (double)(until - now) / GF_SEC_IN_NS;
+}
+
+/* Whether the kernel will keep the attributes for more than the usual second. */
+gf_boolean_t
+fuse_caches_for_long(xlator_t *this, inode_t *inode)
+{
+    gf_boolean_t is_long = _gf_true;
+
+    WITH_NODE(node, this, inode)
+    {
+        is_long = node->attr_until > fuse_now() + SLACK;
+    }
+    return is_long;
+}
+
+/* The request has changed the contents. The file reaches at least to end. */
+void
+fuse_contents_changed(fuse_state_t *state, off_t end)
+{
+    inode_t *active = state->fd ? state->fd->inode : state->loc.inode;
+
+    if (!fuse_is_about_file(state))
+        return;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        node->told_size = max(node->told_size, end);
+        node->own_changes++;
+    }
+    WITH_NODE(node, state->this, active)
+    {
+        node->changes++;
+    }
+}
+
+/* -- open files */
+
+void
+fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
+
+    if (!IA_ISREG(inode->ia_type))
+        return;
+
+    WITH_NODE(node, this, inode)
+    {
+        fdctx->opened = inode_ref(inode);
+        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY;
+        node->readers += fdctx->reads_pages;
+        node->opens++;
+        fuse_claim_count_open(this, &node->member, 1);
+        if (created && !node->checked)
+            node->refreshed = node->checked = fuse_now();
+        node->has_pages |= created;
+    }
+}
+
+void
+fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
+{
+    if (!fdctx->opened)
+        return;
+
+    WITH_NODE(node, this, fdctx->opened)
+    {
+        node->readers -= fdctx->reads_pages;
+        node->opens--;
+        fuse_claim_count_open(this, &node->member, -1);
+    }
+    inode_unref(fdctx->opened);
+}
+
+void
+fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version)
+{
+    if (at > node->pages_at) {
+        node->pages_at = at;
+        node->pages_version = version;
+        node->pages_good = version ? at : 0;
+    }
+}
+
+/* The kernel drops the pages after the answer to an open. Only a request with
+ * that descriptor shows that it has done so. */
+void
+fuse_open_has_returned(xlator_t *this, fd_t *fd)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
+
+    if (!fdctx || !fdctx->dropped_at)
+        return;
+
+    WITH_NODE(node, this, fdctx->opened)
+    {
+        fuse_pages_dropped(node, fdctx->dropped_at, fdctx->dropped_version);
+        fdctx->dropped_at = 0;
+    }
+}
+
+gf_boolean_t
+fuse_is_open(fuse_state_t *state)
+{
+    gf_boolean_t is_open = _gf_false;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            is_open = node->opens > 0;
+        }
+    }
+    return is_open;
+}
+
+void
+fuse_note_lock(fuse_state_t *state)
+{
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            node->was_locked = _gf_true;
+        }
+    }
+}
+
+gf_boolean_t
+fuse_was_locked(fuse_state_t *state)
+{
+    gf_boolean_t was_locked = _gf_true;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            was_locked = node->was_locked;
+        }
+    }
+    return was_locked;
+}
+
+/* -- appends */
+
+/* Through the page cache, the kernel cuts an append at the end of a page, and
+ * keeps it where the file ended as far as it knows. A reader can see the zeros
+ * after that end while the kernel learns of a new one. */
+gf_boolean_t
+fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
+{
+    fuse_private_t *priv = state->this->private;
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, state->this);
+    int access = fd->flags & O_ACCMODE;
+
+    if (!fdctx->opened || priv->kernel_writeback_cache ||
+        (access != O_WRONLY && !priv->maps_direct_files))
+        return _gf_false;
+
+    /* A direct write would leave these bits set. */
+    if (access == O_RDONLY
+            ? !state->check.foreign_appends
+            : !(fd->flags & O_APPEND) || attr->ia_prot.suid || attr->ia_prot.sgid)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, fdctx->opened)
+    {
+        node->readers -= fdctx->reads_pages;
+        fdctx->reads_pages = 0;
+    }
+    fdctx->is_direct = 1;
+    return _gf_true;
+}
+
+/* After a direct append. Drops the last page before the kernel moves the end of
+ * the file, or readers would see its zeros. */
+void
+fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    gf_boolean_t is_read = _gf_true;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        is_read = node->readers > 0;
+        fuse_pages_dropped(node, fuse_now(), 0);
+    }
+    fuse_drop(state, is_read ? state->off : -1, done);
+}

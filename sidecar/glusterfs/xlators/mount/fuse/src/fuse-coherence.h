@@ -1,0 +1,134 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_COHERENCE_H_
+#define _GF_FUSE_COHERENCE_H_
+
+#include <glusterfs/sharing.h>
+#include <glusterfs/timespec.h>
+
+#include "fuse-bridge.h"
+
+/* Nanoseconds of the monotonic clock. */
+static inline uint64_t
+fuse_now(void)
+{
+    struct timespec now;
+
+    timespec_now(&now);
+    return now.tv_sec * (uint64_t)GF_SEC_IN_NS + now.tv_nsec;
+}
+
+/* The inode that a request is about, as the kernel knows it. After a graph
+ * switch, state->fd and state->loc have another one. Not for the root. */
+static inline inode_t *
+fuse_kernel_inode(fuse_state_t *state)
+{
+    return (inode_t *)(uintptr_t)state->finh->nodeid;
+}
+
+static inline gf_boolean_t
+fuse_is_about_file(fuse_state_t *state)
+{
+    return state->finh->nodeid != 1 &&
+           IA_ISREG(fuse_kernel_inode(state)->ia_type);
+}
+
+/* fuse-coherence.c: what the kernel is told */
+
+double
+fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
+               const char *name, struct iatt *attr);
+double
+fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
+void
+fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new);
+void
+fuse_contents_changed(fuse_state_t *state, off_t end);
+gf_boolean_t
+fuse_is_forced_lookup(fuse_state_t *state);
+gf_boolean_t
+fuse_finds_renamed(fuse_state_t *state, struct iatt *attr);
+gf_boolean_t
+fuse_caches_for_long(xlator_t *this, inode_t *inode);
+void
+fuse_node_forget(xlator_t *this, inode_t *inode);
+
+/* fuse-coherence.c: open files */
+
+void
+fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created);
+void
+fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx);
+void
+fuse_open_has_returned(xlator_t *this, fd_t *fd);
+gf_boolean_t
+fuse_is_open(fuse_state_t *state);
+gf_boolean_t
+fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr);
+void
+fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done);
+void
+fuse_note_lock(fuse_state_t *state);
+gf_boolean_t
+fuse_was_locked(fuse_state_t *state);
+
+/* fuse-coherence.c: checks */
+
+void
+fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
+gf_boolean_t
+fuse_check_is_due(fuse_state_t *state);
+gf_boolean_t
+fuse_refresh_is_due(fuse_state_t *state);
+gf_boolean_t
+fuse_settle_open(fuse_state_t *state);
+void
+fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done);
+void
+fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done);
+uint32_t
+fuse_known_quiet(fuse_state_t *state);
+uint32_t
+fuse_open_needs_quiet(fuse_state_t *state);
+gf_boolean_t
+fuse_open_confirmed(fuse_state_t *state);
+
+/* fuse-leases.c */
+
+void
+fuse_leases_start(xlator_t *this);
+void
+fuse_note_old_inodes(fuse_state_t *state);
+
+/* fuse-retry.c */
+
+void
+fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh);
+gf_boolean_t
+fuse_is_retry(fuse_state_t *state);
+void
+fuse_retry_found(fuse_state_t *state, fd_t *pin);
+gf_boolean_t
+fuse_retry_opens(fuse_state_t *state);
+void
+fuse_retry_done(fuse_state_t *state);
+
+/* fuse-invalidate.c */
+
+void
+fuse_drop_attr(xlator_t *this, uint64_t nodeid);
+void
+fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents);
+void
+fuse_expire_name(xlator_t *this, uint64_t parent, char *name);
+void
+fuse_drop(fuse_state_t *state, off_t pages_from, fuse_resume_fn_t done);
+
+#endif /* _GF_FUSE_COHERENCE_H_ */

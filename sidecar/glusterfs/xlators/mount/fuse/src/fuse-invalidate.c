@@ -1,0 +1,144 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Invalidations that must be complete before a request is answered.
+ *
+ * The kernel waits for locked pages and folders, that is, for the answers to
+ * other requests. So no thread that delivers answers may send them, and none
+ * may wait behind another: each gets a thread. */
+
+#include <glusterfs/syscall.h>
+
+#include "fuse-coherence.h"
+
+#define IDLE_THREADS 2
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t wanted = PTHREAD_COND_INITIALIZER;
+static struct list_head drops = {&drops, &drops};
+static int idle; /* threads that wait, minus drops that wait */
+
+static void
+fuse_notify(xlator_t *this, int code, void *body, size_t size, char *rest,
+            size_t rest_size)
+{
+    fuse_private_t *priv = this->private;
+    struct fuse_out_header header = {.error = code};
+    struct iovec parts[] = {
+        {&header, sizeof(header)}, {body, size}, {rest, rest_size}};
+
+    header.len = iov_length(parts, 3);
+    if (sys_writev(priv->fd, parts, 3) < 0 && errno != ENOENT)
+        gf_log(this->name, GF_LOG_WARNING, "invalidation failed: %s",
+               strerror(errno));
+}
+
+static void
+fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from)
+{
+    struct fuse_notify_inval_inode_out out = {.ino = nodeid, .off = pages_from};
+
+    fuse_notify(this, FUSE_NOTIFY_INVAL_INODE, &out, sizeof(out), NULL, 0);
+}
+
+/* This one waits for nothing. */
+void
+fuse_drop_attr(xlator_t *this, uint64_t nodeid)
+{
+    fuse_drop_inode(this, nodeid, -1);
+}
+
+/* Fills the page cache of a file of that length. */
+void
+fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents)
+{
+    struct fuse_notify_store_out out = {.nodeid = nodeid, .size = contents->len};
+
+    fuse_notify(this, FUSE_NOTIFY_STORE, &out, sizeof(out), contents->data,
+                contents->len);
+}
+
+/* Makes the kernel look the name up at its next use. */
+void
+fuse_expire_name(xlator_t *this, uint64_t parent, char *name)
+{
+    struct fuse_notify_inval_entry_out out = {
+        .parent = parent,
+        .namelen = strlen(name),
+        .padding = 1, /* FUSE_EXPIRE_ONLY */
+    };
+
+    fuse_notify(this, FUSE_NOTIFY_INVAL_ENTRY, &out, sizeof(out), name,
+                out.namelen + 1);
+}
+
+static void
+fuse_drop_now(fuse_state_t *state)
+{
+    fuse_drop_t *drop = &state->drop;
+    struct fuse_notify_inval_entry_out out = {.parent = drop->parent};
+
+    if (drop->name) {
+        out.namelen = strlen(drop->name);
+        fuse_notify(state->this, FUSE_NOTIFY_INVAL_ENTRY, &out, sizeof(out),
+                    drop->name, out.namelen + 1);
+    }
+    if (drop->pages_from >= 0)
+        fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
+    drop->done(state);
+}
+
+static void *
+fuse_drop_thread(void *this)
+{
+    fuse_state_t *state = NULL;
+    gf_boolean_t needed = _gf_true;
+
+    THIS = this;
+    pthread_mutex_lock(&mutex);
+    while (needed) {
+        while (list_empty(&drops))
+            pthread_cond_wait(&wanted, &mutex);
+        state = list_first_entry(&drops, fuse_state_t, drop.list);
+        list_del(&state->drop.list);
+        pthread_mutex_unlock(&mutex);
+
+        fuse_drop_now(state);
+
+        pthread_mutex_lock(&mutex);
+        needed = idle < IDLE_THREADS;
+        idle += needed;
+    }
+    pthread_mutex_unlock(&mutex);
+    return NULL;
+}
+
+/* Drops state->drop.name and the pages from that offset, then calls done. */
+void
+fuse_drop(fuse_state_t *state, off_t pages_from, fuse_resume_fn_t done)
+{
+    pthread_t thread;
+
+    if (pages_from < 0 && !state->drop.name) {
+        done(state);
+        return;
+    }
+
+    state->drop.pages_from = pages_from;
+    state->drop.done = done;
+
+    pthread_mutex_lock(&mutex);
+    list_add_tail(&state->drop.list, &drops);
+    /* Without a new thread, the drop waits for an old one. */
+    if (idle > 0 || gf_thread_create_detached(&thread, fuse_drop_thread,
+                                              state->this, "fusedrop"))
+        idle--;
+    pthread_cond_signal(&wanted);
+    pthread_mutex_unlock(&mutex);
+}

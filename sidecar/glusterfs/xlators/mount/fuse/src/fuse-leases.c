@@ -1,0 +1,281 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Lets the kernel cache the name and the attributes of a quiet file for long.
+ *
+ * A lease is the usual second, extended for as long as the bricks report no
+ * change by another client. It is revoked within a second of such a change, or
+ * of their falling silent, so nothing gets staler than without it. No brick
+ * knows of a lease, and no writer waits for one.
+ *
+ * The first second of a lease is never revoked, or the invalidation could reach
+ * the kernel before the answer. Folders get none, because DHT learns of a new
+ * layout from their lookups. */
+
+#include "fuse-node.h"
+
+#define TICK ((uint64_t)GF_SEC_IN_NS / 4)
+#define GRACE (GF_SEC_IN_NS - TICK)
+/* md-cache may answer with what it has learned in this time. */
+#define QUIET (3 * (uint64_t)GF_SEC_IN_NS)
+/* A lease keeps its inode in memory. Beyond this number, the oldest go. */
+#define ENOUGH_LEASES 32768
+#define MOST_LEASES (ENOUGH_LEASES + 8192)
+/* The kernel expires a name only when no request has its folder locked. So the
+ * folders are spread over queues, each with a thread while it has work. */
+#define QUEUES 64
+
+typedef struct {
+    struct list_head leases;
+    xlator_t *this;
+    gf_boolean_t is_served;
+} fuse_queue_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t granted = PTHREAD_COND_INITIALIZER;
+static struct list_head leases = {&leases, &leases};
+static fuse_queue_t queues[QUEUES];
+static int count;
+static gf_boolean_t is_watched;
+
+/* Whether no change is known that the lease does not cover. */
+gf_boolean_t
+fuse_lease_holds(fuse_node_t *node)
+{
+    fuse_lease_t *lease = &node->lease;
+
+    return lease->inode && !lease->is_revoked &&
+           fuse_last_change(lease->inode->gfid) < lease->since;
+}
+
+/* Call it with the node locked, just before the answer to the request. */
+gf_boolean_t
+fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
+{
+    fuse_private_t *priv = state->this->private;
+    fuse_lease_t *lease = &node->lease;
+    uint64_t since = state->began - min(state->began, QUIET);
+    uint64_t now = fuse_now();
+
+    if (!is_watched || !IA_ISREG(inode->ia_type) ||
+        inode->table != priv->active_subvol->itable ||
+        now > state->began + SLACK || fuse_news().are_late)
+        return _gf_false;
+
+    if (!lease->inode && fuse_last_change(inode->gfid) < since) {
+        pthread_mutex_lock(&mutex);
+        if (count < MOST_LEASES) {
+            *lease = (fuse_lease_t){
+                .inode = inode_ref(inode), .since = since, .granted = now};
+            list_add_tail(&lease->list, &leases);
+            if (!count++)
+                pthread_cond_signal(&granted);
+        }
+        pthread_mutex_unlock(&mutex);
+    }
+    if (!fuse_lease_holds(node))
+        return _gf_false;
+    lease->since = min(lease->since, since);
+    lease->granted = now;
+    return _gf_true;
+}
+
+/* Unlocks the node. The lease must be in no list. */
+static void
+fuse_lease_end(fuse_node_t *node)
+{
+    inode_t *inode = node->lease.inode;
+
+    node->lease = (fuse_lease_t){0};
+    pthread_mutex_unlock(&node->lock);
+    inode_unref(inode);
+
+    pthread_mutex_lock(&mutex);
+    count--;
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Again if this machine has renamed the file meanwhile. */
+static void
+fuse_lease_expire_name(xlator_t *this, fuse_node_t *node)
+{
+    char name[NAME_MAX + 1];
+    uint64_t parent = 0;
+    uint64_t renamed = 0;
+
+    pthread_mutex_lock(&node->lock);
+    while (node->lease.name && node->name && renamed != node->lease.granted) {
+        renamed = node->lease.granted;
+        parent = node->parent;
+        snprintf(name, sizeof(name), "%s", node->name);
+        pthread_mutex_unlock(&node->lock);
+
+        if (fuse_now() < renamed + GRACE)
+            gf_nanosleep(GRACE);
+        fuse_expire_name(this, parent, name);
+        pthread_mutex_lock(&node->lock);
+    }
+    /* A path walk may have passed the name an instant ago. */
+    node->name_until = max(node->name_until, node->lease.name ? fuse_now() : 0);
+    fuse_lease_end(node);
+}
+
+static void *
+fuse_queue_thread(void *data)
+{
+    fuse_queue_t *queue = data;
+    fuse_node_t *node = NULL;
+
+    THIS = queue->this;
+    pthread_mutex_lock(&mutex);
+    while (!list_empty(&queue->leases)) {
+        node = list_first_entry(&queue->leases, fuse_node_t, lease.list);
+        list_del(&node->lease.list);
+        pthread_mutex_unlock(&mutex);
+        fuse_lease_expire_name(queue->this, node);
+        pthread_mutex_lock(&mutex);
+    }
+    queue->is_served = _gf_false;
+    pthread_mutex_unlock(&mutex);
+    return NULL;
+}
+
+static void
+fuse_serve_queues(void)
+{
+    fuse_queue_t *queue = NULL;
+    pthread_t thread;
+
+    pthread_mutex_lock(&mutex);
+    for (queue = queues; queue < queues + QUEUES; queue++) {
+        if (!queue->is_served && !list_empty(&queue->leases))
+            queue->is_served = !gf_thread_create_detached(
+                &thread, fuse_queue_thread, queue, "fusename");
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Takes the lease out of its list if it has ended or must be revoked. */
+static void
+fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
+                  gf_boolean_t must_go)
+{
+    fuse_lease_t *lease = &node->lease;
+    uint64_t queue = 0;
+
+    pthread_mutex_lock(&node->lock);
+    if (now > lease->granted + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
+        lease->name = lease->attr = _gf_false;
+
+    if ((lease->name || lease->attr) &&
+        (now < lease->granted + GRACE ||
+         (!must_go && fuse_lease_holds(node)))) {
+        pthread_mutex_unlock(&node->lock);
+        return;
+    }
+
+    list_del(&lease->list);
+    if (lease->attr)
+        fuse_drop_attr(this, inode_to_fuse_nodeid(lease->inode));
+    lease->attr = _gf_false;
+    lease->is_revoked = _gf_true;
+    if (!lease->name) {
+        fuse_lease_end(node);
+        return;
+    }
+
+    queue = (node->parent * 0x9e3779b97f4a7c15ULL >> 32) % QUEUES;
+    pthread_mutex_lock(&mutex);
+    list_add_tail(&lease->list, &queues[queue].leases);
+    pthread_mutex_unlock(&mutex);
+    pthread_mutex_unlock(&node->lock);
+}
+
+static void *
+fuse_lease_thread(void *this)
+{
+    struct list_head reviewed = {&reviewed, &reviewed};
+    fuse_node_t *node = NULL;
+    fuse_node_t *next = NULL;
+    uint64_t heard = 0;
+    uint64_t now = 0;
+    int surplus = 0;
+
+    THIS = this;
+    for (;;) {
+        pthread_mutex_lock(&mutex);
+        while (!count)
+            pthread_cond_wait(&granted, &mutex);
+        pthread_mutex_unlock(&mutex);
+
+        fuse_news_ask(this);
+        gf_nanosleep(TICK);
+
+        pthread_mutex_lock(&mutex);
+        list_append_init(&leases, &reviewed);
+        surplus = count - ENOUGH_LEASES;
+        pthread_mutex_unlock(&mutex);
+
+        heard = fuse_news().heard;
+        now = fuse_now();
+        list_for_each_entry_safe(node, next, &reviewed, lease.list)
+            fuse_lease_review(this, node, now,
+                              surplus-- > 0 || now > heard + GRACE);
+        fuse_serve_queues();
+    }
+    return NULL;
+}
+
+/* Other timeouts than the default are the user's choice. Before 7.38, the kernel
+ * can only drop a name, which also unmounts what is mounted on it. */
+void
+fuse_leases_start(xlator_t *this)
+{
+    fuse_private_t *priv = this->private;
+    pthread_t thread;
+    int i = 0;
+
+    if (priv->proto_minor < 38 || priv->attribute_timeout != 1 ||
+        priv->entry_timeout != 1 || priv->kernel_writeback_cache)
+        return;
+
+    for (i = 0; i < QUEUES; i++) {
+        INIT_LIST_HEAD(&queues[i].leases);
+        queues[i].this = this;
+    }
+    is_watched = !gf_thread_create_detached(&thread, fuse_lease_thread, this,
+                                            "fuselease");
+}
+
+/* After a graph switch the kernel may have two inodes for a file. No brick
+ * reports what this client changes through the older one. */
+void
+fuse_note_old_inodes(fuse_state_t *state)
+{
+    inode_t *known[] = {state->resolve.hint, state->resolve.parhint,
+                        state->resolve2.hint, state->resolve2.parhint,
+                        state->resolve.fd ? state->resolve.fd->inode : NULL,
+                        state->resolve2.fd ? state->resolve2.fd->inode : NULL};
+    inode_t *meant[] = {state->loc.inode, state->loc2.inode,
+                        state->fd ? state->fd->inode : NULL,
+                        state->fd_dst ? state->fd_dst->inode : NULL};
+    gf_boolean_t is_old = _gf_false;
+    int i = 0;
+
+    if (state->finh->opcode == FUSE_LOOKUP || state->finh->opcode == FUSE_READ ||
+        state->finh->opcode == FUSE_GETATTR)
+        return;
+
+    for (i = 0; i < sizeof(known) / sizeof(*known); i++)
+        is_old |= known[i] && known[i]->table != state->itable;
+    for (i = 0; is_old && i < sizeof(meant) / sizeof(*meant); i++) {
+        if (meant[i] && IA_ISREG(meant[i]->ia_type))
+            fuse_news_note(meant[i]->gfid, fuse_now());
+    }
+}

@@ -1,0 +1,123 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_NODE_H_
+#define _GF_FUSE_NODE_H_
+
+/* What the kernel has been told about a file. */
+
+#include "fuse-claims.h"
+
+/* The kernel starts a timeout when the application's thread runs again. */
+#define SLACK ((uint64_t)GF_SEC_IN_NS)
+
+/* See fuse-leases.c. */
+typedef struct {
+    struct list_head list;
+    inode_t *inode;   /* with a reference; NULL without a lease */
+    uint64_t since;   /* it holds while nobody has changed the file after this */
+    uint64_t granted; /* last */
+    gf_boolean_t name;
+    gf_boolean_t attr;
+    gf_boolean_t is_revoked;
+} fuse_lease_t;
+
+typedef struct {
+    pthread_mutex_t lock;
+    fuse_lease_t lease;
+
+    /* The kernel may cache one name at a time, so that one lookup checks it. */
+    char *name;
+    uuid_t pargfid;
+    uint64_t parent; /* its node ID */
+    uint64_t name_until;
+    uint64_t name_lost; /* when that became known, or 0 */
+    gf_boolean_t was_found_renamed;
+
+    uint64_t told; /* a digest of the attributes */
+    uint64_t told_size;
+    uint64_t attr_until;
+    gf_boolean_t unsettled;
+    uint64_t settles;
+
+    struct iatt attr; /* from the latest check */
+    uint64_t checked; /* when that began */
+    uint64_t checked_end;
+    uint64_t refreshed; /* when any check began */
+    uint64_t confirmed; /* when the latest open began that needed none */
+    uint64_t looked_up; /* when AFR last learned which copies are good */
+
+    gf_boolean_t has_pages;
+    uint64_t pages_version; /* no page is older */
+    uint64_t pages_at;
+    uint64_t pages_good; /* when they were last known to be right */
+
+    /* After a graph switch the kernel has two inodes for a file, and a brick
+     * takes the changes through both for this client's own. */
+    uint64_t changes;     /* counted on the inode of the active graph */
+    uint64_t own_changes; /* counted on the kernel's */
+
+    int opens;
+    int readers; /* through the page cache */
+    gf_boolean_t was_locked;
+
+    fuse_member_t member; /* under the lock of the claims */
+} fuse_node_t;
+
+fuse_node_t *
+fuse_node_lock(xlator_t *this, inode_t *inode);
+
+#define WITH_NODE(node, this, inode)                                           \
+    for (fuse_node_t *node = fuse_node_lock(this, inode); node;                \
+         pthread_mutex_unlock(&node->lock), node = NULL)
+
+/* fuse-coherence.c */
+
+uint64_t
+fuse_nanoseconds(double seconds);
+gf_boolean_t
+fuse_node_has_name(fuse_node_t *node, inode_t *parent, const char *name);
+gf_boolean_t
+fuse_name_is_cached(fuse_node_t *node, uint64_t now);
+uint64_t
+fuse_digest(struct iatt *attr);
+gf_boolean_t
+fuse_attr_is_cached(fuse_node_t *node, uint64_t now);
+uint64_t
+fuse_last_check(fuse_node_t *node);
+void
+fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version);
+
+/* fuse-leases.c */
+
+#define LEASE_SECONDS 300
+
+gf_boolean_t
+fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode);
+gf_boolean_t
+fuse_lease_holds(fuse_node_t *node);
+
+/* fuse-news.c */
+
+typedef struct {
+    uint64_t heard; /* the bricks have reported all changes before this */
+    gf_boolean_t from_all; /* and none was down */
+    gf_boolean_t are_late;
+} fuse_news_t;
+
+void
+fuse_news_ask(xlator_t *this);
+fuse_news_t
+fuse_news(void);
+void
+fuse_news_note(uuid_t gfid, uint64_t time);
+uint64_t
+fuse_last_change(uuid_t gfid);
+
+#endif /* _GF_FUSE_NODE_H_ */

@@ -1,0 +1,193 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* After ESTALE the kernel walks a path once more, and no third time. So the
+ * second try must not fail, even if the name changes hands all the time.
+ *
+ * Its lookups go past all caches, and open the file that they find. That pin
+ * keeps the file alive until the kernel opens it, and the open is as of the
+ * lookup. Requests belong to a second try if they come from the same thread. */
+
+#include <glusterfs/timer.h>
+
+#include "fuse-coherence.h"
+
+#define RETRY_SECONDS 5
+/* The kernel looks the last name up again if its first answer was news. */
+#define LAST_LOOKUPS 2
+
+typedef struct {
+    struct list_head list;
+    uint32_t thread;
+    uint64_t refused; /* a node ID */
+    uint64_t until;
+    int lookups;
+    fd_t *pin;
+} fuse_retry_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct list_head retries = {&retries, &retries};
+static gf_timer_t *timer;
+
+static fuse_retry_t *
+__fuse_retry_of(uint32_t thread)
+{
+    fuse_retry_t *retry = NULL;
+
+    list_for_each_entry(retry, &retries, list)
+    {
+        if (retry->thread == thread)
+            return retry;
+    }
+    return NULL;
+}
+
+static void
+fuse_unpin(fd_t *pin)
+{
+    if (pin) {
+        fd_close(pin);
+        fd_unref(pin);
+    }
+}
+
+static void
+fuse_retries_expire(void *this);
+
+static void
+__fuse_retries_expire_later(xlator_t *this)
+{
+    struct timespec delay = {.tv_sec = 1};
+
+    if (!timer && !list_empty(&retries))
+        timer = gf_timer_call_after(this->ctx, delay, fuse_retries_expire,
+                                    this);
+}
+
+/* A second try that opens nothing ends in silence. */
+static void
+fuse_retries_expire(void *this)
+{
+    fuse_retry_t *retry = NULL;
+    fuse_retry_t *next = NULL;
+    uint64_t now = fuse_now();
+    struct list_head expired;
+
+    INIT_LIST_HEAD(&expired);
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry_safe(retry, next, &retries, list)
+    {
+        if (retry->until < now)
+            list_move(&retry->list, &expired);
+    }
+    timer = NULL;
+    __fuse_retries_expire_later(this);
+    pthread_mutex_unlock(&mutex);
+
+    list_for_each_entry_safe(retry, next, &expired, list)
+    {
+        fuse_unpin(retry->pin);
+        GF_FREE(retry);
+    }
+}
+
+static void
+__fuse_retry_extend(fuse_retry_t *retry)
+{
+    retry->until = fuse_now() + RETRY_SECONDS * (uint64_t)GF_SEC_IN_NS;
+}
+
+/* The request is about to be answered with ESTALE. */
+void
+fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh)
+{
+    fuse_retry_t *retry = NULL;
+
+    pthread_mutex_lock(&mutex);
+    retry = __fuse_retry_of(finh->pid);
+    if (!retry && (retry = GF_CALLOC(1, sizeof(*retry), gf_fuse_mt_retry_t)))
+        list_add(&retry->list, &retries);
+    if (retry) {
+        retry->thread = finh->pid;
+        retry->refused = finh->opcode == FUSE_OPEN ? finh->nodeid : 0;
+        retry->lookups = 0;
+        __fuse_retry_extend(retry);
+        __fuse_retries_expire_later(this);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* For a lookup. */
+gf_boolean_t
+fuse_is_retry(fuse_state_t *state)
+{
+    fuse_retry_t *retry = NULL;
+    gf_boolean_t is_retry = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    retry = __fuse_retry_of(state->finh->pid);
+    is_retry = retry && retry->lookups < LAST_LOOKUPS;
+    if (is_retry)
+        __fuse_retry_extend(retry);
+    pthread_mutex_unlock(&mutex);
+    return is_retry;
+}
+
+/* A lookup has reached the end of the path: a file, or nothing. Takes over the
+ * reference to the pin. */
+void
+fuse_retry_found(fuse_state_t *state, fd_t *pin)
+{
+    fuse_retry_t *retry = NULL;
+    fd_t *spare = pin;
+
+    pthread_mutex_lock(&mutex);
+    if ((retry = __fuse_retry_of(state->finh->pid))) {
+        spare = retry->pin;
+        retry->pin = pin;
+        retry->lookups++;
+        __fuse_retry_extend(retry);
+    }
+    pthread_mutex_unlock(&mutex);
+    fuse_unpin(spare);
+}
+
+/* Whether an open is a second try. The same file comes again if the path does
+ * not name it, as with /proc/self/fd. */
+gf_boolean_t
+fuse_retry_opens(fuse_state_t *state)
+{
+    fuse_retry_t *retry = NULL;
+    gf_boolean_t is_retry = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    retry = __fuse_retry_of(state->finh->pid);
+    is_retry = retry && (retry->refused == state->finh->nodeid ||
+                         (retry->pin && retry->pin->inode == state->loc.inode));
+    if (is_retry)
+        __fuse_retry_extend(retry);
+    pthread_mutex_unlock(&mutex);
+    return is_retry;
+}
+
+/* The thread has its file open. */
+void
+fuse_retry_done(fuse_state_t *state)
+{
+    fuse_retry_t *retry = NULL;
+
+    pthread_mutex_lock(&mutex);
+    if ((retry = __fuse_retry_of(state->finh->pid)))
+        list_del(&retry->list);
+    pthread_mutex_unlock(&mutex);
+
+    if (retry)
+        fuse_unpin(retry->pin);
+    GF_FREE(retry);
+}

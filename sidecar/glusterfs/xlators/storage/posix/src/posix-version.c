@@ -1,0 +1,119 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The version of a file's contents. It depends on no clock, and lives in memory
+ * alone: an inode that is read anew gets a version that was never in use. */
+
+#include "posix.h"
+
+#define APPENDS_SECONDS 60
+#define NOBODY 0
+
+static uint64_t last_version;
+static pthread_once_t seeded = PTHREAD_ONCE_INIT;
+
+static void
+posix_seed_versions(void)
+{
+    uuid_t random;
+
+    gf_uuid_generate(random);
+    memcpy(&last_version, random, sizeof(last_version));
+}
+
+static uint64_t
+posix_next_version(void)
+{
+    pthread_once(&seeded, posix_seed_versions);
+    return __atomic_add_fetch(&last_version, 1, __ATOMIC_RELAXED);
+}
+
+/* A heal is nobody's own change, even if a client runs it. */
+static uint64_t
+posix_client_of(call_frame_t *frame)
+{
+    client_t *client = frame->root->client;
+    uint64_t hash = 14695981039346656037ULL; /* FNV-1a */
+    const char *next = NULL;
+
+    if (!client || frame->root->pid < 0)
+        return NOBODY;
+    for (next = client->client_uid; *next; next++)
+        hash = (hash ^ (unsigned char)*next) * 1099511628211ULL;
+    return hash;
+}
+
+/* Returns with the inode's lock held, unless it returns NULL. */
+static posix_version_t *
+posix_version_lock(xlator_t *this, inode_t *inode)
+{
+    posix_inode_ctx_t *ctx = NULL;
+
+    LOCK(&inode->lock);
+    if (__posix_inode_ctx_get_all(inode, this, &ctx)) {
+        UNLOCK(&inode->lock);
+        return NULL;
+    }
+    if (!ctx->version.latest)
+        ctx->version.latest = posix_next_version();
+    return &ctx->version;
+}
+
+/* Call it after the change, and before the reply. */
+void
+posix_contents_changed(call_frame_t *frame, xlator_t *this, inode_t *inode)
+{
+    uint64_t client = posix_client_of(frame);
+    posix_version_t *version = posix_version_lock(this, inode);
+
+    if (!version)
+        return;
+    if (version->writer != client) {
+        version->writer = client;
+        version->before = version->latest;
+    }
+    version->latest = posix_next_version();
+    UNLOCK(&inode->lock);
+}
+
+void
+posix_note_appender(call_frame_t *frame, xlator_t *this, inode_t *inode)
+{
+    uint64_t client = posix_client_of(frame);
+    posix_version_t *version = posix_version_lock(this, inode);
+
+    if (!version)
+        return;
+    if (version->appenders[0].client != client)
+        version->appenders[1] = version->appenders[0];
+    version->appenders[0].client = client;
+    version->appenders[0].time = gf_time();
+    UNLOCK(&inode->lock);
+}
+
+/* Call it before reading the file. Leaves the version 0 if it is unknown. */
+void
+posix_get_version(call_frame_t *frame, xlator_t *this, inode_t *inode,
+                  uint64_t *number, gf_boolean_t *appends)
+{
+    struct posix_private *priv = this->private;
+    uint64_t client = posix_client_of(frame);
+    posix_version_t *version = NULL;
+    int other = 0;
+
+    /* Its writes do not count their changes. */
+    if (priv->aio_configured || !(version = posix_version_lock(this, inode)))
+        return;
+
+    *number = (client != NOBODY && client == version->writer) ? version->before
+                                                              : version->latest;
+    other = (version->appenders[0].client == client);
+    *appends = gf_time() < version->appenders[other].time + APPENDS_SECONDS;
+    UNLOCK(&inode->lock);
+}
