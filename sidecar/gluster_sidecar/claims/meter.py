@@ -1,6 +1,6 @@
 """The meter of a claim, through which its clients learn the limit and share their usage.
 
-sidecar/patches/fuse-claim-limits.patch has the other side. Nothing is lost with a meter: the limit is in the
+fuse-claims.c in sidecar/glusterfs has the other side. Nothing is lost with a meter: the limit is in the
 record, and the usage can be counted.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 import errno
 import os
 import struct
-from dataclasses import astuple, dataclass, replace
+from dataclasses import asdict, astuple, dataclass, replace
 from pathlib import Path
 from typing import Final
 
@@ -82,6 +82,12 @@ class Meter:
                 (self.folder / FILE).touch(0o600)
             if (terms := replace(before, **values)) != before:
                 os.setxattr(self.folder / FILE, _TERMS, " ".join(map(str, astuple(terms))).encode())
+
+    def recreate(self, terms: Terms) -> None:
+        """Replaces a meter that cannot be read, such as one in split-brain."""
+        with _WRITERS.of(self.folder):
+            (self.folder / FILE).unlink(missing_ok=True)
+        self.set(**asdict(terms))
 
     def _get(self, name: str) -> bytes:
         try:

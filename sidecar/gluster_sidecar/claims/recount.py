@@ -6,6 +6,7 @@ clients could not report: the last second of a machine that lost power, and the 
 
 from __future__ import annotations
 
+import errno
 import logging
 import time
 from collections.abc import Callable
@@ -16,7 +17,7 @@ from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import SidecarError
 
 from . import tree
-from .meter import Counters, Meter
+from .meter import Counters, Meter, Terms
 from .records import Record
 from .store import Store
 
@@ -43,15 +44,39 @@ def corrected(estimate: int, counted: int, during: Counters) -> int:
     return min(max(estimate, counted - during.freed, 0), counted + during.taken)
 
 
+def _agreed(first: int, second: int) -> int:
+    """Returns as much of two corrections as both ask for.
+
+    >>> _agreed(-900, -800), _agreed(5, 7), _agreed(-900, 0), _agreed(-1, 1)
+    (-800, 5, 0, 0)
+    """
+    return sorted((first, second, 0))[1]
+
+
 @dataclass(slots=True)
 class _Count:
     before: Counters
-    found: int
+    usage: int | None
+    """None if the count has failed."""
     took: float
     ended: float
     seen: Counters
     """The counters in the last round."""
     is_applied: bool = False
+    unconfirmed: int = 0
+    """The correction that the last count asked for while folders were renamed."""
+
+    def correction(self, used: int, counters: Counters, limit: int) -> int:
+        """A client adds the limit to both counters when it renames a folder, which a count can miss or see
+        twice. Such a count is believed only as far as the one before it agrees."""
+        if self.is_applied or self.usage is None:
+            return 0
+        during = counters.since(self.before)
+        moved = min(during.taken, during.freed) // max(limit, 1) * limit
+        wanted = corrected(used, self.usage, during.since(Counters(moved, moved))) - used
+        granted = _agreed(wanted, self.unconfirmed) if moved else wanted
+        self.is_applied, self.unconfirmed = True, wanted - granted
+        return granted
 
 
 class Recount:
@@ -84,25 +109,45 @@ class Recount:
 
     def _tend(self, record: Record, idle: float) -> int:
         meter = Meter(self._store.folder(record.id))
-        terms, counters, count = meter.terms(), meter.counters(), self._counts.get(record.id)
+        terms, counters = self._read(record, meter)
+        count = self._counts.get(record.id)
         used = terms.base + counters.net
         if terms.limit != record.size:
             with self._store.locked(record.id) as found:
                 if found is not None and found.state is State.READY:
                     meter.set(limit=found.size)
-        if count is not None and not count.is_applied:
-            if (right := corrected(used, count.found, counters.since(count.before))) != used:
-                log.info("%s uses %d bytes, not %d", record.id, right, used)
-                meter.set(base=right - counters.net)
-            used, count.is_applied = right, True
+        if count is not None and (correction := count.correction(used, counters, record.size)):
+            log.info("%s uses %d bytes, not %d", record.id, used + correction, used)
+            meter.set(base=terms.base + correction)
+            used += correction
         if count is None or self._clock() - count.ended >= _rest(count, counters, idle):
-            began, found_bytes = self._clock(), tree.usage(meter.folder / DATA)
-            self._counts[record.id] = _Count(
-                counters, found_bytes, self._clock() - began, self._clock(), counters
-            )
+            self._counts[record.id] = self._count(meter, counters, count.unconfirmed if count else 0)
         else:
             count.seen = counters
         return max(0, used)
+
+    def _read(self, record: Record, meter: Meter) -> tuple[Terms, Counters]:
+        try:
+            return meter.terms(), meter.counters()
+        except OSError as error:
+            if error.errno != errno.EIO:
+                raise
+        # With two copies, writers of different files can split it, and no heal can choose.
+        log.warning("the meter of %s cannot be read, and is recreated", record.id)
+        terms = Terms(record.size, self.used.get(record.id, 0))
+        meter.recreate(terms)
+        self._counts.pop(record.id, None)
+        return terms, Counters()
+
+    def _count(self, meter: Meter, counters: Counters, unconfirmed: int) -> _Count:
+        began, usage = self._clock(), None
+        try:
+            usage = tree.usage(meter.folder / DATA)
+        except OSError as error:
+            log.warning("the files of %s cannot be counted: %s", meter.folder.name, error)
+        return _Count(
+            counters, usage, self._clock() - began, self._clock(), counters, unconfirmed=unconfirmed
+        )
 
 
 def _rest(count: _Count, counters: Counters, idle: float) -> float:

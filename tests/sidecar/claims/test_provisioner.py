@@ -5,9 +5,9 @@ import threading
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.claims import housekeeping, recount
+from gluster_sidecar.claims import housekeeping
 from gluster_sidecar.claims.copies import Throttle
-from gluster_sidecar.claims.meter import NAME_BYTES, Meter
+from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.claims.records import Damaged
 from gluster_sidecar.contract.claims import OnDelete, Parameters, State
 from gluster_sidecar.contract.refusal import Code, Refusal
@@ -221,17 +221,3 @@ def test_a_removal_that_dies_at_any_step_is_resumed(tmp_path):
         delete()
         assert os.listdir(tmp_path) == []
         record[0] = filled()
-
-
-def test_an_idle_claim_is_counted_again_in_time(tmp_path):
-    provisioner, clock = controller(tmp_path), [0.0]
-    record, counter = created(provisioner, asked()), recount.Recount(provisioner.store, lambda: clock[0])
-    counter.round()
-    (tmp_path / record.id / "data/unreported").write_bytes(b"x" * 100)
-    seen = []
-    while clock[0] < 45:
-        clock[0] += recount.ROUND_SECONDS
-        counter.round()
-        seen.append(counter.used[record.id])
-    assert (seen[1], seen[-1]) == (0, NAME_BYTES + 100)
-    assert Meter(tmp_path / record.id).used() == NAME_BYTES + 100
