@@ -66,6 +66,9 @@ PARTS = {
         )
         for options in ("default", "product")
     },
+    "differential": Part(
+        files("integration/test_differential.py"), ("-n", "2", "-rP"), {"DIFFERENTIAL_MINUTES": "30"}
+    ),
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
     "controller": Part([file for file in INTEGRATION if file not in OF_GLUSTERFS], SIDE_BY_SIDE),
     "alerts": Part(ALERTS, SIDE_BY_SIDE),

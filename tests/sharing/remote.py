@@ -14,9 +14,9 @@ PROGRAMS = Path(__file__).with_name("programs.py").read_text()
 class Remote:
     """`remote.name(...)` calls that function, and raises its OSError. `begin` and `end` let several run."""
 
-    def __init__(self, enter, folder):
+    def __init__(self, enter, folder, programs=PROGRAMS):
         pipe = subprocess.PIPE
-        command = [*enter, "python3", "-c", PROGRAMS, folder]
+        command = [*enter, "python3", "-c", programs, folder]
         self._process = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True)
 
     def __getattr__(self, name):

@@ -1,0 +1,170 @@
+"""Makes each call on a claim and on ext4, and compares what they answer and what they then hold."""
+
+import os
+from collections import Counter
+from dataclasses import dataclass, field
+
+from gluster_sidecar.claims.meter import NAME_BYTES
+
+from tests.differential.allowed import ALLOWED, Step, refusal
+
+ROOT = [0]
+TIMES = ("atime", "mtime", "ctime")
+FUTURE = ((2_500_000_000, 1), (4_200_000_000, 0))
+DATES = ((0, 0), (1_000_000_000, 123_456_789), *FUTURE)
+"""The times that calls set, as seconds and nanoseconds. All others come from a clock."""
+_DATES = {seconds * 10**9 + rest for seconds, rest in DATES}
+_FLAGS_AT = {"open_slot": 2, "set_flags": 1}
+
+
+class Difference(AssertionError):
+    """Has its kind and its details."""
+
+
+@dataclass
+class Side:
+    """The claim, or ext4."""
+
+    processes: list
+    """A `Remote` for each machine."""
+    times: dict = field(default_factory=dict)
+
+    def comparable(self, survey):
+        """Gives each inode's first name for its number, and for a clock's time whether it has changed."""
+        names, described = {}, {}
+        for target, attributes in survey.items():
+            described[target] = entry = dict(attributes)
+            if "error" in entry:
+                continue
+            entry["ino"] = names.setdefault(entry["ino"], target)
+            for name in TIMES:
+                before, self.times[target, name] = self.times.get((target, name)), entry[name]
+                if entry[name] not in _DATES:
+                    entry[name] = "kept" if entry[name] == before else "changed"
+        return described
+
+
+def is_folder(attributes):
+    return attributes.get("mode", "").startswith("d")
+
+
+def is_file(attributes):
+    return attributes.get("mode", "").startswith("-")
+
+
+class Comparison:
+    """One sequence of calls. Its methods raise `Difference`."""
+
+    def __init__(self, claim, local, has_acls, counts: Counter):
+        self.claim, self.local, self.has_acls, self.counts = claim, local, has_acls, counts
+        self.machine = 0
+        self.slots = [[], []]
+        """The open ones of each machine."""
+        self.trace = []
+        self.state = {}
+        """What ext4 has, by path and by slot of this machine."""
+        self.observe()
+
+    def ask(self, side, user, *call):
+        return side.processes[self.machine].as_user(user, *call)
+
+    def observe(self):
+        self.paths = self.ask(self.local, ROOT, "paths")
+        self.state = self.ask(self.local, ROOT, "survey", self.paths + self.slots[self.machine], False)
+
+    def allow(self, key):
+        assert key in ALLOWED
+        self.counts[f"allowed: {key}"] += 1
+
+    def is_removed_folder(self, slot):
+        attributes = self.state[str(slot)]
+        return is_folder(attributes) and not attributes["nlink"]
+
+    def call(self, user, name, *arguments, may_have_old_names=False):
+        """Returns whether the call has succeeded."""
+        result = self.ask(self.claim, user, name, *arguments)
+        self.trace.append(f"{'AB'[self.machine]} as {user[0]}: {name}{arguments} = {result}")
+        if key := refusal(self._step(name, arguments), result):
+            self.allow(key)
+            return False
+        if may_have_old_names and result in ALLOWED["old name refuses"].errors:
+            self.allow("old name refuses")
+            return False
+        self.ask(self.local, ROOT, "await_tick")
+        expected = self.ask(self.local, user, name, *self._buffered(name, arguments))
+        if result != expected:
+            outcomes = [value if isinstance(value, str) else "a value" for value in (result, expected)]
+            raise Difference(f"{name} gives {outcomes[0]}, and on ext4 {outcomes[1]}", f"ext4: {expected}")
+        succeeded = not (isinstance(result, str) and result.startswith("E"))
+        self.counts[f"{'succeeded' if succeeded else 'failed alike'}: {name}"] += 1
+        if succeeded and name in ("setxattr", "removexattr") and self._reaches_bricks(*arguments[:2]):
+            self.allow("same attribute")
+            self.ask(self.local, ROOT, "set_ctime", arguments[0])
+        elif succeeded and name == "open_slot":
+            self.slots[self.machine].append(arguments[1])
+        elif name == "close":
+            self.slots[self.machine].remove(arguments[0])
+        self.observe()
+        return succeeded
+
+    def _reaches_bricks(self, target, xattr):
+        """The kernel knows that only a folder has a default ACL."""
+        return (
+            xattr != "system.posix_acl_default" or self.ask(self.local, ROOT, "listdir", target) != "ENOTDIR"
+        )
+
+    def _step(self, name, arguments):
+        targets = arguments[: 2 if name in ("link", "rename") else 1]
+        starts = [target[0] if isinstance(target, list) else target for target in targets]
+        is_removed = any(isinstance(start, int) and self.is_removed_folder(start) for start in starts)
+        attributes = self.state.get(str(targets[0]), {}) if targets else {}
+        return Step(name, arguments, attributes, self.has_acls, is_removed)
+
+    def _buffered(self, name, arguments):
+        if (at := _FLAGS_AT.get(name)) is None or not arguments[at] & os.O_DIRECT:
+            return arguments
+        self.allow("O_DIRECT")
+        return *arguments[:at], arguments[at] & ~os.O_DIRECT, *arguments[at + 1 :]
+
+    def compare_names(self, paths):
+        """Whether each path leads to something, and to what kind. It lists no folder."""
+        ours, expected = (
+            {
+                path: entry.get("error") or entry["mode"][0]
+                for path, entry in self.ask(side, ROOT, "survey", paths, False).items()
+            }
+            for side in (self.claim, self.local)
+        )
+        if ours != expected:
+            raise Difference("names differ after a lock", f"{ours}, and on ext4 {expected}")
+
+    def compare_tree(self, with_contents):
+        """With the contents, it opens every file and folder."""
+        last_call = self.trace[-1].partition(": ")[2].partition("(")[0]
+        if with_contents and (listed := self.ask(self.claim, ROOT, "paths")) != self.paths:
+            raise Difference(f"listings differ after {last_call}", f"{listed}, and on ext4 {self.paths}")
+        targets = self.paths + [slot for slot in self.slots[self.machine] if not self.is_removed_folder(slot)]
+        ours, expected = (
+            side.comparable(self.ask(side, ROOT, "survey", targets, with_contents))
+            for side in (self.claim, self.local)
+        )
+        for target, wanted in expected.items():
+            if "error" in ours[target]:
+                raise Difference(f"{ours[target]['error']} after {last_call}", f"for {target}")
+            for name, value in wanted.items():
+                if (actual := ours[target].get(name)) != value and not self._may_differ(wanted, name):
+                    details = f"{target} ({wanted['mode']}) has {actual}, and on ext4 {value}"
+                    raise Difference(f"{name} differs after {last_call}", details)
+        self.trace[-1] += "; compared all" if with_contents else "; compared"
+        self.counts["trees compared"] += 1
+
+    def _may_differ(self, attributes, name):
+        if name == "size" and is_folder(attributes):
+            self.allow("length of a folder")
+            return True
+        return False
+
+    def usage(self):
+        """What the claim must count, with the top folder and the lock file beside it."""
+        files = {entry["ino"]: entry["size"] for path in self.paths if is_file(entry := self.state[path])}
+        return NAME_BYTES * (len(self.paths) + 1) + sum(files.values())
