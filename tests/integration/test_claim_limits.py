@@ -100,6 +100,39 @@ def test_the_clients_charge_what_a_count_finds(claims):
     wait_for("the meter has it", lambda: Meter(folder).used() == expected)
 
 
+@pytest.mark.parametrize("order", [range(10), (5, 0, 6, 1, 7, 2, 8, 3, 9, 4)], ids=["stripes", "halves"])
+def test_a_file_that_two_machines_fill_is_charged_once(claims, order):
+    claim = claims.new(SIZE)
+    with (
+        (claims.path(claim) / "f").open("wb", 0) as first,
+        (claims.path(claim, B) / "f").open("r+b", 0) as second,
+    ):
+        for turn, stripe in enumerate(order):
+            os.pwrite((first, second)[turn % 2].fileno(), b"x" * MIB, stripe * MIB)
+    await_usage(claims, claim, 10 * MIB + NAME_BYTES)
+
+
+def test_an_old_descriptor_overwrites_and_frees_what_another_machine_has_written(claims):
+    claim = claims.new(SIZE)
+    with (claims.path(claim, B) / "f").open("wb", 0) as old:
+        os.truncate(claims.path(claim) / "f", 10 * MIB)
+        await_usage(claims, claim, 10 * MIB + NAME_BYTES)
+        os.pwrite(old.fileno(), b"last", 10 * MIB - 4)
+        os.fsync(old.fileno())
+        assert (claims.path(claim) / "f").read_bytes().endswith(b"last")
+        os.truncate(claims.path(claim) / "f", 15 * MIB)
+        old.truncate(0)
+    await_usage(claims, claim, NAME_BYTES)
+
+
+def test_the_rename_of_a_symbolic_link_keeps_no_count_from_being_believed(claims):
+    claim = claims.new(SIZE)
+    claims.pool.shell(A, f"cd {claims.inside(claim)}; ln -s x new; mv -T new current")
+    meter = Meter(claims.provisioner.store.folder(claim.id))
+    wait_for("the meter has the rename", lambda: meter.counters().freed > 0)
+    assert meter.counters().freed == NAME_BYTES
+
+
 def test_a_pod_cannot_get_past_its_limit(claims):
     claim = claims.new(SIZE)
     top = claims.path(claim)

@@ -8,9 +8,12 @@ import fcntl
 import json
 import mmap
 import os
+import shutil
 import sqlite3
 import sys
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 LOCKS = {"fcntl": fcntl.lockf, "flock": fcntl.flock}
@@ -36,8 +39,8 @@ def read(name):
     return Path(name).read_text()
 
 
-def pread(fd):
-    return os.pread(fd, 1 << 20, 0).decode()
+def pread(fd, length=1 << 20):
+    return os.pread(fd, length, 0).decode()
 
 
 def pwrite(fd, text, offset=0):
@@ -46,7 +49,7 @@ def pwrite(fd, text, offset=0):
 
 def stat(file):
     found = os.stat(file)
-    return {name: getattr(found, f"st_{name}") for name in ("size", "mode", "mtime", "ino", "nlink")}
+    return {name: getattr(found, f"st_{name}") for name in ("size", "mode", "mtime", "ctime", "ino", "nlink")}
 
 
 def attribute(file, text):
@@ -225,6 +228,71 @@ def cached_pages(fd):
         start = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
         assert ctypes.CDLL(None).mincore(start, ctypes.c_size_t(len(mapped)), flags) == 0
     return sum(flag & 1 for flag in flags.raw)
+
+
+def remove_if_there(folder):
+    if os.path.exists(folder):
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+def unlink_at_once(names):
+    """Each in a thread of its own, so that most have walked their path before the first gets an answer."""
+    ready = threading.Barrier(len(names))
+
+    def unlink(name):
+        ready.wait()
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(name)
+
+    with ThreadPoolExecutor(len(names)) as threads:
+        list(threads.map(unlink, names))
+
+
+def copy_in_kernel(fd, name, how):
+    """Without an fstat, as Go's io.Copy. Returns the copy."""
+    with open(name, "wb") as copy:
+        while (
+            os.sendfile(copy.fileno(), fd, None, 1 << 20)
+            if how == "sendfile"
+            else os.copy_file_range(fd, copy.fileno(), 1 << 20)
+        ):
+            pass
+    return read(name)
+
+
+def fallocate(name, mode, offset, length):
+    libc = ctypes.CDLL(None, use_errno=True)
+    with open(name, "r+b") as file:
+        if libc.fallocate(file.fileno(), mode, ctypes.c_int64(offset), ctypes.c_int64(length)):
+            raise OSError(ctypes.get_errno(), name)
+
+
+def write_directly(name, length, tail, flags):
+    """Whole blocks with O_DIRECT, and then the rest with these flags, as dd does."""
+    fd = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_DIRECT)
+    blocks = mmap.mmap(-1, length)
+    blocks.write(b"x" * length)
+    os.write(fd, blocks)
+    fcntl.fcntl(fd, fcntl.F_SETFL, flags)
+    os.write(fd, memoryview(blocks)[:tail])
+    os.close(fd)
+
+
+def become(user, group):
+    os.setgroups([group])
+    os.setgid(user)
+    os.setuid(user)
+
+
+def try_flock(fd):
+    fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+
+def close_with_late_release(fd, seconds):
+    """The bricks get the flush at once. A second descriptor holds the release back."""
+    delay = threading.Timer(seconds, os.close, [os.dup(fd)])
+    os.close(fd)
+    delay.start()
 
 
 def exists(name):

@@ -8,14 +8,16 @@ import stat
 import pytest
 
 from tests.integration.commands import wait_for
+from tests.sharing.folders import Folders
 from tests.sharing.programs import LINE, lines_of
 from tests.sharing.remote import together
+from tests.sharing.single_calls import Attributes, Contents
 
 SIZES = pytest.mark.parametrize("size", [10, 200_000], ids=["small", "large"])
 """A small file comes with the answer to a lookup, and has a cache of its own."""
 KINDS = pytest.mark.parametrize("kind", ["fcntl", "flock"])
 FUTURE = 2_500_000_000
-"""A date in 2049. GlusterFS takes a date more than 68 years ahead for a past one."""
+"""A date in 2049."""
 
 
 class CloseToOpen:
@@ -246,5 +248,5 @@ class Names:
             assert [name for name in names if b.read(name) == "a"] == won[0]
 
 
-class Promises(CloseToOpen, Locks, Appends, OpenFiles, Names):
+class Promises(CloseToOpen, Locks, Appends, OpenFiles, Names, Folders, Contents, Attributes):
     pass

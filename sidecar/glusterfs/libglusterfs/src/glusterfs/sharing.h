@@ -17,11 +17,15 @@
 
 /* In a lookup: no cache may answer. The reply for a regular file has a number
  * that changes whenever another client changes the contents. The numbers of
- * two bricks have nothing to do with each other. */
+ * two bricks have nothing to do with each other.
+ * In a stat: no cache may answer. */
 #define GF_CONTENT_VERSION "glusterfs.content-version"
 
 /* In that reply: another client appends to the file. */
 #define GF_FOREIGN_APPENDS "glusterfs.foreign-appends"
+
+/* In that reply: no copy is known to be right. */
+#define GF_NO_GOOD_COPY "glusterfs.no-good-copy"
 
 /* In a write: append, even if the descriptor on the brick does not. */
 #define GF_APPEND "glusterfs.append"
@@ -35,6 +39,9 @@
 
 /* In an open: the bricks must have the file open before the reply. */
 #define GF_OPEN_NOW "glusterfs.open-now"
+
+/* In an open: a lookup runs beside it, and the client heeds GF_NO_GOOD_COPY. */
+#define GF_CHECKED_BESIDE "glusterfs.checked-beside"
 
 /* In the attributes of a listing, the unused birth time carries the time of the
  * last write by the brick's own clock. Its nanoseconds are 0 if it is unknown. */
@@ -75,6 +82,40 @@ typedef struct {
     uint32_t age; /* in milliseconds, big-endian */
 } gf_news_t;
 
+/* The same for the names that other clients have removed or renamed. */
+#define GF_NAMES_POSITION "names-position"
+#define GF_NAMES "names" /* an array of gf_lost_name_t */
+#define GF_NAMES_GAP "names-gap"
+#define GF_NAMES_MOST_MS 4000
+
+typedef struct {
+    unsigned char gfid[16];
+    uint32_t name; /* gf_entry_hash(), big-endian */
+    uint32_t age;
+} gf_lost_name_t;
+
+/* In that request, a gf_scopes_t: where the client will rely on the answer for
+ * GF_WATCH_MS. In the reply: where others do. A scope is a claim's hash. */
+#define GF_WATCHED "watched"
+#define GF_WATCH_MS 100
+#define GF_SCOPES 1024
+
+typedef struct {
+    unsigned char bits[GF_SCOPES / 8];
+} gf_scopes_t;
+
+static inline void
+gf_scopes_add(gf_scopes_t *scopes, int scope)
+{
+    scopes->bits[scope / 8] |= 1 << scope % 8;
+}
+
+static inline int
+gf_scopes_have(const gf_scopes_t *scopes, int scope)
+{
+    return scopes->bits[scope / 8] >> scope % 8 & 1;
+}
+
 /* In an open, with milliseconds as the value. The reply has the key if no other
  * client has changed the file in that time, and none appends to it.
  * In a stat: the client knows that already. */
@@ -93,5 +134,23 @@ gf_name_hash(const char *name)
         hash = (hash ^ (unsigned char)*name++) * 16777619U;
     return hash;
 }
+
+static inline uint32_t
+gf_entry_hash(const unsigned char *folder_gfid, const char *name)
+{
+    return gf_name_hash(name) ^
+           (folder_gfid[13] << 16 | folder_gfid[14] << 8 | folder_gfid[15]);
+}
+
+/* An event for mount/fuse, with a gf_written_t: the bricks have answered writes
+ * that write-behind had acknowledged by itself. */
+#define GF_EVENT_WRITTEN 0x77726974
+
+typedef struct {
+    struct _inode *inode;
+    uint64_t bytes;
+    struct iatt *before;
+    struct iatt *after;
+} gf_written_t;
 
 #endif /* _SHARING_H */

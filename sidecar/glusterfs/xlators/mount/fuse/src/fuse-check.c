@@ -60,6 +60,9 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
             inode_ctx_set(check->loc.inode, this, &looked_up);
             check->attr = *attr;
             check->attr.ia_blksize = this->ctx->page_size;
+            fuse_claim_checked(state);
+            check->no_good_copy = xdata &&
+                                  dict_get_sizen(xdata, GF_NO_GOOD_COPY);
             check->foreign_appends = xdata &&
                                      dict_get_sizen(xdata, GF_FOREIGN_APPENDS);
             if (xdata && state->open.frame &&
@@ -223,13 +226,18 @@ fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
 
 /* Whether the kernel can take the contents that came with the check of a file's
  * first open. That spares a READ, and the GETATTR for the access time. With no
- * page and no other descriptor, nothing can hold the kernel up. */
+ * page and no other descriptor, nothing can hold the kernel up.
+ *
+ * A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the rest
+ * of the last page: CVE-2024-44947. */
 static gf_boolean_t
 fuse_can_store(fuse_state_t *state, fuse_node_t *node)
 {
+    fuse_private_t *priv = state->this->private;
     fuse_check_t *check = &state->check;
 
-    return check->contents && check->contents->len && check->version &&
+    return priv->proto_minor >= 41 && check->contents &&
+           check->contents->len && check->version &&
            check->contents->len == node->told_size &&
            node->checked == check->began && !node->unsettled &&
            !node->has_pages && node->opens == 1 && !node->own_changes &&
@@ -269,14 +277,30 @@ fuse_settle_open(fuse_state_t *state)
     return keep;
 }
 
+/* Sets the length to give the kernel, if it may know a shorter one. read() would
+ * ask, but sendfile() and a mapping go by what it has. */
+static void
+fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
+{
+    fuse_check_t *check = &state->check;
+    /* It may have ignored what it was told. */
+    gf_boolean_t is_unsure = node->has_pages && check->version &&
+                             fuse_pages_are_stale(node, check);
+
+    if (!check->error && check->began > node->truncated &&
+        (check->attr.ia_size > node->told_size || is_unsure))
+        state->drop.length = check->attr.ia_size;
+}
+
 static void
 fuse_settle_dropped(fuse_state_t *state)
 {
-    if (state->drop.pages_from == 0) {
-        WITH_NODE(node, state->this, fuse_kernel_inode(state))
-        {
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (state->check.began > node->truncated)
+            node->told_size = max(node->told_size, state->drop.length);
+        if (state->drop.pages_from == 0)
             fuse_pages_dropped(node, state->check.began, state->check.version);
-        }
     }
     state->check.done(state);
 }
@@ -290,6 +314,21 @@ fuse_settle_pages(fuse_state_t *state, gf_boolean_t stale,
     fuse_drop(state, state->drop.pages_from, fuse_settle_dropped);
 }
 
+/* After the check of an open, and before fuse_settle_open(). */
+void
+fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    gf_boolean_t stale = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        fuse_plan_length(state, node);
+        stale = state->drop.length && node->has_pages &&
+                fuse_pages_are_stale(node, &state->check);
+    }
+    fuse_settle_pages(state, stale, done);
+}
+
 /* After the check of a lock. The holder of a lock file compares it with the
  * file that has its name, so a lost name goes too. */
 void
@@ -300,12 +339,32 @@ fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         fuse_settle_attr(state, node);
+        fuse_plan_length(state, node);
         stale = fuse_pages_are_stale(node, &state->check);
         if (node->name && node->name_lost &&
             fuse_name_is_cached(node, fuse_now())) {
             state->drop.parent = node->parent;
             state->drop.name = gf_strdup(node->name);
         }
+    }
+    fuse_settle_pages(state, stale, done);
+}
+
+/* After a check that no request waits for. A file that cannot be reached keeps
+ * its pages: a program that has mapped them would die. */
+void
+fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
+{
+    gf_boolean_t stale = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        /* A later check settles by itself. */
+        if (node->checked > state->check.began)
+            continue;
+        fuse_settle_attr(state, node);
+        stale = state->check.version &&
+                fuse_pages_are_stale(node, &state->check);
     }
     fuse_settle_pages(state, stale, done);
 }

@@ -15,12 +15,15 @@
  * through the claim's meter. The controller corrects the sum by counting the
  * files, so a charge that is lost or wrong does not last.
  *
+ * Several machines may extend one file, and each knows only an old length. So
+ * growth is only reserved, on this machine, until a brick says what it was.
+ *
  * An inode inherits its claim from the folder in which the kernel finds it. */
 
 #include "fuse-claims.h"
 
 #define NAME_BYTES 4096
-#define MILLISECONDS(n) ((n) * (uint64_t)GF_MS_IN_NS)
+#define MILLISECONDS(n) ((n) * MILLISECOND)
 
 /* A change starts a reading if the last is this old, */
 #define READ_AGE MILLISECONDS(400)
@@ -47,7 +50,7 @@ typedef struct fuse_claim {
 
     fuse_counters_t unsent;
     uint64_t sent_at;
-    uint64_t deleted; /* the bytes of deleted files that are open here */
+    uint64_t local; /* what its members have reserved and kept */
 
     uint64_t asked_at; /* when the running exchange began, or 0 */
     inode_t *meter;    /* only for that exchange */
@@ -84,7 +87,7 @@ __fuse_claim_used(fuse_claim_t *claim)
     int64_t used = claim->reading.base + shared->taken - shared->freed +
                    claim->unsent.taken - claim->unsent.freed;
 
-    return max(used, 0) + claim->deleted;
+    return max(used, 0) + claim->local;
 }
 
 static uint64_t
@@ -156,35 +159,79 @@ __fuse_growth(fuse_in_header_t *finh, fuse_member_t *member)
                                 : max(size, member->size) - member->size;
 }
 
-/* A count does not find a deleted file, so its bytes stay out of the meter. */
-static void
-__fuse_resize(fuse_member_t *member, uint64_t size)
+/* A write counts by its bytes, because write-behind joins writes. */
+static uint64_t
+fuse_weight(fuse_state_t *state)
 {
-    fuse_claim_t *claim = member->claim;
+    uint32_t opcode = state->finh->opcode;
 
-    if (member->is_deleted)
-        claim->deleted += size - member->size;
-    else if (size > member->size)
-        claim->unsent.taken += size - member->size;
-    else
-        claim->unsent.freed += member->size - size;
+    if (opcode == FUSE_WRITE)
+        return state->vector.iov_len;
+    return opcode == FUSE_FALLOCATE ||
+           (opcode == FUSE_SETATTR && (state->valid & FATTR_SIZE));
+}
+
+/* Changes member->reserved or member->kept, down to 0. */
+static void
+__fuse_add_local(fuse_member_t *member, uint64_t *part, int64_t bytes)
+{
+    bytes = max(bytes, -(int64_t)*part);
+    *part += bytes;
+    if (bytes)
+        member->claim->local += bytes;
+}
+
+/* No change of the contents is under way. */
+static void
+__fuse_set_size(fuse_member_t *member, uint64_t size)
+{
+    __fuse_add_local(member, &member->reserved, -member->reserved);
+    member->unanswered = member->answered_size = 0;
     member->size = size;
+}
+
+/* Turns a reservation into the charge for what has really changed. */
+static void
+__fuse_answered(fuse_member_t *member, uint64_t weight, struct iatt *before,
+                struct iatt *after)
+{
+    /* A brick before 0.3.0 omits the length before an fallocate. */
+    int64_t growth = before->ia_ctime ? after->ia_size - before->ia_size
+                                      : member->reserved;
+
+    /* A count does not find a deleted file, so it stays out of the meter. */
+    if (member->is_deleted || !after->ia_nlink)
+        __fuse_add_local(member, &member->kept, member->opens ? growth : 0);
+    else if (growth > 0)
+        member->claim->unsent.taken += growth;
+    else
+        member->claim->unsent.freed -= growth;
+
+    __fuse_add_local(member, &member->reserved, -max(growth, 0));
+    member->size = max(member->size, after->ia_size);
+    /* The answers to writes come in any order. */
+    if (growth < 0 || after->ia_size > member->answered_size)
+        member->answered_size = after->ia_size;
+    member->unanswered -= min(weight, member->unanswered);
+    if (!member->unanswered)
+        __fuse_set_size(member, member->answered_size);
 }
 
 static void
 __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
 {
+    uint64_t charged = 0;
+
     claim->unsent.freed += NAME_BYTES;
     if (!member || member->claim != claim || member->is_deleted ||
         member->names-- > 1)
         return;
 
-    claim->unsent.freed += member->size;
+    charged = member->size - min(member->reserved, member->size);
+    claim->unsent.freed += charged;
     member->is_deleted = _gf_true;
     if (member->opens)
-        claim->deleted += member->size;
-    else
-        member->size = 0;
+        __fuse_add_local(member, &member->kept, charged);
 }
 
 /* -- exchanges with the meter */
@@ -213,10 +260,11 @@ fuse_claim_exchange(void *opaque)
     ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
     if (ret == -ESTALE)
         ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
-    /* Charges are sent once, whatever comes of it: a count finds what is lost,
-     * and the claim may be gone. */
-    if (!ret && (sent.taken || sent.freed))
-        fuse_meter_add(top, claim->meter, &sent);
+    /* Charges are sent once: a count finds what is lost, and the claim may be
+     * gone. But with a meter in split-brain, they alone keep the limit. */
+    if (!ret && (sent.taken || sent.freed) &&
+        fuse_meter_add(top, claim->meter, &sent) == -EIO)
+        sent = (fuse_counters_t){0};
     if (ret)
         gf_log(this->name, GF_LOG_WARNING, "the meter of claim %s: %s",
                claim->name, strerror(-ret));
@@ -387,20 +435,35 @@ fuse_claims_thread(void *data)
 int
 fuse_claims_start(xlator_t *this)
 {
-    pthread_condattr_t attr;
     pthread_t thread;
 
     if (!fuse_limits_claims(this))
         return 0;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&news, &attr);
-    pthread_condattr_destroy(&attr);
+    fuse_cond_init(&news);
     return gf_thread_create_detached(&thread, fuse_claims_thread, this,
                                      "fuseclms");
 }
 
 /* -- charges */
+
+/* write-behind knows only the inode of the active graph. */
+static void
+fuse_note_twin(fuse_state_t *state)
+{
+    fuse_member_t *active = fuse_member(state->this, state->fd->inode);
+    inode_t *twin = fuse_kernel_inode(state);
+    inode_t *former = NULL;
+
+    if (!active)
+        return;
+    twin = twin == state->fd->inode ? NULL : inode_ref(twin);
+    pthread_mutex_lock(&mutex);
+    former = active->twin;
+    active->twin = twin;
+    active->twin_member = twin ? state->charge.member : NULL;
+    pthread_mutex_unlock(&mutex);
+    inode_unref(former);
+}
 
 /* Takes what the request will add. Returns 0, or the error that refuses it. */
 int
@@ -428,12 +491,17 @@ fuse_claim_charge(fuse_state_t *state)
         state->charge.member = member;
         state->charge.bytes = growth;
         member->resizing++;
-        if (fuse_adds_name(finh))
+        if (fuse_adds_name(finh)) {
             claim->unsent.taken += growth;
-        else
-            __fuse_resize(member, member->size + growth);
+        } else {
+            __fuse_add_local(member, &member->reserved, growth);
+            member->size += growth;
+            member->unanswered += fuse_weight(state);
+        }
     }
     pthread_mutex_unlock(&mutex);
+    if (!error && finh->opcode == FUSE_WRITE)
+        fuse_note_twin(state);
     if (!error && !state->charge.inode)
         state->charge.inode = inode_ref(fuse_kernel_inode(state));
     return error;
@@ -466,21 +534,52 @@ fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
     if (!succeeded && fuse_adds_name(finh)) {
         claim->unsent.freed += bytes;
     } else if (!succeeded) {
-        __fuse_resize(member, member->size - min(bytes, member->size));
-    } else if (finh->opcode == FUSE_SETATTR) {
-        __fuse_resize(member, fuse_size_after(finh, member->size));
+        __fuse_add_local(member, &member->reserved, -bytes);
+        member->size -= min(bytes, member->size);
+        member->unanswered -= min(fuse_weight(state), member->unanswered);
     } else if (finh->opcode == FUSE_UNLINK || finh->opcode == FUSE_RMDIR) {
         __fuse_lose_name(claim, named);
     } else if (finh->opcode == FUSE_RENAME || finh->opcode == FUSE_RENAME2) {
         if (replaced)
             __fuse_lose_name(claim, replaced);
         /* A count that runs now may miss what has moved, or see it twice. */
-        bytes = named && IA_ISREG(state->loc.inode->ia_type)
+        bytes = named && !IA_ISDIR(state->loc.inode->ia_type)
                     ? named->size + NAME_BYTES
                     : claim->reading.limit;
         claim->unsent.taken += bytes;
         claim->unsent.freed += bytes;
     }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Settles a change of the contents. write-behind answers without attributes,
+ * and gives them to fuse_claim_written() later. */
+void
+fuse_claim_answered(fuse_state_t *state, struct iatt *before,
+                    struct iatt *after)
+{
+    if (state->charge.member && before && after && after->ia_ctime) {
+        pthread_mutex_lock(&mutex);
+        __fuse_answered(state->charge.member, fuse_weight(state), before, after);
+        pthread_mutex_unlock(&mutex);
+    }
+    fuse_claim_settle(state, _gf_true);
+}
+
+void
+fuse_claim_written(xlator_t *this, gf_written_t *written)
+{
+    fuse_member_t *member = NULL;
+
+    if (!fuse_limits_claims(this) || !written->before || !written->after ||
+        !written->after->ia_ctime ||
+        !(member = fuse_member(this, written->inode)))
+        return;
+
+    pthread_mutex_lock(&mutex);
+    member = member->twin_member ?: member;
+    if (member->claim)
+        __fuse_answered(member, written->bytes, written->before, written->after);
     pthread_mutex_unlock(&mutex);
 }
 
@@ -526,27 +625,50 @@ __fuse_claim_named(const char *name)
     return claim;
 }
 
-/* The kernel is told these attributes. */
-void
-fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
+/* For fuse-paths.c. All that is in no claim has one scope. */
+int
+fuse_claim_scope(fuse_member_t *member)
+{
+    return member && member->claim
+               ? gf_name_hash(member->claim->name) % GF_SCOPES
+               : 0;
+}
+
+/* `is_ordered` if the request has waited for the writes before it. */
+static void
+fuse_claim_learn(xlator_t *this, inode_t *inode, struct iatt *attr,
+                 uint64_t began, gf_boolean_t is_ordered)
 {
     fuse_member_t *member = NULL;
 
-    if (!fuse_limits_claims(state->this))
-        return;
-    fuse_claim_settle(state, _gf_true);
-    if (!IA_ISREG(inode->ia_type) || !(member = fuse_member(state->this, inode)))
+    if (!fuse_limits_claims(this) || !IA_ISREG(inode->ia_type) ||
+        !attr->ia_ctime || !(member = fuse_member(this, inode)))
         return;
 
     pthread_mutex_lock(&mutex);
     if (attr->ia_nlink && !member->opens)
         member->is_deleted = _gf_false; /* it had a name that was not known */
-    if (!member->is_deleted) {
+    if (!member->is_deleted)
         member->names = attr->ia_nlink;
-        if (!member->resizing && state->began > member->resized)
-            member->size = attr->ia_size;
-    }
+    if (!member->resizing && began > member->resized &&
+        (is_ordered || !member->unanswered))
+        __fuse_set_size(member, attr->ia_size);
     pthread_mutex_unlock(&mutex);
+}
+
+/* The kernel is told these attributes. */
+void
+fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
+{
+    fuse_claim_settle(state, _gf_true);
+    fuse_claim_learn(state->this, inode, attr, state->began, _gf_false);
+}
+
+void
+fuse_claim_checked(fuse_state_t *state)
+{
+    fuse_claim_learn(state->this, fuse_kernel_inode(state), &state->check.attr,
+                     state->check.began, _gf_true);
 }
 
 /* The kernel is told this entry of the folder that the request is about. */
@@ -584,18 +706,24 @@ fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change)
 
     pthread_mutex_lock(&mutex);
     member->opens += change;
-    if (!member->opens && member->is_deleted)
-        __fuse_resize(member, 0);
+    if (!member->opens)
+        __fuse_add_local(member, &member->kept, -member->kept);
+    /* A close has waited for the writes, so those without an answer failed. */
+    if (!member->opens && !member->resizing)
+        __fuse_set_size(member,
+                        member->size - min(member->reserved, member->size));
     pthread_mutex_unlock(&mutex);
 }
 
 void
 fuse_claim_leave(fuse_member_t *member)
 {
+    inode_unref(member->twin);
     if (!member->claim)
         return;
 
     pthread_mutex_lock(&mutex);
+    __fuse_set_size(member, 0);
     member->claim->refs--;
     pthread_mutex_unlock(&mutex);
 }

@@ -38,9 +38,19 @@ typedef struct {
 typedef struct fuse_member {
     struct fuse_claim *claim;
     gf_boolean_t is_claims_folder;
-    uint64_t size;
-    uint64_t resized; /* when this client last changed that */
+    uint64_t size;     /* once the bricks have this client's changes */
+    uint64_t resized;  /* when this client last changed that */
     uint32_t resizing; /* requests under way */
+
+    /* Changes of the contents that the bricks have yet to answer: */
+    uint64_t unanswered;    /* see fuse_weight() */
+    uint64_t reserved;      /* what they may add */
+    uint64_t answered_size; /* by the answers since there were none */
+
+    uint64_t kept; /* what it takes as a deleted file */
+    /* After a graph switch: the kernel's inode, through which it is written. */
+    inode_t *twin;
+    struct fuse_member *twin_member;
     uint32_t names;
     int opens;
     gf_boolean_t is_deleted; /* and still open */
@@ -74,6 +84,15 @@ int
 fuse_claim_charge(fuse_state_t *state);
 void
 fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded);
+void
+fuse_claim_answered(fuse_state_t *state, struct iatt *before,
+                    struct iatt *after);
+void
+fuse_claim_written(xlator_t *this, gf_written_t *written);
+void
+fuse_claim_checked(fuse_state_t *state);
+int
+fuse_claim_scope(fuse_member_t *member);
 void
 fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
                  struct iatt *attr);

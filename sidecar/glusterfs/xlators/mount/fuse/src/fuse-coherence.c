@@ -103,7 +103,7 @@ fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
     }
     node->parent = nodeid;
     node->name_lost = 0;
-    node->was_found_renamed = _gf_false;
+    node->was_found_renamed = node->was_reported = _gf_false;
 }
 
 /* Returns for how many seconds the kernel may cache the name. */
@@ -129,9 +129,16 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         /* The news that the name is lost has overtaken this answer. */
         if (state->began < node->name_lost)
             continue;
+        /* This answer has overtaken the news of a rename. */
+        if (fuse_name_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
+            !node->was_reported && !fuse_node_has_name(node, parent, name))
+            node->misled_until = now;
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
         if (state->finh->opcode != FUSE_READDIRPLUS)
             node->looked_up = state->began;
+        /* The same, if those news found no node with this name. */
+        if (state->began < fuse_name_last_lost(parent, name))
+            continue;
         /* A later open must not take itself for part of a second try. */
         if (node->name && priv->entry_timeout > 0 &&
             !(state->is_retry && IA_ISREG(inode->ia_type))) {
@@ -144,6 +151,9 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             }
         }
     }
+    if (seconds && IA_ISDIR(inode->ia_type) &&
+        !fuse_is_uncached(state->this, IA_IFDIR))
+        fuse_news_watch(state->this, fuse_scope(state));
     return seconds;
 }
 
@@ -160,6 +170,7 @@ fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
 
     WITH_NODE(node, state->this, old->inode)
     {
+        node->is_removed = !new && IA_ISDIR(old->inode->ia_type);
         if (!fuse_node_has_name(node, old->parent, old->name))
             continue;
 
@@ -191,6 +202,9 @@ fuse_is_forced_lookup(fuse_state_t *state)
 
     if (!loc->inode || !loc->parent)
         return _gf_false;
+    /* md-cache may still have the name. */
+    if (state->began < fuse_name_last_lost(loc->parent, loc->name) + NAME_TIME)
+        return _gf_true;
 
     WITH_NODE(node, state->this, loc->inode)
     {
@@ -287,6 +301,12 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
     uint64_t until = now;
     uint64_t digest = 0;
 
+    if (IA_ISDIR(inode->ia_type) && attr->ia_ctime) {
+        WITH_NODE(node, state->this, inode)
+        {
+            node->attr = *attr;
+        }
+    }
     if (!IA_ISREG(inode->ia_type))
         return priv->attribute_timeout;
 
@@ -311,6 +331,9 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             digest = MIXED;
         node->told = digest;
         node->told_size = attr->ia_size;
+        node->told_mode = attr->ia_prot;
+        if (opcode == FUSE_SETATTR && (state->valid & FATTR_SIZE))
+            node->truncated = now;
         if (until > now)
             node->attr_until = max(node->attr_until, until);
 
@@ -323,7 +346,43 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
     return (double)(until - now) / GF_SEC_IN_NS;
 }
 
-/* Whether the kernel will keep the attributes for more than the usual second. */
+/* A brick knows nothing of a removed folder, even if it is still open. */
+gf_boolean_t
+fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr)
+{
+    gf_boolean_t is_removed = _gf_false;
+
+    if (state->finh->nodeid == 1)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        is_removed = node->is_removed && node->attr.ia_ctime;
+        *attr = node->attr;
+        attr->ia_nlink = 0;
+    }
+    return is_removed;
+}
+
+/* Gives the mode after a write without privileges. Returns whether it is new. */
+gf_boolean_t
+fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode)
+{
+    gf_boolean_t is_new = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        *mode = node->told_mode;
+        is_new = mode->suid || (mode->sgid && mode->group.exec);
+        mode->suid = 0;
+        mode->sgid &= !mode->group.exec;
+        node->told_mode = *mode;
+    }
+    return is_new;
+}
+
+/* Whether the kernel will keep the attributes for more than the usual second, or
+ * the pages because the bricks cannot tell what has changed. */
 gf_boolean_t
 fuse_caches_for_long(xlator_t *this, inode_t *inode)
 {
@@ -333,7 +392,7 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
     {
         is_long = node->attr_until > fuse_now() + SLACK;
     }
-    return is_long;
+    return is_long || fuse_news().are_unknown;
 }
 
 /* The request has changed the contents. The file reaches at least to end. */
@@ -371,6 +430,8 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         fdctx->opened = inode_ref(inode);
         fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY;
         node->readers += fdctx->reads_pages;
+        if (fdctx->reads_pages)
+            fuse_watch_reader(node, inode);
         node->opens++;
         fuse_claim_count_open(this, &node->member, 1);
         if (created && !node->checked)

@@ -25,6 +25,26 @@ fuse_now(void)
     return now.tv_sec * (uint64_t)GF_SEC_IN_NS + now.tv_nsec;
 }
 
+#define MILLISECOND ((uint64_t)GF_MS_IN_NS)
+
+static inline uint64_t
+fuse_ago(uint64_t now, uint32_t milliseconds)
+{
+    return now - min(now, milliseconds * MILLISECOND);
+}
+
+/* For timeouts by that clock. */
+static inline void
+fuse_cond_init(pthread_cond_t *cond)
+{
+    pthread_condattr_t attr;
+
+    pthread_condattr_init(&attr);
+    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    pthread_cond_init(cond, &attr);
+    pthread_condattr_destroy(&attr);
+}
+
 /* The inode that a request is about, as the kernel knows it. After a graph
  * switch, state->fd and state->loc have another one. Not for the root. */
 static inline inode_t *
@@ -57,6 +77,10 @@ gf_boolean_t
 fuse_finds_renamed(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t
 fuse_caches_for_long(xlator_t *this, inode_t *inode);
+gf_boolean_t
+fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr);
+gf_boolean_t
+fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode);
 void
 fuse_node_forget(xlator_t *this, inode_t *inode);
 
@@ -79,7 +103,7 @@ fuse_note_lock(fuse_state_t *state);
 gf_boolean_t
 fuse_was_locked(fuse_state_t *state);
 
-/* fuse-coherence.c: checks */
+/* fuse-check.c */
 
 void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
@@ -87,10 +111,14 @@ gf_boolean_t
 fuse_check_is_due(fuse_state_t *state);
 gf_boolean_t
 fuse_refresh_is_due(fuse_state_t *state);
+void
+fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done);
 gf_boolean_t
 fuse_settle_open(fuse_state_t *state);
 void
 fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done);
+void
+fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done);
 void
 fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done);
 uint32_t
@@ -106,6 +134,32 @@ void
 fuse_leases_start(xlator_t *this);
 void
 fuse_note_old_inodes(fuse_state_t *state);
+
+/* fuse-paths.c */
+
+gf_boolean_t
+fuse_checks_path(fuse_state_t *state);
+void
+fuse_note_refusal(uint32_t thread);
+void
+fuse_finish_rename(fuse_state_t *state);
+void
+fuse_finish_lock(fuse_state_t *state);
+
+/* fuse-readers.c */
+
+int
+fuse_readers_start(xlator_t *this);
+
+/* fuse-waits.c */
+
+int
+fuse_waits_start(xlator_t *this);
+void
+fuse_wait(fuse_state_t *state, gf_boolean_t (*is_ready)(fuse_state_t *),
+          fuse_resume_fn_t done);
+void
+fuse_wake(void);
 
 /* fuse-retry.c */
 

@@ -34,7 +34,8 @@ fuse_notify(xlator_t *this, int code, void *body, size_t size, char *rest,
         {&header, sizeof(header)}, {body, size}, {rest, rest_size}};
 
     header.len = iov_length(parts, 3);
-    if (sys_writev(priv->fd, parts, 3) < 0 && errno != ENOENT)
+    if (sys_writev(priv->fd, parts, 3) < 0 && errno != ENOENT &&
+        (errno != EFAULT || rest))
         gf_log(this->name, GF_LOG_WARNING, "invalidation failed: %s",
                strerror(errno));
 }
@@ -64,7 +65,20 @@ fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents)
                 contents->len);
 }
 
-/* Makes the kernel look the name up at its next use. */
+/* Raises the length that the kernel knows. Only a store does that, before it
+ * copies the bytes. Ours could overwrite a newer write, so we give it none to
+ * read: it fails with EFAULT, and leaves the page as it is. */
+static void
+fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length)
+{
+    struct fuse_notify_store_out out = {
+        .nodeid = nodeid, .offset = length - 1, .size = 1};
+
+    fuse_notify(this, FUSE_NOTIFY_STORE, &out, sizeof(out), NULL, out.size);
+}
+
+/* Makes the kernel look the name up at its next use. Before protocol 7.38, it
+ * drops the name instead. */
 void
 fuse_expire_name(xlator_t *this, uint64_t parent, char *name)
 {
@@ -91,6 +105,9 @@ fuse_drop_now(fuse_state_t *state)
     }
     if (drop->pages_from >= 0)
         fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
+    /* After the pages: the old last one ends in zeros. */
+    if (drop->length)
+        fuse_extend(state->this, state->finh->nodeid, drop->length);
     drop->done(state);
 }
 
@@ -119,13 +136,14 @@ fuse_drop_thread(void *this)
     return NULL;
 }
 
-/* Drops state->drop.name and the pages from that offset, then calls done. */
+/* Drops state->drop.name and the pages from that offset, sets state->drop.length,
+ * then calls done. */
 void
 fuse_drop(fuse_state_t *state, off_t pages_from, fuse_resume_fn_t done)
 {
     pthread_t thread;
 
-    if (pages_from < 0 && !state->drop.name) {
+    if (pages_from < 0 && !state->drop.name && !state->drop.length) {
         done(state);
         return;
     }

@@ -27,20 +27,10 @@
 /* A lease keeps its inode in memory. Beyond this number, the oldest go. */
 #define ENOUGH_LEASES 32768
 #define MOST_LEASES (ENOUGH_LEASES + 8192)
-/* The kernel expires a name only when no request has its folder locked. So the
- * folders are spread over queues, each with a thread while it has work. */
-#define QUEUES 64
-
-typedef struct {
-    struct list_head leases;
-    xlator_t *this;
-    gf_boolean_t is_served;
-} fuse_queue_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t granted = PTHREAD_COND_INITIALIZER;
 static struct list_head leases = {&leases, &leases};
-static fuse_queue_t queues[QUEUES];
 static int count;
 static gf_boolean_t is_watched;
 
@@ -103,8 +93,9 @@ fuse_lease_end(fuse_node_t *node)
 
 /* Again if this machine has renamed the file meanwhile. */
 static void
-fuse_lease_expire_name(xlator_t *this, fuse_node_t *node)
+fuse_lease_expire_name(xlator_t *this, fuse_job_t *job)
 {
+    fuse_node_t *node = caa_container_of(job, fuse_node_t, lease.expiry);
     char name[NAME_MAX + 1];
     uint64_t parent = 0;
     uint64_t renamed = 0;
@@ -126,48 +117,12 @@ fuse_lease_expire_name(xlator_t *this, fuse_node_t *node)
     fuse_lease_end(node);
 }
 
-static void *
-fuse_queue_thread(void *data)
-{
-    fuse_queue_t *queue = data;
-    fuse_node_t *node = NULL;
-
-    THIS = queue->this;
-    pthread_mutex_lock(&mutex);
-    while (!list_empty(&queue->leases)) {
-        node = list_first_entry(&queue->leases, fuse_node_t, lease.list);
-        list_del(&node->lease.list);
-        pthread_mutex_unlock(&mutex);
-        fuse_lease_expire_name(queue->this, node);
-        pthread_mutex_lock(&mutex);
-    }
-    queue->is_served = _gf_false;
-    pthread_mutex_unlock(&mutex);
-    return NULL;
-}
-
-static void
-fuse_serve_queues(void)
-{
-    fuse_queue_t *queue = NULL;
-    pthread_t thread;
-
-    pthread_mutex_lock(&mutex);
-    for (queue = queues; queue < queues + QUEUES; queue++) {
-        if (!queue->is_served && !list_empty(&queue->leases))
-            queue->is_served = !gf_thread_create_detached(
-                &thread, fuse_queue_thread, queue, "fusename");
-    }
-    pthread_mutex_unlock(&mutex);
-}
-
 /* Takes the lease out of its list if it has ended or must be revoked. */
 static void
 fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
                   gf_boolean_t must_go)
 {
     fuse_lease_t *lease = &node->lease;
-    uint64_t queue = 0;
 
     pthread_mutex_lock(&node->lock);
     if (now > lease->granted + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
@@ -190,10 +145,8 @@ fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
         return;
     }
 
-    queue = (node->parent * 0x9e3779b97f4a7c15ULL >> 32) % QUEUES;
-    pthread_mutex_lock(&mutex);
-    list_add_tail(&lease->list, &queues[queue].leases);
-    pthread_mutex_unlock(&mutex);
+    lease->expiry.run = fuse_lease_expire_name;
+    fuse_enqueue(this, node->parent, &lease->expiry);
     pthread_mutex_unlock(&node->lock);
 }
 
@@ -239,16 +192,11 @@ fuse_leases_start(xlator_t *this)
 {
     fuse_private_t *priv = this->private;
     pthread_t thread;
-    int i = 0;
 
     if (priv->proto_minor < 38 || priv->attribute_timeout != 1 ||
         priv->entry_timeout != 1 || priv->kernel_writeback_cache)
         return;
 
-    for (i = 0; i < QUEUES; i++) {
-        INIT_LIST_HEAD(&queues[i].leases);
-        queues[i].this = this;
-    }
     is_watched = !gf_thread_create_detached(&thread, fuse_lease_thread, this,
                                             "fuselease");
 }

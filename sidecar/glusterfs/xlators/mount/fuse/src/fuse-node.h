@@ -17,9 +17,22 @@
 /* The kernel starts a timeout when the application's thread runs again. */
 #define SLACK ((uint64_t)GF_SEC_IN_NS)
 
+/* By default, a name without a lease has left all caches after this time. */
+#define NAME_TIME (2 * (uint64_t)GF_SEC_IN_NS + SLACK)
+
+/* See fuse-paths.c. */
+#define WATCH (GF_WATCH_MS * MILLISECOND)
+
+/* See fuse-queues.c. */
+typedef struct fuse_job {
+    struct list_head list;
+    void (*run)(xlator_t *this, struct fuse_job *job);
+} fuse_job_t;
+
 /* See fuse-leases.c. */
 typedef struct {
     struct list_head list;
+    fuse_job_t expiry;
     inode_t *inode;   /* with a reference; NULL without a lease */
     uint64_t since;   /* it holds while nobody has changed the file after this */
     uint64_t granted; /* last */
@@ -39,14 +52,20 @@ typedef struct {
     uint64_t name_until;
     uint64_t name_lost; /* when that became known, or 0 */
     gf_boolean_t was_found_renamed;
+    gf_boolean_t was_reported; /* as lost, by a brick */
+    gf_boolean_t is_removed;   /* a folder, by this machine */
+    /* Path walks that began before this may have come by a lost name. */
+    uint64_t misled_until;
 
     uint64_t told; /* a digest of the attributes */
     uint64_t told_size;
+    ia_prot_t told_mode;
+    uint64_t truncated; /* last, by this machine */
     uint64_t attr_until;
     gf_boolean_t unsettled;
     uint64_t settles;
 
-    struct iatt attr; /* from the latest check */
+    struct iatt attr; /* from the latest check; of a folder, as last told */
     uint64_t checked; /* when that began */
     uint64_t checked_end;
     uint64_t refreshed; /* when any check began */
@@ -66,6 +85,14 @@ typedef struct {
     int opens;
     int readers; /* through the page cache */
     gf_boolean_t was_locked;
+
+    /* See fuse-readers.c. */
+    struct {
+        struct list_head list;
+        inode_t *inode; /* with a reference; NULL if it is in no list */
+        uint64_t checked;
+        gf_boolean_t is_checking;
+    } watch;
 
     fuse_member_t member; /* under the lock of the claims */
 } fuse_node_t;
@@ -109,6 +136,7 @@ typedef struct {
     uint64_t heard; /* the bricks have reported all changes before this */
     gf_boolean_t from_all; /* and none was down */
     gf_boolean_t are_late;
+    gf_boolean_t are_unknown; /* to a brick before 0.2.0 */
 } fuse_news_t;
 
 void
@@ -119,5 +147,39 @@ void
 fuse_news_note(uuid_t gfid, uint64_t time);
 uint64_t
 fuse_last_change(uuid_t gfid);
+gf_boolean_t
+fuse_news_are_from(xlator_t *this, uint64_t time);
+void
+fuse_news_watch(xlator_t *this, int scope);
+gf_boolean_t
+fuse_news_cover(xlator_t *this, int scope, uint64_t time);
+gf_boolean_t
+fuse_others_watch(int scope, uint64_t time);
+
+/* fuse-names.c */
+
+void
+fuse_names_reported(xlator_t *this, data_t *reports);
+uint64_t
+fuse_name_last_lost(inode_t *parent, const char *name);
+gf_boolean_t
+fuse_names_are_expired(int scope, uint64_t time, inode_t *inode);
+
+/* fuse-paths.c */
+
+int
+fuse_scope(fuse_state_t *state);
+
+/* fuse-readers.c */
+
+void
+fuse_watch_reader(fuse_node_t *node, inode_t *inode);
+
+/* fuse-queues.c */
+
+void
+fuse_enqueue(xlator_t *this, uint64_t folder, fuse_job_t *job);
+void
+fuse_serve_queues(void);
 
 #endif /* _GF_FUSE_NODE_H_ */

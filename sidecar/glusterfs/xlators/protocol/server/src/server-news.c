@@ -29,11 +29,12 @@ typedef struct {
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static change_t ring[RING];
+static uint64_t origin;     /* the position at the start */
 static uint64_t first;      /* the position of the oldest change in the ring */
 static uint64_t next;       /* and that after the latest */
 static uint64_t known_from; /* no change after this time is missing */
 
-static uint64_t
+uint64_t
 server_now(void)
 {
     struct timespec now;
@@ -52,14 +53,14 @@ server_news_init(void)
     pthread_mutex_lock(&mutex);
     if (!known_from) {
         memcpy(&next, random, sizeof(next));
-        first = next = next / 2 + 1;
+        origin = first = next = next / 2 + 1;
         known_from = server_now();
     }
     pthread_mutex_unlock(&mutex);
 }
 
 /* A heal is nobody's own change, even if a client runs it. */
-static uint64_t
+uint64_t
 server_client_of(call_frame_t *frame)
 {
     client_t *client = frame->root->client;
@@ -156,7 +157,7 @@ server_news_reply(call_frame_t *frame)
     int64_t gap = -1;
     int count = 0;
 
-    if (!news || !reply)
+    if (!news || !reply || server_names_reply(frame, origin, reply))
         goto failed;
     if (!state->xdata ||
         dict_get_uint64(state->xdata, GF_NEWS_POSITION, &position))

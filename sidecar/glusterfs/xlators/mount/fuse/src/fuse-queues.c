@@ -1,0 +1,76 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Work that waits for a folder's lock in the kernel, as the expiry of a name
+ * does. The folders are spread over queues, each with a thread while it has
+ * work, so that a busy folder holds up few others. */
+
+#include "fuse-node.h"
+
+#define QUEUES 64
+
+typedef struct {
+    struct list_head jobs;
+    xlator_t *this;
+    gf_boolean_t is_served;
+} fuse_queue_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static fuse_queue_t queues[QUEUES];
+
+static void *
+fuse_queue_thread(void *data)
+{
+    fuse_queue_t *queue = data;
+    fuse_job_t *job = NULL;
+
+    THIS = queue->this;
+    pthread_mutex_lock(&mutex);
+    while (!list_empty(&queue->jobs)) {
+        job = list_first_entry(&queue->jobs, fuse_job_t, list);
+        list_del(&job->list);
+        pthread_mutex_unlock(&mutex);
+        job->run(queue->this, job);
+        pthread_mutex_lock(&mutex);
+    }
+    queue->is_served = _gf_false;
+    pthread_mutex_unlock(&mutex);
+    return NULL;
+}
+
+/* The job runs after the next fuse_serve_queues(), or sooner. */
+void
+fuse_enqueue(xlator_t *this, uint64_t folder, fuse_job_t *job)
+{
+    fuse_queue_t *queue = &queues[(folder * 0x9e3779b97f4a7c15ULL >> 32) %
+                                  QUEUES];
+
+    pthread_mutex_lock(&mutex);
+    if (!queue->this) {
+        queue->this = this;
+        INIT_LIST_HEAD(&queue->jobs);
+    }
+    list_add_tail(&job->list, &queue->jobs);
+    pthread_mutex_unlock(&mutex);
+}
+
+void
+fuse_serve_queues(void)
+{
+    fuse_queue_t *queue = NULL;
+    pthread_t thread;
+
+    pthread_mutex_lock(&mutex);
+    for (queue = queues; queue < queues + QUEUES; queue++) {
+        if (queue->this && !queue->is_served && !list_empty(&queue->jobs))
+            queue->is_served = !gf_thread_create_detached(
+                &thread, fuse_queue_thread, queue, "fusename");
+    }
+    pthread_mutex_unlock(&mutex);
+}
