@@ -13,15 +13,17 @@ from typing import Final
 from gluster_sidecar.contract import STORAGE_LABEL
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, directory
 from gluster_sidecar.errors import ApiError
+from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
 
-from .cluster import LiveClaim
+from .cluster import LiveClaim, find
 from .restic import Failed, Say
 
 STUCK_SECONDS: Final = 600.0
 """The controller reports the progress of a copy as an error. It is stuck if that stays this long."""
 MOST_SECONDS: Final = 12 * 3600.0
 PREFIX: Final = "gluster-backup-"
+DELETED: Final = f"its snapshot was deleted during the backup: leave VolumeSnapshots {PREFIX}* to the job"
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +75,7 @@ class Snapshots:
     def _ready(self, title: str, path: str) -> str:
         began = changed = time.monotonic()
         said = "Kubernetes' snapshot controller has not taken it up"
-        while not (state := self.api.get(path).get("status") or {}).get("readyToUse"):
+        while not (state := self._existing(path).get("status") or {}).get("readyToUse"):
             if (now := (state.get("error") or {}).get("message", said).rpartition("desc = ")[2]) != said:
                 said, changed = now, time.monotonic()
                 self.say(f"{title}: waiting for its snapshot: {said}")
@@ -81,7 +83,12 @@ class Snapshots:
                 raise Failed(f"its snapshot is not ready: {said}")
             time.sleep(1)
         content = f"{SNAPSHOTS_API}/volumesnapshotcontents/{state['boundVolumeSnapshotContentName']}"
-        return str(self.api.get(content)["status"]["snapshotHandle"])
+        return str(self._existing(content)["status"]["snapshotHandle"])
+
+    def _existing(self, path: str) -> Object:
+        if (item := find(self.api, path)) is None:
+            raise Failed(DELETED)
+        return item
 
     def _delete(self, path: str) -> None:
         with contextlib.suppress(ApiError):  # the next run tries again

@@ -19,6 +19,8 @@ from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract.claims import DATA, Parameters, State
 from gluster_sidecar.errors import SidecarError
 
+from .tree import GONE
+
 ID: Final = re.compile(r"(pvc|snapshot)-[-a-z0-9]{1,80}")
 _NAME: Final = re.compile(r"\.record\.(creating|ready|trashed|removing)(?:-([0-9]{1,11}))?")
 _DRAFT: Final = ".record.draft"
@@ -110,6 +112,17 @@ def read(folder: Path) -> Record | None:
         raise Damaged(f"the record of folder {folder.name} cannot be read: {error}") from error
     trashed = datetime.fromtimestamp(int(found[0][2]), UTC) if found[0][2] else None
     return replace(record, id=folder.name, state=State(found[0][1]), trashed=trashed)
+
+
+def is_ready(folder: Path) -> bool:
+    """Opens the record, because a listing or a `stat` may come from the cache of this client."""
+    try:
+        (folder / f".record.{State.READY}").read_bytes()
+    except OSError as error:
+        if error.errno not in GONE:
+            raise
+        return False
+    return True
 
 
 def write(folder: Path, record: Record) -> None:

@@ -98,6 +98,11 @@ def test_a_repeated_restore_keeps_its_backup_although_a_newer_has_come():
     assert catalog.resumed(newest, "", HISTORY) == catalog.resumed(newest, "0001a/f", HISTORY) == newest
 
 
+def test_a_repeated_restore_does_not_go_on_with_an_incomplete_backup():
+    complete, incomplete = made("a/fails", 1), made("a/fails", 2, False)
+    assert catalog.resumed(complete, incomplete.id, HISTORY) == complete
+
+
 def test_only_what_a_better_backup_or_the_retention_has_passed_is_obsolete():
     assert catalog.obsolete(HISTORY) == []
     later = [*HISTORY[1:], made("a/fails", 3)]  # the first run has expired
