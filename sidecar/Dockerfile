@@ -70,6 +70,7 @@ RUN apt-get update \
         procps \
         psmisc \
         python3 \
+        python3-cronsim \
         python3-cryptography \
         python3-grpcio \
         python3-prometheus-client \

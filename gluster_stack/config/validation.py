@@ -11,7 +11,7 @@ from dataclasses import fields
 from typing import Any, Final
 
 from gluster_sidecar import contract
-from gluster_sidecar.contract import backup_settings
+from gluster_sidecar.contract import backup_settings, schedule
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.settings import Settings
 
@@ -64,6 +64,15 @@ def _of_backup(value: Mapping[str, Any]) -> list[Problem]:
         why = f"{validators.shown(wrong.key)} {wrong}"
         return [Problem("backup", {wrong.key: wrong.value}, why, {wrong.key: wrong.mend})]
     return []
+
+
+def _schedule(text: str) -> str | None:
+    try:
+        if text:
+            schedule.parse(text)
+    except ValueError as cause:
+        return f"must be a schedule such as 0 2 * * 6, in UTC, but {cause}"
+    return None
 
 
 def meant(args: GlusterClusterArgs, name: str, value: object) -> object:
@@ -169,7 +178,7 @@ _OWN: Final[Mapping[str, Check]] = {
     "overcommit_percent": between(0, 100_000),
     "copy_rate": between(1, 100_000),
     "csi_registry": like(r"[A-Za-z0-9][A-Za-z0-9._/:-]{0,300}", "a registry and a path, without https://"),
-    "scrub_schedule": like(r"|@(dai|week|month)ly|([\w*/,-]+ ){4}[\w*/,-]+", "a schedule such as 0 2 * * 6"),
+    "scrub_schedule": _schedule,
     "scrub_rate": between(1, 10_000),
     "image": like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image"),
     "image_pull_secrets": each(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?", "name of a Secret"),

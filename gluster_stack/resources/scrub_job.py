@@ -14,6 +14,7 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar import contract
+from gluster_sidecar.contract import schedule
 from gluster_sidecar.contract.scrub import BRICK_FOLDER, IDLE, SCRUB
 from gluster_sidecar.contract.tools import INVENTORY, module_command
 from pulumi_kubernetes.admissionregistration import v1 as admission
@@ -65,7 +66,7 @@ def declare_scrub(
         name,
         metadata=meta.ObjectMetaArgs(name=SCRUB, namespace=args.namespace, labels=labels),
         spec=batch.CronJobSpecArgs(
-            schedule=args.scrub_schedule,
+            schedule=schedule.parse(args.scrub_schedule),
             time_zone="Etc/UTC",
             concurrency_policy="Forbid",
             starting_deadline_seconds=LATE_SECONDS,

@@ -97,9 +97,11 @@ def _secret(key: str, text: str) -> str:
 
 
 def _schedule(key: str, text: str) -> str:
-    if (found := schedule.normal(text)) is None:
-        raise Invalid(key, text, "must be a cron schedule in UTC", BackupSettings().schedule)
-    return found
+    try:
+        return schedule.parse(text)
+    except ValueError as cause:
+        why = f"must be a cron schedule in UTC, but {cause}"
+        raise Invalid(key, text, why, BackupSettings().schedule) from None
 
 
 def _number(most: int, example: int) -> Callable[[str, str], int]:

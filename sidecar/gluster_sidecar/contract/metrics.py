@@ -106,12 +106,14 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_backup_age_seconds": _of_cluster(
         "Seconds since the last run began that backed up all claims; absent if none did"
     ),
-    "gluster_backup_overdue": _of_cluster("1 if that is too long ago for the schedule, else 0"),
+    "gluster_backup_overdue": _of_cluster("1 if the run that was due after that one is late, else 0"),
     "gluster_backup_failed": _of_cluster("1 if the last run of backups has failed, else 0"),
     "gluster_rehearsal_age_seconds": _of_cluster(
         "Seconds since the last rehearsal of a restore began that passed; absent if none did"
     ),
-    "gluster_rehearsal_overdue": _of_cluster("1 if that is too long ago for the schedule, else 0"),
+    "gluster_rehearsal_overdue": _of_cluster(
+        "1 if the rehearsal that was due after that one is late, else 0"
+    ),
     "gluster_rehearsal_failed": _of_cluster("1 if the last rehearsal has failed, else 0"),
     # a node
     "gluster_node_ready": _of_node("1 if the node's brick serves and is in sync, or it has none yet, else 0"),

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import Final
 
 from gluster_sidecar.contract import BACKUP, schedule
 from gluster_sidecar.contract.backup import Outcome, Verb
@@ -14,6 +15,11 @@ from gluster_sidecar.kube.parse.backup import BackupState, backup_state
 
 from .phrases import duration
 from .view import Backups, Runs
+
+CLOCK_SKEW: Final = timedelta(minutes=2)
+"""By the clock of its machine, a run may begin before it is due."""
+GRACE: Final = timedelta(hours=1)
+MOST_IDLE: Final = timedelta(hours=12)
 
 
 def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
@@ -32,7 +38,7 @@ def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
 
 
 def most_age(when: str) -> int:
-    """The seconds after which the last good run of a schedule is too old. A run may take half its period.
+    """An upper bound, in seconds, on the age of a good run that is not overdue.
 
     >>> most_age("0 2 * * *") / 3600
     37.0
@@ -40,27 +46,43 @@ def most_age(when: str) -> int:
     return schedule.period(when) * 3 // 2 + schedule.HOUR
 
 
+def _is_overdue(when: str, since: datetime, now: datetime, *, is_running: bool, needs: str = "") -> bool:
+    """Whether the first run that was due after `since`, and after a run of the schedule `needs`, should have
+    ended. It may take half the time to the next one."""
+    try:
+        possible = schedule.next_run(needs, since) if needs else since
+        due = possible and schedule.next_run(when, possible + CLOCK_SKEW)
+    except ModuleNotFoundError:  # `status` from a checkout, with nothing installed
+        return (now - since).total_seconds() > most_age(when) + (schedule.period(needs) if needs else 0)
+    if due is None:
+        return False
+    allowed = ((schedule.next_run(when, due) or due) - due) / 2
+    return now > due + GRACE + (allowed if is_running else min(allowed, MOST_IDLE))
+
+
 def _of(state: BackupState, now: datetime) -> Backups:
     settings, report = state.settings, state.report
 
-    def runs(verb: Verb, outcome: Outcome, when: str, grace: int = 0) -> Runs:
+    def runs(verb: Verb, outcome: Outcome, when: str, needs: str = "") -> Runs:
         def age(since: datetime) -> int:
             return max(0, int((now - since).total_seconds()))
 
         running = report.running if report.running and report.running.verb is verb else None
         return Runs(
             good_seconds=age(outcome.good) if outcome.good else None,
-            overdue=age(outcome.good or state.since) > most_age(when) + (0 if outcome.good else grace),
+            overdue=_is_overdue(
+                when, outcome.good or state.since, now, is_running=bool(running), needs=needs
+            ),
             failure=outcome.failure,
             running_seconds=age(running.since) if running else None,
         )
 
     # The first rehearsal needs a backup.
-    first = schedule.period(settings.schedule)
+    needs = "" if report.rehearsal.good else settings.schedule
     return Backups(
         settings.repository,
         runs(Verb.BACKUP, report.backup, settings.schedule),
-        runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, first),
+        runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, needs),
     )
 
 

@@ -1,13 +1,14 @@
 """The ages of backups in `status`, on the page and in the metrics."""
 
 import json
+import sys
 from dataclasses import replace
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import BACKUP, BACKUP_SETTINGS_ANNOTATION, KIND_LABEL
-from gluster_sidecar.contract.backup import Outcome, Report
+from gluster_sidecar.contract.backup import Outcome, Report, Running, Verb
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.page.document import Shown, page
 from gluster_sidecar.status import backup
@@ -18,10 +19,11 @@ from tests.sidecar.objects import Written
 from tests.sidecar.planner.test_failures import formed
 
 WHERE = "s3:store/bucket"
+MONDAY = datetime(2026, 3, 9, 2, 0, 5, tzinfo=UTC)
 
 
-def config_map(report, since=None):
-    settings = {BACKUP_SETTINGS_ANNOTATION: json.dumps(encode(BackupSettings(WHERE)))}
+def config_map(report, since=None, **given):
+    settings = {BACKUP_SETTINGS_ANNOTATION: json.dumps(encode(BackupSettings(WHERE, **given)))}
     meta = {"name": BACKUP, "labels": {KIND_LABEL: "backup"}, "annotations": settings}
     return {
         "apiVersion": "v1",
@@ -58,11 +60,43 @@ def test_both_ages_and_a_failure_are_shown_and_change_no_level(objects):
 
 
 @pytest.mark.parametrize(
-    ("hours", "overdue"), [(36, (False, False)), (38, (True, False)), (62, (True, True))]
+    ("hours", "overdue"), [(36, (False, False)), (38, (True, False)), (42, (True, True))]
 )
-def test_no_good_run_is_overdue_too(objects, hours, overdue):
-    elsewhere = Report("s3:former/bucket", Outcome(objects.at), Outcome(objects.at))
+def test_no_good_run_is_overdue_too(hours, overdue):
+    elsewhere = Report("s3:former/bucket", Outcome(MONDAY), Outcome(MONDAY))
     for report in (Report(), elsewhere, "no JSON"):
-        found = backup.backups([config_map(report, objects.at - timedelta(hours=hours))], objects.at)
+        found = backup.backups([config_map(report, MONDAY)], MONDAY + timedelta(hours=hours))
         assert (found.backup.overdue, found.rehearsal.overdue) == overdue
         assert ("gluster_backup_age_seconds",) not in backup.samples(found)
+
+
+def is_overdue(schedule, hours, good=MONDAY, running=None):
+    item = config_map(Report(WHERE, Outcome(good), running=running), MONDAY, schedule=schedule)
+    return backup.backups([item], good + timedelta(hours=hours)).backup.overdue
+
+
+@pytest.mark.parametrize(
+    ("schedule", "hours", "more"),
+    [
+        ("0 2 * * *", 24 + 13, {}),
+        ("0 2 * * *", 24 + 13, {"good": MONDAY - timedelta(seconds=30)}),  # its clock was behind
+        ("0 2 */2 * *", 48 + 13, {}),
+        ("0 2 * * 1-5", 24 + 13, {}),
+        ("0 2 * * 1-5", 72 + 13, {"good": MONDAY + timedelta(days=4)}),
+        ("0 2/6 * * *", 6 + 4, {}),
+        ("@every 6h", 6 + 4, {}),
+        ("0 2 * * 1", 168 + 13, {}),
+        ("0 2 * * 1", 168 + 85, {"running": Running("pod", Verb.BACKUP, MONDAY + timedelta(days=7))}),
+    ],
+)
+def test_overdue_counts_from_the_run_that_was_due(schedule, hours, more):
+    assert [is_overdue(schedule, hours + margin, **more) for margin in (-0.1, 0.1)] == [False, True]
+
+
+def test_a_day_that_never_comes_is_never_overdue():
+    assert not is_overdue("0 0 31 2 *", 100_000)
+
+
+def test_a_checkout_without_the_library_still_has_a_status(monkeypatch):
+    monkeypatch.setitem(sys.modules, "cronsim", None)
+    assert [is_overdue("0 2 * * *", hours) for hours in (36, 38)] == [False, True]

@@ -248,7 +248,7 @@ RIGHT: dict[str, list[Any]] = {
     "snapshotDays": [1, 3650],
     "image": ["a", "registry.example:5000/a/b@sha256:0123"],
     "sampleApp": [False, True],
-    "scrubSchedule": ["", "@weekly", "*/30 1-3 1,15 * SAT"],
+    "scrubSchedule": ["", "@weekly", "@hourly", "0 2 ? * 6", "*/30 1-3 1,15 * SAT"],
     "scrubRate": [1, 10_000],
     "statusPage": [False, True],
     "nodeSelector": [{}, {"cloud.google.com/gke-nodepool": ""}],
