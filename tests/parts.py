@@ -79,7 +79,7 @@ PARTS = {
     "claims-volume": Part(CLAIMS, SIDE_BY_SIDE, {"THOROUGH": "1"}),
     "claims-cluster": Part(e2e("claims", "claim_users", "claim_faults")),
     "backup-volume": Part(BACKUP, SIDE_BY_SIDE),
-    "backup-cluster": Part(e2e("backup", "backup_days")),
+    "backup-cluster": Part(e2e("backup", "backup_days", "backup_jobs")),
     "claims-suite": Part(e2e("storage_suite"), ("-s",)),
     "posix": Part(e2e("posix", "sharing")),
     "security": Part(e2e("rights", "scrub", "tls")),

@@ -11,6 +11,7 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar.contract import CLUSTER_LABEL, GUARDED, NODE_LABEL, controller_name, pod_label_name
+from gluster_sidecar.contract.jobs import WORKLOADS
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
 from gluster_stack import layout
@@ -33,6 +34,7 @@ LEASE: Final = "a sidecar takes only the lease of the leader, and only for itsel
 NODES: Final = "the sidecars delete only the pods of nodes"
 GUARDS: Final = "the sidecars change only the annotations of controllers and claims"
 RELEASED: Final = "the sidecars only free a released volume for the same claim"
+JOBS: Final = "the sidecars only end the Jobs of backups and scrubs"
 IMPOSTOR: Final = "only a node's controller may give a pod the labels of that node"
 CONTROLLERS: Final = [
     "system:serviceaccount:kube-system:replication-controller",
@@ -77,6 +79,7 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
                 rule([*GUARDED], ["UPDATE"]),
                 rule(["persistentvolumes"], ["UPDATE"], "Cluster"),
                 rule(["leases"], ["CREATE", "UPDATE"], group="coordination.k8s.io"),
+                rule(["jobs"], ["UPDATE"], group="batch"),
             ],
         ),
         match_conditions=[
@@ -85,7 +88,8 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
             )
         ],
         validations=[
-            require(["configmaps", "pods"], own, OWN),
+            require(["configmaps", "pods", "jobs"], own, OWN),
+            require(["jobs"], _ends_a_job(), JOBS),
             require(["configmaps"], identity.writable_map(), MAPS),
             require(["configmaps"], identity.own_report(), REPORT),
             require(["leases"], identity.own_lease(), LEASE),
@@ -95,6 +99,26 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
                 ["persistentvolumes"], f"oldObject.status.phase == 'Released' && {same_volume}", RELEASED
             ),
         ],
+    )
+
+
+def _ends_a_job() -> str:
+    """Allows the deadline, and no other field of a Job that can change."""
+    mutable = (
+        "template",
+        "parallelism",
+        "completions",
+        "suspend",
+        "backoffLimit",
+        "ttlSecondsAfterFinished",
+        "maxFailedIndexes",
+        "podReplacementPolicy",
+        "manualSelector",
+    )
+    return (
+        f"oldObject.metadata.?labels[?'name'].orValue('') in {[*WORKLOADS]}"
+        " && object.spec.?activeDeadlineSeconds.orValue(0) == 1"
+        f" && {unchanged(*METADATA, *(f'spec.?{field}' for field in mutable))}"
     )
 
 

@@ -62,6 +62,14 @@ RULES: Final[Rules] = (
         ),
     ),
     (
+        "batch",
+        "jobs",
+        (
+            "list",  # whether a backup, a rehearsal or a scrub waits for its pod, or has failed
+            "patch",  # to end one that cannot start, so that its schedule goes on
+        ),
+    ),
+    (
         "coordination.k8s.io",
         "leases",
         (

@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,7 @@ from gluster_sidecar import contract
 from gluster_sidecar.contract import Kind, MemberKey
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.controller.execute import Executor
+from gluster_sidecar.controller.job_watcher import JobWatcher
 from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.csi import hold
 from gluster_sidecar.errors import ApiError
@@ -226,6 +228,19 @@ def an_event(site: Site) -> None:
         raise ApiError("there is no event")
 
 
+def a_job_that_cannot_start_is_ended(site: Site) -> None:
+    jobs, name = f"/apis/batch/v1/namespaces/{site.namespace}/jobs", f"job-{secrets.token_hex(4)}"
+    labels = {contract.CLUSTER_LABEL: site.settings.cluster_name, "name": contract.BACKUP}
+    meta = {"name": name, "labels": labels, "annotations": {contract.START_SECONDS_ANNOTATION: "0"}}
+    # Kubernetes' controller would race with the compare-and-swap.
+    spec = {"managedBy": "test.example/none", "template": {"spec": {**_POD, "restartPolicy": "Never"}}}
+    site.admin.create(jobs, {"metadata": meta, "spec": spec})
+    watcher = JobWatcher(site.api, site.settings, Events(Outbox(site.api, "pod"), site.namespace))
+    watcher.check({"metadata": {"name": contract.STATUS_NAME}}, datetime.fromtimestamp(0, UTC))
+    if "activeDeadlineSeconds" not in site.admin.get(f"{jobs}/{name}")["spec"]:
+        raise ApiError("it has no deadline")
+
+
 # --- duties of the holder
 
 
@@ -265,6 +280,7 @@ DUTIES: dict[str, Sequence[Callable[[Site], None]]] = {
         a_lost_lease_is_recreated,
         the_clients_addresses,
         an_event,
+        a_job_that_cannot_start_is_ended,
     ),
     "holder": (where_the_members_are, who_serves_the_volume),
 }

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.lab
 
 NEEDED = {
     "sidecar: all": [],
-    "sidecar: pods list": ["who_is_there"],
+    "sidecar: pods list": ["who_is_there", "a_job_that_cannot_start_is_ended"],
     "sidecar: pods watch": ["who_is_there"],
     "sidecar: pods delete": ["an_outdated_pod_is_recreated"],
     "sidecar: replicationcontrollers list": ["which_template_a_node_has"],
@@ -31,9 +31,15 @@ NEEDED = {
         "a_note_in_the_status",
         *("a_drained_member_is_released", "a_member_is_wanted_again", "a_member_that_nobody_wants_goes"),
     ],
-    "sidecar: configmaps patch": ["a_note_in_the_status", "a_drained_member_is_released"],
+    "sidecar: configmaps patch": [
+        "a_note_in_the_status",
+        "a_drained_member_is_released",
+        "a_job_that_cannot_start_is_ended",
+    ],
     "sidecar: configmaps create": ["a_member_is_wanted_again", "a_member_that_nobody_wants_goes"],
     "sidecar: configmaps delete": ["a_member_that_nobody_wants_goes"],
+    "sidecar: jobs list": ["a_job_that_cannot_start_is_ended"],
+    "sidecar: jobs patch": ["a_job_that_cannot_start_is_ended?"],
     "sidecar: leases get": ["the_lease_is_taken", "a_lost_lease_is_recreated"],
     "sidecar: leases update": ["the_lease_is_taken"],
     "sidecar: leases create": ["a_lost_lease_is_recreated"],

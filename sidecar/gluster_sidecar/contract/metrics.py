@@ -108,6 +108,7 @@ METRICS: Final[Mapping[str, Metric]] = {
     ),
     "gluster_backup_overdue": _of_cluster("1 if the run that was due after that one is late, else 0"),
     "gluster_backup_failed": _of_cluster("1 if the last run of backups has failed, else 0"),
+    "gluster_backup_given_up": _of_cluster("1 if it has failed and no retry of it is running, else 0"),
     "gluster_rehearsal_age_seconds": _of_cluster(
         "Seconds since the last rehearsal of a restore began that passed; absent if none did"
     ),
@@ -115,6 +116,7 @@ METRICS: Final[Mapping[str, Metric]] = {
         "1 if the rehearsal that was due after that one is late, else 0"
     ),
     "gluster_rehearsal_failed": _of_cluster("1 if the last rehearsal has failed, else 0"),
+    "gluster_rehearsal_given_up": _of_cluster("1 if it has failed and no retry of it is running, else 0"),
     # a node
     "gluster_node_ready": _of_node("1 if the node's brick serves and is in sync, or it has none yet, else 0"),
     "gluster_node_part_up": _of_node(

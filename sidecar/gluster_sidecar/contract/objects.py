@@ -54,6 +54,13 @@ difference, in seconds since 1970. The leader exports it as a metric."""
 DIFFERENCES_ANNOTATION: Final = f"{DOMAIN}/differences"
 """On the status object, written by a scheduled scrub: the number of entries whose copies differ. The leader
 reports it until a complete scrub finds none and removes it."""
+JOBS_ANNOTATION: Final = f"{DOMAIN}/jobs"
+"""On the status object, written by the leader: the Jobs of backups, rehearsals and scrubs that wait for their
+pod or have failed, as JSON."""
+START_SECONDS_ANNOTATION: Final = f"{DOMAIN}/start-seconds"
+"""On such a Job, written by an operator: how long it may wait for its pod, instead of 30 minutes."""
+NOT_STARTED_ANNOTATION: Final = f"{DOMAIN}/not-started"
+"""On such a Job, written by the leader as it ends it: why its pod did not start."""
 
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
 """On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the

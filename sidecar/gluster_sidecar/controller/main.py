@@ -29,6 +29,7 @@ from gluster_sidecar.tls.stage import Encryption
 
 from . import daemon_watcher, node_watcher, released_volumes
 from .execute import Executor
+from .job_watcher import JobWatcher
 from .loop import Loop
 from .metrics import scrape
 from .observe.observer import Observer
@@ -132,6 +133,8 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     outbox.start()
     to_users.start()
     released_volumes.keep_free(api, settings.namespace, lambda: loop.lease.held(clock.now()), loop.stop)
+    jobs = JobWatcher(api, settings, Events(outbox, settings.namespace))
+    jobs.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
     daemon_watcher.follow(wake.set, loop.stop)
     if settings.access == MACHINES:
         node_watcher.follow(api)

@@ -6,12 +6,14 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 from typing import Final
 
-from gluster_sidecar.contract import BACKUP, schedule
+from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
 from gluster_sidecar.contract.backup import Outcome, Verb
+from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.parse.backup import BackupState, backup_state
+from gluster_sidecar.kube.parse.jobs import job_troubles
 
 from .phrases import duration
 from .view import Backups, Runs
@@ -24,11 +26,12 @@ MOST_IDLE: Final = timedelta(hours=12)
 
 def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
     """Returns None if backups are off."""
+    maps = tuple(maps)
     for item in maps:
         match item:
             case {"metadata": {"name": name}} if name == BACKUP:
                 try:
-                    return _of(backup_state(item), now)
+                    return _of(backup_state(item), job_troubles(maps), now)
                 except NONSENSE as error:
                     unknown = Runs(
                         None, True, f"ConfigMap {BACKUP} makes no sense ({error!r}): run `pulumi up`"
@@ -60,21 +63,26 @@ def _is_overdue(when: str, since: datetime, now: datetime, *, is_running: bool, 
     return now > due + GRACE + (allowed if is_running else min(allowed, MOST_IDLE))
 
 
-def _of(state: BackupState, now: datetime) -> Backups:
+def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backups:
     settings, report = state.settings, state.report
+    failed_jobs = {job.cron_job: job for job in jobs if job.has_failed}
 
     def runs(verb: Verb, outcome: Outcome, when: str, needs: str = "") -> Runs:
         def age(since: datetime) -> int:
             return max(0, int((now - since).total_seconds()))
 
         running = report.running if report.running and report.running.verb is verb else None
+        # A pod that is killed, or never starts, reports nothing.
+        job = failed_jobs.get(BACKUP if verb is Verb.BACKUP else REHEARSAL)
+        of_job = f"Job {job.name}: {job.why}" if job and job.since > (outcome.good or state.since) else ""
         return Runs(
             good_seconds=age(outcome.good) if outcome.good else None,
             overdue=_is_overdue(
                 when, outcome.good or state.since, now, is_running=bool(running), needs=needs
             ),
-            failure=outcome.failure,
+            failure="; ".join(filter(None, (outcome.failure, of_job))),
             running_seconds=age(running.since) if running else None,
+            given_up=bool(of_job or (outcome.failure and not running)),
         )
 
     # The first rehearsal needs a backup.
@@ -110,6 +118,7 @@ def samples(found: Backups | None) -> Samples:
     for name, runs in (("backup", found.backup), ("rehearsal", found.rehearsal)) if found else ():
         values[(f"gluster_{name}_overdue",)] = runs.overdue
         values[(f"gluster_{name}_failed",)] = bool(runs.failure)
+        values[(f"gluster_{name}_given_up",)] = runs.given_up
         if runs.good_seconds is not None:
             values[(f"gluster_{name}_age_seconds",)] = runs.good_seconds
     return values

@@ -18,6 +18,7 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.firewall.rules import UNFILTERED, UNFILTERED_SECONDS, is_kept_out
+from gluster_sidecar.kube.parse.jobs import job_troubles
 from gluster_sidecar.model import TaskState
 from gluster_sidecar.planner.rebalance import spread_is_due
 from gluster_sidecar.report.data import full_sets
@@ -91,6 +92,7 @@ def status(objects: Objects) -> View:
         events=happened(objects)[-EVENTS:],
         unknown=(*seen.wrong, *objects.missing.values()),
         backups=backup.backups(objects.maps, objects.at),
+        jobs=job_troubles(objects.maps),
     )
 
 

@@ -13,6 +13,7 @@ from gluster_sidecar.contract.amounts import about, coarse, count, size
 from gluster_sidecar.report import shown
 from gluster_sidecar.report.replicas import CopyState
 
+from . import jobs
 from .backup import facts
 from .claims import summary
 from .clients import client_words, promised_words
@@ -69,7 +70,7 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
             lines += _wrap(f"Moving data: {progress_words(view.volume.progress)}", width, "  ")
     for line in summary(view.provisioned) if view.provisioned else ():
         lines += _wrap(line, width, "  ")
-    for name, said in facts(view.backups):
+    for name, said in (*facts(view.backups), *jobs.facts(view)):
         lines += _wrap(f"{name}: {said}", width, "  ")
     if view.clients:
         lines += _wrap(promised_words(view.promised, view.volume), width, "  ")

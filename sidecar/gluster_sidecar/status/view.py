@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
+from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.report.replicas import SERVES, CopyState, is_available
 
 
@@ -200,6 +201,8 @@ class Runs:
     """Why the last run has failed; empty if it has not."""
     running_seconds: int | None = None
     """The time since a run began that has not reported its end."""
+    given_up: bool = False
+    """Whether the last run has failed, and no retry of it is running."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -279,3 +282,5 @@ class View:
     """None if the claims were not read, or if the stack provisions none."""
     backups: Backups | None = None
     """None without the setting `backup`. They do not affect the level."""
+    jobs: tuple[JobTrouble, ...] = ()
+    """The Jobs that wait for their pod or have failed. They do not affect the level."""

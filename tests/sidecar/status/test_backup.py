@@ -53,9 +53,11 @@ def test_both_ages_and_a_failure_are_shown_and_change_no_level(objects):
         "gluster_backup_age_seconds": 38 * 3600,
         "gluster_backup_overdue": 1,
         "gluster_backup_failed": 1,
+        "gluster_backup_given_up": 1,
         "gluster_rehearsal_age_seconds": 5 * 3600,
         "gluster_rehearsal_overdue": 0,
         "gluster_rehearsal_failed": 0,
+        "gluster_rehearsal_given_up": 0,
     }
 
 
@@ -100,3 +102,8 @@ def test_a_day_that_never_comes_is_never_overdue():
 def test_a_checkout_without_the_library_still_has_a_status(monkeypatch):
     monkeypatch.setitem(sys.modules, "cronsim", None)
     assert [is_overdue("0 2 * * *", hours) for hours in (36, 38)] == [False, True]
+
+
+def test_a_run_that_is_being_retried_is_not_given_up():
+    report = Report(WHERE, Outcome(failure="the store is full"), running=Running("pod", Verb.BACKUP, MONDAY))
+    assert not backup.backups([config_map(report, MONDAY)], MONDAY).backup.given_up

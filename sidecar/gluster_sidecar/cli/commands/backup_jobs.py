@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from gluster_sidecar.contract import BACKUP
+from gluster_sidecar.contract import BACKUP, NOT_STARTED_ANNOTATION
 from gluster_sidecar.contract.backup import COMMAND, FAILED, MOUNT_POINT, Verb
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -89,6 +89,8 @@ class Jobs:
         began, said, pod = time.monotonic(), "", None
         while True:
             was_there, pod = pod is not None, self._pod(name)
+            if pod is None or "deletionTimestamp" in pod["metadata"]:
+                self._require_startable(name)
             if pod and pod["status"].get("phase", "Pending") != "Pending":
                 return pod
             if was_there and pod is None:
@@ -99,6 +101,14 @@ class Jobs:
                     self.tell(f"Waiting for job {name}: {(said := why)}")
                 time.sleep(4 * PAUSE_SECONDS)
             time.sleep(PAUSE_SECONDS)
+
+    def _require_startable(self, name: str) -> None:
+        try:
+            item = find(self.source, self._path("jobs"), name)
+        except Unavailable:  # the operator may only be allowed to create Jobs
+            return
+        if item and (why := (item["metadata"].get("annotations") or {}).get(NOT_STARTED_ANNOTATION)):
+            raise JobFailed(f"job {name} could not start ({why}): remove the cause, and repeat the command")
 
     def _pod(self, name: str) -> Object | None:
         query = {"labelSelector": f"batch.kubernetes.io/job-name={name}"}
