@@ -203,6 +203,24 @@ groups:
     annotations:
       summary: 'No rehearsal has passed for too long: it is not known whether the backups can be restored.'
       runbook: docs/runbooks/GlusterRehearsalOverdue.md
+  - alert: GlusterBackupFailed
+    expr: max by (namespace) (max_over_time(gluster_backup_given_up[5m])) == 1
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'The last run of backups has failed and is not retried: some claims may have no recent
+        backup.'
+      runbook: docs/runbooks/GlusterBackupFailed.md
+  - alert: GlusterRehearsalFailed
+    expr: max by (namespace) (max_over_time(gluster_rehearsal_given_up[5m])) == 1
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'The last rehearsal has failed and is not retried: the backups may be damaged or out of
+        reach.'
+      runbook: docs/runbooks/GlusterRehearsalFailed.md
   - alert: GlusterNoLeader
     expr: max by (namespace) (max_over_time(gluster_sidecar_leader[5m])) == 0
     for: 5m

@@ -207,6 +207,20 @@ ALERTS: Final = (
         f"{_leader('gluster_rehearsal_overdue')} == 1",
     ),
     Alert(
+        "GlusterBackupFailed",
+        WARNING,
+        15,
+        "The last run of backups has failed and is not retried: some claims may have no recent backup.",
+        f"{_leader('gluster_backup_given_up')} == 1",
+    ),
+    Alert(
+        "GlusterRehearsalFailed",
+        WARNING,
+        15,
+        "The last rehearsal has failed and is not retried: the backups may be damaged or out of reach.",
+        f"{_leader('gluster_rehearsal_given_up')} == 1",
+    ),
+    Alert(
         "GlusterNoLeader",
         WARNING,
         5,

@@ -14,8 +14,9 @@ from tests.sidecar.status.test_backup import WHERE, config_map
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
-def test_backups_and_rehearsals_that_are_too_old(tmp_path):
+def test_backups_and_rehearsals_that_are_too_old_or_have_failed(tmp_path):
     old, new = Outcome(now() - timedelta(days=2)), Outcome(now())
+    failed = Outcome(now(), "the store is full")
     with running(tmp_path, 1, 2) as pool:
         pool.want(1, 2)
         pool.settled(1, 2)
@@ -25,4 +26,8 @@ def test_backups_and_rehearsals_that_are_too_old(tmp_path):
             prometheus.fires("GlusterBackupOverdue")
             pool.apply(config_map(Report(WHERE, new, old)))
             prometheus.fires("GlusterRehearsalOverdue")
+            pool.apply(config_map(Report(WHERE, failed, new)))
+            prometheus.fires("GlusterBackupFailed")
+            pool.apply(config_map(Report(WHERE, new, failed)))
+            prometheus.fires("GlusterRehearsalFailed")
             pool.apply(config_map(Report(WHERE, new, new)))

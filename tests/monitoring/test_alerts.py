@@ -160,6 +160,13 @@ CASES: Final = (
         for what in ("backup", "rehearsal")
         for value in (0, 1)
     ),
+    *(
+        case(
+            f"Gluster{what.title()}Failed", (f"gluster_{what}_{gauge}", always(1)), fires=gauge == "given_up"
+        )
+        for what in ("backup", "rehearsal")
+        for gauge in ("failed", "given_up")
+    ),
     case("GlusterNoLeader", ('gluster_sidecar_leader{gluster_node="1"}', always(0))),
     case(
         "GlusterLeaderChangesOften",
