@@ -13,6 +13,7 @@ from gluster_sidecar.claims import housekeeping
 from gluster_sidecar.cli.commands.backup import everything
 from gluster_sidecar.contract.claims import DATA, directory
 
+from tests.files import fill
 from tests.integration.backups import site_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -97,3 +98,13 @@ def test_a_view_outlives_its_volume_snapshot_but_may_lose_no_file(site, backups,
     assert not failure_of_run(backups)
     interrupt_restic(monkeypatch, lambda: shutil.rmtree(backups.files / str(FOLDERS - 1)))
     assert "vanished from the snapshot" in failure_of_run(backups)
+
+
+def test_links_holes_and_special_files_do_not_look_like_a_loss(site):
+    backups = site.backups()
+    claim, files = backups.claim("odd", wish="snapshot")
+    fill(files)
+    snapshot = site.claims.new(256 << 20, is_snapshot=True, source=claim.uid)
+    backups.cluster.of = lambda _: nullcontext(directory(snapshot.id))
+    backups.run()
+    assert [backup.is_complete for backup in backups.of(claim)] == [True]

@@ -11,7 +11,6 @@ from datetime import datetime
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.claims import records
 from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.claims import DATA
@@ -21,7 +20,7 @@ from .catalog import Backup
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
 from .restic import Failed, NoRepository, Unusable
-from .snapshots import DELETED, Snapshots
+from .snapshots import Snapshots, require_intact
 from .volume import Volume
 
 SNAPSHOT: Final = "snapshot"
@@ -128,9 +127,10 @@ class Run:
                     folder,
                     without=[self.volume.hidden] * (not claim.folder),
                     may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
-                    is_frozen=claim.is_view or _wish(claim) == SNAPSHOT,
                 )
                 saved = save.save(self.repository, source, storage, now, parent)
+                if claim.is_view or _wish(claim) == SNAPSHOT:
+                    require_intact(folder, is_view=claim.is_view)
         except Unusable:
             raise
         except (Failed, OSError) as error:
@@ -156,7 +156,7 @@ class Run:
         with contextlib.ExitStack() as held:
             folder = claim.folder
             if _wish(claim) == SNAPSHOT and not claim.is_view:
-                folder = held.enter_context(self._snapshot(claim))
+                folder = held.enter_context(self.snapshots.of(claim))
             try:
                 held.enter_context(self.volume.opened(folder))
                 path = self.volume.root / folder
@@ -167,15 +167,6 @@ class Run:
                 path = Path(held.enter_context(tempfile.TemporaryDirectory()), DATA)
                 path.mkdir(0o755)
             yield path
-
-    @contextmanager
-    def _snapshot(self, claim: LiveClaim) -> Iterator[str]:
-        """The claim's owner can delete the snapshot, and restic does not miss what it has never listed. The
-        controller changes the record before it removes a file, so a record that is ready proves them all."""
-        with self.snapshots.of(claim) as folder:
-            yield folder
-            if not records.is_ready((self.volume.root / folder).parent):
-                raise Failed(DELETED)
 
 
 def named(claims: Sequence[LiveClaim], what: str) -> LiveClaim:

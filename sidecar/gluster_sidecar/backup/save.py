@@ -24,7 +24,6 @@ EARLY: Final = timedelta(hours=2)
 _RACES: Final = (*(os.strerror(number).lower() for number in tree.GONE), "changed type", "extended attribute")
 """What restic says of a name that is removed or replaced while it reads it."""
 _OMITTED: Final = "omitted from a listing"
-_VANISHED: Final = "vanished from the snapshot"
 _REPEATED: Final = "nodes are not ordered or duplicate"
 """What restic says of a name that a listing has twice."""
 
@@ -36,8 +35,6 @@ class Source:
     without: Sequence[Path] = ()
     may_have_moved: Callable[[], bool] = lambda: False
     """Whether files may have moved between replica sets since the backup began."""
-    is_frozen: bool = False
-    """Whether the folder is a snapshot's. No pod can delete a file there, so one that is gone is lost."""
 
 
 def usable_parent(parent: Backup | None, now: datetime, reread_days: int) -> Backup | None:
@@ -52,22 +49,15 @@ def save(repository: Repository, source: Source, storage: str, now: datetime, pa
     """Returns a snapshot that is still marked as incomplete. Its `errors` have what it lacks, by the path in
     the claim. Raises Failed."""
     tags = catalog.tags(source.claim, storage, parent.read_at or now if parent else now)
-    added, earlier, unread = 0, "", dict[str, str]()
+    added, earlier = 0, ""
     for _ in range(PASSES):
         saved = repository.save(source.folder, source.claim.title, tags, parent, source.without)
         added += saved.added
         # A listing can omit a file while it moves. It moves once, so one of two passes has it.
         moved = source.may_have_moved()
-        if earlier and (moved or source.is_frozen):
-            saved.errors |= _omitted(repository, source, earlier, saved)
-        if source.is_frozen:  # a cached name may have outlived its file during the pass before
-            saved.errors |= {
-                item: why for item, why in unread.items() if _is_gone(source.folder.parent / item)
-            }
-            unread = saved.errors
-        errors = _lacking(source, saved)
-        if _VANISHED in errors.values():  # another pass would not miss it
-            break
+        if moved and earlier:
+            saved.errors |= _omitted(repository, source.folder, earlier, saved)
+        errors = _lacking(source.folder, saved)
         if (earlier or not moved) and not any(_is_race(why) or _is_move(why) for why in errors.values()):
             break
         earlier = saved.id
@@ -80,9 +70,7 @@ def lacks(saved: Saved) -> str:
     if not saved.errors:
         return ""
     named = [f"{path} ({why.rpartition(': ')[2]})" for path, why in sorted(saved.errors.items())]
-    if _VANISHED in saved.errors.values():
-        way = "back the claim up from a new snapshot"
-    elif all(map(_is_race, saved.errors.values())):
+    if all(map(_is_race, saved.errors.values())):
         way = "they kept changing, so back the claim up from a snapshot"
     elif any(map(_is_move, saved.errors.values())):
         way = "files moved between replica sets, so try again when `kubectl gluster status` shows no move"
@@ -92,24 +80,21 @@ def lacks(saved: Saved) -> str:
     return f"it lacks{more} {first_few(named, MOST_NAMED)}: {way}"
 
 
-def _lacking(source: Source, saved: Saved) -> dict[str, str]:
-    """Leaves out what pods have deleted, unless there may be more errors than are known."""
-    lacking = {}
+def _lacking(folder: Path, saved: Saved) -> dict[str, str]:
+    """Leaves out what has been deleted, unless there may be more errors than are known."""
+    found = {}
     for item, why in saved.errors.items():
-        path = source.folder.parent / item  # restic names some by their whole path
-        name = str(path).removeprefix(str(source.folder)) or "/"
-        if source.is_frozen:
-            lacking[name] = _VANISHED if _is_gone(path) else why
-        elif len(saved.errors) > MOST_ERRORS or not (_is_race(why) and _is_gone(path)):
-            lacking[name] = why
-    return lacking
+        path = folder.parent / item  # restic names some by their whole path
+        if len(saved.errors) > MOST_ERRORS or not (_is_race(why) and _is_gone(path)):
+            found[str(path).removeprefix(str(folder)) or "/"] = why
+    return found
 
 
-def _omitted(repository: Repository, source: Source, earlier: str, saved: Saved) -> dict[str, str]:
-    """Returns what the earlier pass has, this one lacks without an error, and no pod has deleted."""
+def _omitted(repository: Repository, folder: Path, earlier: str, saved: Saved) -> dict[str, str]:
+    """Returns what the earlier snapshot has, this one lacks without an error, and the claim still has."""
     lacking = (path for path in repository.removed(earlier, saved.id) if path not in saved.errors)
-    expected = (path for path in lacking if source.is_frozen or not _is_gone(source.folder.parent / path))
-    return dict.fromkeys(islice(expected, MOST_ERRORS + 1), _OMITTED)
+    present = (path for path in lacking if not _is_gone(folder.parent / path))
+    return dict.fromkeys(islice(present, MOST_ERRORS + 1), _OMITTED)
 
 
 def _is_move(why: str) -> bool:

@@ -8,8 +8,10 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims import records, tree
 from gluster_sidecar.contract import STORAGE_LABEL
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, directory
 from gluster_sidecar.errors import ApiError
@@ -22,6 +24,8 @@ from .restic import Failed, Say
 STUCK_SECONDS: Final = 600.0
 """The controller reports the progress of a copy as an error. It is stuck if that stays this long."""
 MOST_SECONDS: Final = 12 * 3600.0
+COUNTS: Final = 3
+"""A listing can omit a file while it moves between replica sets."""
 PREFIX: Final = "gluster-backup-"
 DELETED: Final = f"its snapshot was deleted during the backup: leave VolumeSnapshots {PREFIX}* to the job"
 
@@ -93,6 +97,23 @@ class Snapshots:
     def _delete(self, path: str) -> None:
         with contextlib.suppress(ApiError):  # the next run tries again
             self.api.delete(path, {})
+
+
+def require_intact(files: Path, *, is_view: bool) -> None:
+    """Call it after restic, which skips without an error what vanishes. Nothing is added to a snapshot, so
+    one that still has its first usage had all files throughout. Raises Failed or OSError."""
+    # The controller changes the record before it removes a file, and removes none that a view shows.
+    if not is_view and not records.is_ready(files.parent):
+        raise Failed(DELETED)
+    try:
+        record = records.read(files.parent)
+    except records.Damaged as error:
+        raise Failed(f"its snapshot cannot be checked: {error}; see `kubectl gluster claims`") from error
+    if record is None or all(tree.usage(files) < record.copied for _ in range(COUNTS)):
+        raise Failed(
+            f"files have vanished from the snapshot {files.parent.name}: take a new one when"
+            " `kubectl gluster status` is healthy and shows no move"
+        )
 
 
 def _collection(namespace: str) -> str:

@@ -3,12 +3,12 @@
 from unittest.mock import Mock
 
 import pytest
-from gluster_sidecar.backup import save
 from gluster_sidecar.backup.catalog import Description
 from gluster_sidecar.backup.cluster import LiveClaim
-from gluster_sidecar.backup.repository import Saved
 from gluster_sidecar.backup.restic import Failed
-from gluster_sidecar.backup.snapshots import Snapshots
+from gluster_sidecar.backup.snapshots import Snapshots, require_intact
+from gluster_sidecar.claims import records, tree
+from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import ApiError
 
 from tests.integration.claims import now
@@ -21,10 +21,12 @@ def test_a_snapshot_that_is_deleted_before_it_is_ready_fails_only_its_claim():
         pass
 
 
-@pytest.mark.parametrize("moves", [False, True])
-@pytest.mark.parametrize("is_frozen", [False, True])
-def test_no_later_pass_excuses_what_has_vanished_from_a_snapshot(tmp_path, is_frozen, moves):
-    passes = [Saved("1", errors={str(tmp_path / "file"): "no such file or directory"}), Saved("2")]
-    repository = Mock(save=Mock(side_effect=passes), removed=lambda *_: ())
-    source = save.Source(Description("a/b"), tmp_path, may_have_moved=lambda: moves, is_frozen=is_frozen)
-    assert [*save.save(repository, source, "storage", now(), None).errors] == ["/file"] * is_frozen
+@pytest.mark.parametrize("is_view", [False, True])
+def test_not_even_an_empty_file_may_vanish(tmp_path, is_view):
+    (files := tmp_path / DATA).mkdir()
+    (files / "empty").touch()
+    records.write(tmp_path, records.Record("name", 1, now(), copied=tree.usage(files), state=State.READY))
+    require_intact(files, is_view=is_view)
+    (files / "empty").unlink()
+    with pytest.raises(Failed, match="vanished from the snapshot"):
+        require_intact(files, is_view=is_view)
