@@ -20,7 +20,7 @@ from .catalog import Backup
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
 from .restic import Failed, NoRepository, Unusable
-from .snapshots import Snapshots
+from .snapshots import Snapshots, require_intact
 from .volume import Volume
 
 SNAPSHOT: Final = "snapshot"
@@ -129,6 +129,8 @@ class Run:
                     may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
                 )
                 saved = save.save(self.repository, source, storage, now, parent)
+                if claim.is_view or _wish(claim) == SNAPSHOT:
+                    require_intact(folder, is_view=claim.is_view)
         except Unusable:
             raise
         except (Failed, OSError) as error:

@@ -3,26 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import Final
 
-from gluster_sidecar.contract import BACKUP, schedule
+from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
 from gluster_sidecar.contract.backup import Outcome, Verb
+from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.errors import NONSENSE
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.parse.backup import BackupState, backup_state
+from gluster_sidecar.kube.parse.jobs import job_troubles
 
 from .phrases import duration
 from .view import Backups, Runs
 
+CLOCK_SKEW: Final = timedelta(minutes=2)
+"""By the clock of its machine, a run may begin before it is due."""
+GRACE: Final = timedelta(hours=1)
+MOST_IDLE: Final = timedelta(hours=12)
+
 
 def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
     """Returns None if backups are off."""
+    maps = tuple(maps)
     for item in maps:
         match item:
             case {"metadata": {"name": name}} if name == BACKUP:
                 try:
-                    return _of(backup_state(item), now)
+                    return _of(backup_state(item), job_troubles(maps), now)
                 except NONSENSE as error:
                     unknown = Runs(
                         None, True, f"ConfigMap {BACKUP} makes no sense ({error!r}): run `pulumi up`"
@@ -32,7 +41,7 @@ def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
 
 
 def most_age(when: str) -> int:
-    """The seconds after which the last good run of a schedule is too old. A run may take half its period.
+    """An upper bound, in seconds, on the age of a good run that is not overdue.
 
     >>> most_age("0 2 * * *") / 3600
     37.0
@@ -40,27 +49,48 @@ def most_age(when: str) -> int:
     return schedule.period(when) * 3 // 2 + schedule.HOUR
 
 
-def _of(state: BackupState, now: datetime) -> Backups:
-    settings, report = state.settings, state.report
+def _is_overdue(when: str, since: datetime, now: datetime, *, is_running: bool, needs: str = "") -> bool:
+    """Whether the first run that was due after `since`, and after a run of the schedule `needs`, should have
+    ended. It may take half the time to the next one."""
+    try:
+        possible = schedule.next_run(needs, since) if needs else since
+        due = possible and schedule.next_run(when, possible + CLOCK_SKEW)
+    except ModuleNotFoundError:  # `status` from a checkout, with nothing installed
+        return (now - since).total_seconds() > most_age(when) + (schedule.period(needs) if needs else 0)
+    if due is None:
+        return False
+    allowed = ((schedule.next_run(when, due) or due) - due) / 2
+    return now > due + GRACE + (allowed if is_running else min(allowed, MOST_IDLE))
 
-    def runs(verb: Verb, outcome: Outcome, when: str, grace: int = 0) -> Runs:
+
+def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backups:
+    settings, report = state.settings, state.report
+    failed_jobs = {job.cron_job: job for job in jobs if job.has_failed}
+
+    def runs(verb: Verb, outcome: Outcome, when: str, needs: str = "") -> Runs:
         def age(since: datetime) -> int:
             return max(0, int((now - since).total_seconds()))
 
         running = report.running if report.running and report.running.verb is verb else None
+        # A pod that is killed, or never starts, reports nothing.
+        job = failed_jobs.get(BACKUP if verb is Verb.BACKUP else REHEARSAL)
+        of_job = f"Job {job.name}: {job.why}" if job and job.since > (outcome.good or state.since) else ""
         return Runs(
             good_seconds=age(outcome.good) if outcome.good else None,
-            overdue=age(outcome.good or state.since) > most_age(when) + (0 if outcome.good else grace),
-            failure=outcome.failure,
+            overdue=_is_overdue(
+                when, outcome.good or state.since, now, is_running=bool(running), needs=needs
+            ),
+            failure="; ".join(filter(None, (outcome.failure, of_job))),
             running_seconds=age(running.since) if running else None,
+            given_up=bool(of_job or (outcome.failure and not running)),
         )
 
     # The first rehearsal needs a backup.
-    first = schedule.period(settings.schedule)
+    needs = "" if report.rehearsal.good else settings.schedule
     return Backups(
         settings.repository,
         runs(Verb.BACKUP, report.backup, settings.schedule),
-        runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, first),
+        runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, needs),
     )
 
 
@@ -88,6 +118,7 @@ def samples(found: Backups | None) -> Samples:
     for name, runs in (("backup", found.backup), ("rehearsal", found.rehearsal)) if found else ():
         values[(f"gluster_{name}_overdue",)] = runs.overdue
         values[(f"gluster_{name}_failed",)] = bool(runs.failure)
+        values[(f"gluster_{name}_given_up",)] = runs.given_up
         if runs.good_seconds is not None:
             values[(f"gluster_{name}_age_seconds",)] = runs.good_seconds
     return values

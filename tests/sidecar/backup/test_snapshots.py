@@ -1,0 +1,32 @@
+"""Snapshots that lose files. tests/integration/test_backup_snapshots.py has real ones."""
+
+from unittest.mock import Mock
+
+import pytest
+from gluster_sidecar.backup.catalog import Description
+from gluster_sidecar.backup.cluster import LiveClaim
+from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.backup.snapshots import Snapshots, require_intact
+from gluster_sidecar.claims import records, tree
+from gluster_sidecar.contract.claims import DATA, State
+from gluster_sidecar.errors import ApiError
+
+from tests.integration.claims import now
+
+
+def test_a_snapshot_that_is_deleted_before_it_is_ready_fails_only_its_claim():
+    api = Mock(get=Mock(side_effect=ApiError("not found", status=404)))
+    claim = LiveClaim(Description("a/b"), "uid", "folder")
+    with pytest.raises(Failed, match="snapshot was deleted"), Snapshots(api, "storage", print).of(claim):
+        pass
+
+
+@pytest.mark.parametrize("is_view", [False, True])
+def test_not_even_an_empty_file_may_vanish(tmp_path, is_view):
+    (files := tmp_path / DATA).mkdir()
+    (files / "empty").touch()
+    records.write(tmp_path, records.Record("name", 1, now(), copied=tree.usage(files), state=State.READY))
+    require_intact(files, is_view=is_view)
+    (files / "empty").unlink()
+    with pytest.raises(Failed, match="vanished from the snapshot"):
+        require_intact(files, is_view=is_view)
