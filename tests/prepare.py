@@ -16,7 +16,7 @@ def main() -> int:
         rootfs.image()
         programs.sanity(say)
         seaweedfs.weed()
-        releases.image_archive(releases.RELEASES[-1], say)
+        releases.image_archive(releases.NEWEST, say)
     except releases.NotInHistory as error:
         say(str(error))  # only the upgrade needs it
     except LabError as error:

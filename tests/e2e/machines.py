@@ -33,7 +33,7 @@ def has_table(stack: Stack, machine: int, table: str) -> bool:
 
 
 def remove_empty_folders(stack: Stack) -> None:
-    """Does what only a holder of this release does as it ends."""
+    """Does what a holder since 0.2.0 does as it ends."""
     for number in stack.lab.ready():
         on_machine(stack, number, "find /var/lib/kubelet/plugins -path '*gluster*' -type d -empty -delete")
 

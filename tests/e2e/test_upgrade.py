@@ -8,6 +8,7 @@ import shlex
 import signal
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -20,6 +21,7 @@ from gluster_stack.resources.csi_driver import HOLDER
 from lab import releases
 from lab.addresses import node_name
 from lab.images import PRODUCT
+from lab.releases import FIRST, NEWEST, RELEASES, V0_1_0
 from lab.settings import NAMESPACE
 from tests.e2e.claims import Team, claim
 from tests.e2e.clients import PLACE, App, free_machines, on_machine
@@ -30,7 +32,8 @@ from tests.releases import source
 
 pytestmark = pytest.mark.lab
 
-FIRST, SECOND = releases.RELEASES
+BEFORE_CLAIMS = (FIRST, V0_1_0)
+"""They provision no claims. Their clients enforce no limits, and leave empty folders on the machines."""
 thorough = pytest.mark.thorough
 
 
@@ -69,15 +72,40 @@ class Running:
         stack.pulumi("preview", "--expect-no-changes")
 
 
-def provisions_through_old_clients(stack: Stack, machine: int) -> None:
+@contextmanager
+def new_team(stack: Stack) -> Iterator[Team]:
     stack.kubectl("create", "namespace", "upgraded")
     team = Team(stack, "upgraded")
-    team.apply(claim("files"))
-    team.bound("files")
-    team.run("app", "files", machine=machine)
-    assert team.shell("app", "echo written > /files/file; cat /files/file") == "written"
-    wait_for("status says so", lambda: f"Limits do not hold on {node_name(1)}, " in stack.command("status"))
-    team.leave()
+    try:
+        yield team
+    finally:
+        team.leave()  # its claims would block the destroy
+
+
+def provision_and_write(team: Team, name: str) -> None:
+    """Makes a claim and a pod of that name."""
+    team.apply(claim(name, "64Mi"))
+    team.bound(name)
+    team.run(name, name, machine=team.stack.machine(team.stack.pod(1)))
+    assert team.shell(name, f"echo written > /{name}/file; cat /{name}/file") == "written"
+
+
+def upgrade_and_provision(running: Running) -> None:
+    stack, warning = running.stack, f"Limits do not hold on {node_name(1)}, "
+    running.up_harms_nothing(PRODUCT)
+    with new_team(stack) as team:
+        provision_and_write(team, "new")
+        wait_for("status names the old clients", lambda: warning in stack.command("status"))
+
+
+def upgrade_with_a_claim(running: Running) -> None:
+    with new_team(running.stack) as team:
+        provision_and_write(team, "old")
+        running.up_harms_nothing(PRODUCT)
+        provision_and_write(team, "new")
+        assert team.shell("old", "echo again >> /old/file; cat /old/file").split() == ["written", "again"]
+        assert team.size("old", "old") == team.size("new", "new") == 64 << 20
+        assert "Limits do not hold" not in running.stack.command("status")
 
 
 def destroy(stack: Stack) -> None:
@@ -122,7 +150,8 @@ def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[str, int, in
 @pytest.mark.parametrize(
     ("release", "nodes", "replication"),
     [
-        pytest.param(SECOND, 2, 2),
+        pytest.param(NEWEST, 2, 2),
+        *(pytest.param(release, 2, 2, marks=thorough) for release in RELEASES[1:-1]),
         pytest.param(FIRST, 4, 2, marks=thorough),
         pytest.param(FIRST, 3, 3, marks=thorough),
     ],
@@ -133,17 +162,19 @@ def test_an_upgrade_is_one_pulumi_up(
     running = run_release(release, nodes, replication)
     stack, writer = running.stack, running.writer
     running.use(None, PRODUCT)
-    if release == SECOND:
+    if release != FIRST:
         assert re.findall(r"\d+ to (?:replace|delete)", stack.pulumi("preview")) == []
-    running.up_harms_nothing(PRODUCT)
+    if release in BEFORE_CLAIMS:
+        upgrade_and_provision(running)
+    else:
+        upgrade_with_a_claim(running)
     for machine in stack.lab.ready():
         wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)
     # The new plugin mounts through the old holder.
     reader = App(stack, "reader").sleep(machine=stack.machine(stack.pod(1))).ready()
     assert reader.shell(f"head -n 2 {PLACE}/{writer.name}").split() == ["0", "1"]
-    provisions_through_old_clients(stack, stack.machine(stack.pod(1)))
     destroy(stack)
-    await_clean(stack, old_holders=True)
+    await_clean(stack, old_holders=release in BEFORE_CLAIMS)
 
 
 @thorough
@@ -180,9 +211,10 @@ def test_an_upgrade_that_cannot_go_on_says_why(run_release: Callable[[str, int, 
 
 
 @thorough
-def test_going_back_is_one_pulumi_up(run_release: Callable[[str, int, int], Running]) -> None:
-    running = run_release(SECOND, 3, 3)
+@pytest.mark.parametrize("release", RELEASES[1:])
+def test_going_back_is_one_pulumi_up(run_release: Callable[[str, int, int], Running], release: str) -> None:
+    running = run_release(release, 3, 3)
     running.use(None, PRODUCT)
     running.up_harms_nothing(PRODUCT)
-    running.use(SECOND, releases.image_name(SECOND))
-    running.up_harms_nothing(releases.image_name(SECOND))
+    running.use(release, releases.image_name(release))
+    running.up_harms_nothing(releases.image_name(release))

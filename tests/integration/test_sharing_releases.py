@@ -1,4 +1,4 @@
-"""Clients and bricks of the last release share a volume with today's, as during an upgrade."""
+"""Clients and bricks of an earlier release share a volume with today's, as during an upgrade."""
 
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON
@@ -15,10 +15,15 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 OLD_NODE, NEW_NODE, OLD_CLIENT, NEW_CLIENTS = 1, 2, 3, (4, 5)
 
 
+@pytest.fixture(scope="module", params=releases.RELEASES[1:])
+def release(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def pool(tmp_path_factory):
+def pool(tmp_path_factory, release):
     old = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(releases.RELEASES[-1], print), old)
+    rootfs.unpack(releases.image_archive(release, print), old)
     with bare(tmp_path_factory.mktemp("mixed"), NEW_NODE, *NEW_CLIENTS) as pool:
         pool.rootfs = old
         power_on(pool, OLD_NODE, OLD_CLIENT)
@@ -39,6 +44,17 @@ class TestNewClientsWithAnOldBrick(promises.Locks):
     test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine
 
 
+class TestAnOldAndANewClient(promises.Locks, promises.Appends):
+    test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine
+
+    @pytest.fixture
+    def start(self, pool, release):
+        if release == releases.V0_1_0:
+            pytest.skip("the promises need clients of 0.2.0")
+        with applications(pool, (NEW_CLIENTS[0], OLD_CLIENT)) as start:
+            yield start
+
+
 def test_a_new_client_sees_what_an_old_one_has_closed(start):
     new, old = start(0), start(2)
     for number in range(10):
@@ -50,6 +66,6 @@ def test_a_new_client_sees_what_an_old_one_has_closed(start):
 def test_the_appends_of_an_old_and_a_new_client_are_kept(start):
     new, old = start(0), start(2)
     new.write("log", "")
-    # An old client cuts the line at the end of a page, so the log stays shorter than one.
+    # A client of 0.1.0 cuts the line at the end of a page, so the log stays shorter than one.
     together((new, "append", "log", "new", 20, "open"), (old, "append", "log", "old", 20, "open"))
     assert sorted(new.read("log").splitlines()) == sorted(lines_of("new", 20) + lines_of("old", 20))

@@ -18,7 +18,7 @@ from gluster_sidecar.contract.metrics import METRICS
 import gluster_stack
 from gluster_stack import ClusterReference, GlusterClaim, GlusterClaimArgs, GlusterCluster
 from gluster_stack.component_provider import host
-from lab.releases import RELEASES
+from lab.releases import FIRST, RELEASES, V0_1_0
 from tests.releases import source
 from tests.stack import test_examples
 from tests.stack.recording import (
@@ -33,13 +33,13 @@ from tests.stack.recording import (
     settings,
 )
 
-FIRST, SECOND = RELEASES
+WITH_EXAMPLES = pytest.mark.parametrize("release", RELEASES[1:])
 
 
-def of_file(file: Path, config: dict[str, str]) -> Recording:
+def of_file(file: Path, config: dict[str, str], **variables: object) -> Recording:
     handler, path = signal.getsignal(signal.SIGINT), [*sys.path]
     try:
-        found = run(lambda: runpy.run_path(str(file), run_name="__main__"), config)
+        found = run(lambda: runpy.run_path(str(file), variables, run_name="__main__"), config)
     finally:
         signal.signal(signal.SIGINT, handler)
         sys.path[:] = path
@@ -62,15 +62,17 @@ def test_its_program_runs_with_all_its_settings(release: str) -> None:
     assert old.outputs == new.outputs
 
 
-def test_its_example_for_google_runs() -> None:
-    example = source(SECOND) / "examples/gke"
+@WITH_EXAMPLES
+def test_its_example_for_google_runs(release: str) -> None:
+    example = source(release) / "examples/gke"
     found = of_file(example / "program.py", defaults(example))
     assert len(found.of(CONTROLLER)) == len(found.of(DISK)) == 3
     assert found.of(test_examples.POOL)
 
 
-def test_its_example_in_yaml_fits_the_schema() -> None:
-    declared = yaml.safe_load((source(SECOND) / "examples/yaml/Pulumi.yaml").read_text())["resources"]
+@WITH_EXAMPLES
+def test_its_example_in_yaml_fits_the_schema(release: str) -> None:
+    declared = yaml.safe_load((source(release) / "examples/yaml/Pulumi.yaml").read_text())["resources"]
     schema = json.loads(host().schema or "")["resources"]
     ours = [one for one in declared.values() if one["type"].startswith("gluster-stack:")]
     assert len(ours) == 2
@@ -81,12 +83,12 @@ def test_its_example_in_yaml_fits_the_schema() -> None:
         )
 
 
-@pytest.mark.parametrize(("release", "page"), [(FIRST, "docs/clients.md"), (SECOND, "examples/README.md")])
-def test_the_first_program_in_its_docs_runs(release: str, page: str) -> None:
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_first_program_in_its_docs_runs(release: str, tmp_path: Path) -> None:
+    page = "docs/clients.md" if release == FIRST else "examples/README.md"
     code = re.findall(r"```python\n(.*?)```", (source(release) / page).read_text(), re.DOTALL)[0]
-    found = run(lambda: exec(code, {"args": arguments()}))
-    assert not found.refusal
-    assert found.of(VOLUME)
+    (program := tmp_path / "program.py").write_text(code)
+    assert of_file(program, defaults(source(release)), args=arguments()).of(VOLUME)
 
 
 def test_the_first_form_of_a_claim_declares_the_same() -> None:
@@ -133,9 +135,11 @@ def test_the_first_releases_attributes_are_there() -> None:
     assert args.nodes()[0].host == "gluster-1.default.svc.example.internal"
 
 
-@pytest.mark.parametrize(("release", "prefix"), [(FIRST, "gluster_sidecar_"), (SECOND, "")])
-def test_its_metrics_are_there(release: str, prefix: str) -> None:
-    table = (source(release) / "sidecar/gluster_sidecar/metrics.py").read_text()
+@pytest.mark.parametrize("release", RELEASES)
+def test_its_metrics_are_there(release: str) -> None:
+    prefix = "gluster_sidecar_" if release == FIRST else ""
+    module = "metrics.py" if release in (FIRST, V0_1_0) else "contract/metrics.py"
+    table = (source(release) / "sidecar/gluster_sidecar" / module).read_text()
     names = {prefix + name for name in re.findall(r'^    "(\w+)": ', table, re.MULTILINE)}
     assert len(names) >= 20
     assert names <= METRICS.keys()

@@ -16,6 +16,7 @@ from gluster_sidecar.cli.commands import image_context, version
 from gluster_sidecar.contract import NODE_LABEL
 from gluster_sidecar.kube.access import Kubectl, Unavailable
 
+from lab.releases import V0_1_0
 from tests.releases import source
 from tests.sidecar.objects import Object
 
@@ -37,7 +38,7 @@ class Rolling(Kubectl):
     def execute(self, pod: str, container: str, command: tuple[str, ...], seconds: float = 0) -> str:
         if pod == "shut":
             raise Unavailable("forbidden")
-        folder = SIDECAR if pod == "new" else source("c58f555") / "sidecar"
+        folder = SIDECAR if pod == "new" else source(V0_1_0) / "sidecar"
         return subprocess.check_output([sys.executable, "-B", *command[1:]], cwd=folder, text=True)
 
 
