@@ -38,7 +38,8 @@ def e2e(*names):
 SIDE_BY_SIDE = ("-m", "lab", "-n", "4", "--dist", "loadfile")
 STORM, ALERTS = files("engine/test_storm.py"), files("integration/test_alerts_*.py")
 BACKUP = files("integration/test_backup*.py")
-INTEGRATION = [file for file in files("integration/test_*.py") if file not in ALERTS + BACKUP]
+OLD_KERNEL = files("integration/test_old_kernel*.py")
+INTEGRATION = [file for file in files("integration/test_*.py") if file not in ALERTS + BACKUP + OLD_KERNEL]
 NAMED_BY_PATCHES = " ".join(patch.field("Test") for patch in series.read())
 OF_GLUSTERFS = [
     file
@@ -66,6 +67,7 @@ PARTS = {
         )
         for options in ("default", "product")
     },
+    "old-kernel": Part(OLD_KERNEL),
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
     "controller": Part([file for file in INTEGRATION if file not in OF_GLUSTERFS], SIDE_BY_SIDE),
     "alerts": Part(ALERTS, SIDE_BY_SIDE),

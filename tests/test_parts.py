@@ -16,7 +16,8 @@ def test_every_file_on_real_parts_is_in_a_part():
 
 def test_contributing_names_every_part():
     text = (ROOT / "CONTRIBUTING.md").read_text()
-    assert {name for name in PARTS if f"`{name.partition('-')[0]}`" not in text} == set()
+    named = set(re.findall(r"`([\w-]+)`", text))
+    assert {name for name in PARTS if named.isdisjoint({name, name.partition("-")[0]})} == set()
 
 
 def test_a_name_selects_its_part_or_its_family():

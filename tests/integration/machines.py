@@ -73,6 +73,8 @@ class Machines:
     name: str = field(default_factory=lambda: f"it{secrets.token_hex(2)}")
     processes: dict[str, subprocess.Popen[bytes]] = field(default_factory=dict)
     births: dict[int, int] = field(default_factory=dict)
+    guests: dict[int, tuple[str, ...]] = field(default_factory=dict)
+    """The command that enters each virtual machine."""
 
     def start_network(self) -> None:
         """Creates the machines' network. A pool without Kubernetes needs nothing else."""
@@ -194,6 +196,10 @@ class Machines:
         """Returns the `nsenter` arguments that enter a machine."""
         return "-t", self._init(node), "--mount", "--net", "--pid", "--root", "--wd=/"
 
+    def enter(self, node: int) -> tuple[str, ...]:
+        """Returns the prefix that runs a command as root on a machine, which may be a virtual one."""
+        return self.guests.get(node) or ("nsenter", *self.into(node))
+
     def files(self, node: int) -> Path:
         """Returns the path of a machine's root directory, as seen from the host."""
         return Path(f"/proc/{self._init(node)}/root")
@@ -213,7 +219,7 @@ class Machines:
         return bool(self._init(node)) and (self.files(node) / "run/daemon.pid").exists()
 
     def inside(self, node: int, *command: str) -> str:
-        return run("nsenter", *self.into(node), *command)
+        return run(*self.enter(node), *command)
 
     def signal(self, node: int, which: str, number: signal.Signals) -> None:
         """Sends a signal to the node's `daemon` or `sidecar`, by its recorded PID."""

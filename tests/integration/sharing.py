@@ -45,7 +45,7 @@ def counting_volume(folder, layout="1x3"):
 
 def applications(pool, clients=CLIENTS):
     """As `remote.applications`, in a new folder."""
-    enter = [["nsenter", *pool.into(client)] for client in clients]
+    enter = [pool.enter(client) for client in clients]
     return remote.applications(enter, f"/m/{secrets.token_hex(4)}")
 
 

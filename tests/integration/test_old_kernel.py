@@ -1,0 +1,50 @@
+"""Two machines with Debian 12's Linux share files."""
+
+import subprocess
+
+import pytest
+from gluster_sidecar.contract import claims
+
+from tests.integration import guests
+from tests.integration.bare import mount
+from tests.integration.claims import MIB, claims_on, mount_for
+from tests.integration.guests import GUESTS, LOCAL
+from tests.integration.sharing import LAYOUTS, applications
+from tests.sharing.promises import Promises
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough, guests.needs_amd64]
+
+
+@pytest.fixture(scope="module", params=LAYOUTS)
+def volume(tmp_path_factory, request):
+    with claims_on(tmp_path_factory.mktemp("old-kernel"), request.param) as volume:
+        guests.boot(volume.pool)
+        for guest in GUESTS:
+            mount(volume.pool, guest, bricks=volume.bricks)
+        yield volume
+
+
+@pytest.fixture
+def start(volume):
+    with applications(volume.pool, GUESTS) as start:
+        yield start
+
+
+def test_a_command_in_a_guest_has_its_streams_its_status_and_a_local_disk(volume):
+    script = f"cd {LOCAL}; cat > copy; cat copy; findmnt -no FSTYPE -T . >&2; exit 3"
+    command, content = [*volume.pool.enter(GUESTS[0]), "sh", "-c", script], bytes(range(256)) * 4096
+    result = subprocess.run(command, input=content, capture_output=True)
+    assert (result.returncode, result.stderr, result.stdout) == (3, b"ext4\n", content)
+
+
+def test_a_provisioned_claim_is_shared_and_has_its_size(volume):
+    pool, folder, (writer, reader) = volume.pool, volume.inside(volume.new(64 * MIB)), GUESTS
+    for guest in GUESTS:
+        mount_for(pool, guest, claims.directory("any"), "/pods", volume.bricks, ("acl",))
+    pool.shell(writer, f"echo written > {folder}/file")
+    assert pool.shell(reader, f"cat {folder}/file") == "written\n"
+    assert int(pool.shell(reader, f"df -B1 --output=size {folder}").split()[1]) == 64 * MIB
+
+
+class TestPromises(Promises):
+    pass
