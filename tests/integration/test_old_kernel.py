@@ -1,5 +1,6 @@
 """Two machines with Debian 12's Linux share files."""
 
+import os
 import subprocess
 
 import pytest
@@ -10,7 +11,9 @@ from tests.integration.bare import mount
 from tests.integration.claims import MIB, claims_on, mount_for
 from tests.integration.guests import GUESTS, LOCAL
 from tests.integration.sharing import LAYOUTS, applications
+from tests.sharing.programs import LINE, lines_of
 from tests.sharing.promises import Promises
+from tests.sharing.remote import together
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough, guests.needs_amd64]
 
@@ -47,4 +50,20 @@ def test_a_provisioned_claim_is_shared_and_has_its_size(volume):
 
 
 class TestPromises(Promises):
-    pass
+    def test_all_appends_are_kept_and_readers_see_only_those(self, start):
+        """Before Linux 6.6, readers use the page cache, and can get zeros for new bytes (docs/sharing.md)."""
+        a, b, lines = start(0), start(1), 200
+        a.write("log", "")
+        readers = [start(machine) for machine in (0, 1, 0, 1)]
+        follows = [
+            (reader, "follow", reader.call("open", "log", os.O_RDONLY), 2 * lines * LINE)
+            for reader in readers
+        ]
+        *seen, _, _ = together(
+            *follows, (a, "append", "log", "a", lines, "open"), (b, "append", "log", "b", lines, "reopen")
+        )
+        log = a.read("log")
+        assert sorted(log.splitlines()) == sorted(lines_of("a", lines) + lines_of("b", lines))
+        assert [reader.read("log") for reader in readers] == [log] * 4
+        for text in seen:
+            assert {read for read, written in zip(text, log, strict=True) if read != written} <= {"\0"}
