@@ -2,7 +2,7 @@
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits]
-                    [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets]
+                    [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -40,7 +40,7 @@ from bench import (
     search,
     sidecars,
 )
-from bench.comparison import peers, requests, sets
+from bench.comparison import last_release, peers, requests, sets
 from bench.preview import compare
 from lab import rootfs, stock
 from lab.errors import LabError
@@ -140,6 +140,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "peers": lambda: peers.report(say),
     "peers-delayed": lambda: peers.report_delayed(say),
     "requests": lambda: requests.report(say),
+    "release": lambda: last_release.report(say),
     "sets": lambda: sets.report(say),
 }
 

@@ -11,6 +11,7 @@ from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling  # type: ignore[import-untyped]
 
 pytest_plugins = ["tests.isolation"]
+pytest.register_assert_rewrite("tests.sharing")
 
 # The speed of an example depends on the machine's load, so slowness must not fail a test.
 settings.register_profile(

@@ -14,11 +14,12 @@ FUTURE = ((2_500_000_000, 1), (4_200_000_000, 0))
 DATES = ((0, 0), (1_000_000_000, 123_456_789), *FUTURE)
 """The times that calls set, as seconds and nanoseconds. All others come from a clock."""
 _DATES = {seconds * 10**9 + rest for seconds, rest in DATES}
+_QUESTIONS = ("read", "sendfile", "list", "get", "access", "is_")
 _FLAGS_AT = {"open_slot": 2, "set_flags": 1}
 
 
 class Difference(AssertionError):
-    """Has its kind and its details."""
+    """Has its kind and its details. After it, the two trees may no longer be the same."""
 
 
 @dataclass
@@ -44,6 +45,10 @@ class Side:
         return described
 
 
+def _is_error(result):
+    return isinstance(result, str) and result.startswith("E")
+
+
 def is_folder(attributes):
     return attributes.get("mode", "").startswith("d")
 
@@ -55,7 +60,9 @@ def is_file(attributes):
 class Comparison:
     """One sequence of calls. Its methods raise `Difference`."""
 
-    def __init__(self, claim, local, has_acls, counts: Counter):
+    def __init__(self, claim, local, has_acls, counts: Counter, note):
+        """`note` takes the differences after which the sequence can go on."""
+        self.note = note
         self.claim, self.local, self.has_acls, self.counts = claim, local, has_acls, counts
         self.machine = 0
         self.slots = [[], []]
@@ -93,9 +100,12 @@ class Comparison:
         self.ask(self.local, ROOT, "await_tick")
         expected = self.ask(self.local, user, name, *self._buffered(name, arguments))
         if result != expected:
-            outcomes = [value if isinstance(value, str) else "a value" for value in (result, expected)]
-            raise Difference(f"{name} gives {outcomes[0]}, and on ext4 {outcomes[1]}", f"ext4: {expected}")
-        succeeded = not (isinstance(result, str) and result.startswith("E"))
+            outcomes = [value if _is_error(value) else "a value" for value in (result, expected)]
+            difference = f"{name} gives {outcomes[0]}, and on ext4 {outcomes[1]}", f"ext4: {expected}"
+            if not (name.startswith(_QUESTIONS) or (_is_error(result) and _is_error(expected))):
+                raise Difference(*difference)
+            self.note(*difference, self.trace)
+        succeeded = not _is_error(result)
         self.counts[f"{'succeeded' if succeeded else 'failed alike'}: {name}"] += 1
         if succeeded and name in ("setxattr", "removexattr") and self._reaches_bricks(*arguments[:2]):
             self.allow("same attribute")
@@ -152,15 +162,23 @@ class Comparison:
             if "error" in ours[target]:
                 raise Difference(f"{ours[target]['error']} after {last_call}", f"for {target}")
             for name, value in wanted.items():
-                if (actual := ours[target].get(name)) != value and not self._may_differ(wanted, name):
+                if (actual := ours[target].get(name)) != value and not self._may_differ(
+                    target, wanted, name, actual
+                ):
                     details = f"{target} ({wanted['mode']}) has {actual}, and on ext4 {value}"
-                    raise Difference(f"{name} differs after {last_call}", details)
+                    if name not in TIMES:
+                        raise Difference(f"{name} differs after {last_call}", details)
+                    self.note(f"{name} differs after {last_call}", details, self.trace)
         self.trace[-1] += "; compared all" if with_contents else "; compared"
         self.counts["trees compared"] += 1
 
-    def _may_differ(self, attributes, name):
+    def _may_differ(self, target, attributes, name, actual):
         if name == "size" and is_folder(attributes):
             self.allow("length of a folder")
+            return True
+        if name == "mode" and attributes[name] == actual[:6] + actual[6].replace("S", "-") + actual[7:]:
+            self.allow("setgid without effect")
+            self.call(ROOT, "chmod", int(target) if target.isdigit() else target, 0o666)
             return True
         return False
 

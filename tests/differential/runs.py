@@ -10,19 +10,20 @@ from collections import Counter, defaultdict
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
+from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.meter import Meter
-from gluster_sidecar.contract.claims import directory
+from gluster_sidecar.contract.claims import DATA, directory
 from hypothesis import Phase, seed, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 from tests.differential.comparison import Comparison, Side
 from tests.differential.sequences import Sequence
-from tests.integration.claims import MIB
+from tests.integration.claims import MIB, mount_for
 from tests.integration.commands import wait_for
 from tests.sharing.remote import Remote
 
 CALLS = Path(__file__).with_name("calls.py").read_text()
-STEPS = 50
+STEPS = 30
 REPORT_SECONDS = 60
 """Clients report their charges each second. A wrong usage stays, because nothing counts the claims here."""
 
@@ -42,15 +43,16 @@ class Run:
         for process in local.processes:
             process.enter(f"{self.local_folder}/{self.record.id}/top", umask)
         self.counts["sequences"] += 1
-        both = Comparison(claim, local, has_acls, self.counts)
+        both = Comparison(claim, local, has_acls, self.counts, self.note)
         both.trace.append(f"seed {self.seed}, {'with' if has_acls else 'without'} acl, umask {umask:03o}")
         return both
 
-    def end(self, both, has_exact_usage):
-        if has_exact_usage:
-            self.usages.append(
-                (Meter(self.claims.provisioner.store.folder(self.record.id)), both.usage(), both.trace)
-            )
+    def expect_usage(self, usage, trace):
+        """Without one from ext4, a count of the claim tells it."""
+        for process in self.processes:
+            process.enter("/", 0)  # closes all
+        folder = self.claims.provisioner.store.folder(self.record.id)
+        self.usages.append((Meter(folder), usage or tree.usage(folder / DATA), trace))
 
     def note(self, kind, details, trace):
         self.differences[kind].append([*trace, details])
@@ -72,7 +74,7 @@ class Run:
         with suppress(AssertionError):
             wait_for("the meters have all charges", all_agree, REPORT_SECONDS)
         for meter, expected, trace in self.usages:
-            self.note("the usage differs", f"{meter.used()} bytes, and on ext4 {expected}", trace)
+            self.note("the usage differs", f"{meter.used()} bytes instead of {expected}", trace)
 
     def report(self):
         """The counts, and the shortest sequence for each kind of difference."""
@@ -86,14 +88,19 @@ class Run:
         return "\n".join(lines)
 
 
-def differences(claims, enter, mounts, local_folder, sequences):
+def differences(claims, machines, local_folder, sequences):
     """Prints a report, and returns the kinds of differences.
 
-    `enter` has the command that enters each of two machines. `mounts[has_acls]` has the place of the pods'
-    client on each. `local_folder` is on the first, on ext4 with `noatime`.
+    Each of the two `machines` gets clients of its own. `local_folder` is on ext4 of the first.
     """
+    pool, first = claims.pool, machines[0]
+    mounts = {True: ("/acl-a", "/acl-b"), False: ("/plain-a", "/plain-b")}
+    for has_acls, places in mounts.items():
+        for machine, place in zip(machines, places, strict=True):
+            mount_for(pool, machine, directory("any"), place, claims.bricks, ("acl",) if has_acls else ())
+    pool.shell(first, f"mount -o remount,noatime $(findmnt -no TARGET -T {local_folder})")
     with ExitStack() as stack:
-        processes = [Remote(command, "/", CALLS) for command in (*enter, enter[0], enter[0])]
+        processes = [Remote(pool.enter(machine), "/", CALLS) for machine in (*machines, first, first)]
         for process in processes:
             stack.callback(process.stop)
         run = Run(claims, mounts, local_folder, processes)

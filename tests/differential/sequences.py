@@ -19,7 +19,7 @@ DEPARTURES = draw.any_of("unlock", "close", "fsync")
 
 
 def until_it_differs(method):
-    """Notes a difference and ends this sequence, so that one run finds all kinds. Hypothesis could not
+    """Notes a difference and ends only this sequence, so that one run finds all kinds. Hypothesis could not
     shrink it: what a cache has depends on the time."""
 
     @functools.wraps(method)
@@ -45,6 +45,23 @@ def calls(name, strategy):
     return rule(user=draw.USERS, call=strategy, look=LOOKS)(until_it_differs(make))
 
 
+def hand_over(last_calls, **strategies):
+    """Makes a rule: one last call on this machine, and then the method on the other."""
+
+    def as_rule(method):
+        def change_machine(self, last, departure, drawn):
+            if self.make(ROOT, last):
+                self.leave(departure)
+                method(self, **drawn)
+                self.catch_up()
+
+        change_machine.__name__ = method.__name__
+        drawn = st.fixed_dictionaries({"user": draw.USERS, **strategies})
+        return rule(last=last_calls, departure=DEPARTURES, drawn=drawn)(until_it_differs(change_machine))
+
+    return as_rule
+
+
 class Sequence(RuleBasedStateMachine):
     def __init__(self, run):
         super().__init__()
@@ -57,16 +74,22 @@ class Sequence(RuleBasedStateMachine):
         """Whether this machine has removed or renamed a name in its turn, and the other in the last."""
         self.has_exact_usage = True
 
-    @initialize(has_acls=st.booleans(), family=draw.LOCK_FAMILIES, umask=draw.any_of(0, 0o002, 0o027))
+    @initialize(
+        has_acls=st.booleans(),
+        family=draw.LOCK_FAMILIES,
+        umask=draw.any_of(0, 0o002, 0o027),
+        flags=draw.any_of(0, 0, 0, os.O_DIRECT, os.O_APPEND),
+    )
     @until_it_differs
-    def begin(self, has_acls, family, umask):
+    def begin(self, has_acls, family, umask, flags):
         self.both, self.family = self.run.begin(has_acls, umask), family
         for folder in ("./a", "./a/b"):
             self.make([draw.ALICE, draw.TEAM], ("mkdir", folder, 0o777))
         for _ in self.seen:
             for file, length in (("./b", 1000), ("./a/b/c", 70_000)):
                 self.make(
-                    [draw.ALICE, draw.TEAM], ("open_slot", file, draw.NEW_SLOT, os.O_CREAT | os.O_RDWR, 0o666)
+                    [draw.ALICE, draw.TEAM],
+                    ("open_slot", file, draw.NEW_SLOT, os.O_CREAT | os.O_RDWR | flags, 0o666),
                 )
                 self.make(ROOT, ("write", self.slots[-1], 0, length, "t", 0))
             self.leave("fsync")
@@ -83,36 +106,20 @@ class Sequence(RuleBasedStateMachine):
 
     # -- changes of machine. The first calls come before anything else could renew a cache.
 
-    @rule(departure=DEPARTURES, user=draw.USERS, call=draw.opens(draw.CHANGED), use=draw.FIRST_USES)
-    @until_it_differs
-    def other_machine_opens(self, departure, user, call, use):
-        if self.leave_if_changed(departure):
-            if self.make_first(user, call):
-                self.use_checked(self.slots[-1], user, use)
-            self.catch_up()
+    @hand_over(draw.LAST_CHANGES | draw.LOST_NAMES, call=draw.opens(draw.CHANGED), use=draw.FIRST_USES)
+    def other_machine_opens(self, user, call, use):
+        if self.make_first(user, call):
+            self.use_checked(self.slots[-1], user, use)
 
-    @rule(departure=DEPARTURES, user=draw.USERS, call=draw.FIRST_BY_PATH)
-    @until_it_differs
-    def other_machine_uses_path(self, departure, user, call):
-        if self.leave_if_changed(departure):
-            self.make_first(user, call)
-            self.catch_up()
+    @hand_over(draw.LOST_NAMES, call=draw.FIRST_BY_PATH)
+    def other_machine_uses_path(self, user, call):
+        self.make_first(user, call)
 
-    @rule(departure=DEPARTURES, user=draw.USERS, slot=draw.pick("changed slot"), use=draw.FIRST_USES)
-    @until_it_differs
-    def other_machine_locks(self, departure, user, slot, use):
-        if self.leave_if_changed(departure):
-            slot = self.resolve(slot)
-            if self.make(user, ("lock", slot, self.family, fcntl.F_RDLCK, 0, 0)):
-                self.use_checked(slot, user, use)
-            self.catch_up()
-
-    def leave_if_changed(self, departure):
-        other = self.seen[1 - self.both.machine]
-        if all(other.get(path) == self.both.state[path] for path in self.both.paths):
-            return False
-        self.leave(departure)
-        return True
+    @hand_over(draw.LAST_CHANGES, slot=draw.pick("changed slot"), use=draw.FIRST_USES)
+    def other_machine_locks(self, user, slot, use):
+        slot = self.resolve(slot)
+        if self.make(user, ("lock", slot, self.family, fcntl.F_RDLCK, 0, 0)):
+            self.use_checked(slot, user, use)
 
     def leave(self, departure):
         for slot in self.choices("open file"):
@@ -164,12 +171,13 @@ class Sequence(RuleBasedStateMachine):
     def teardown(self):
         if self.both:
             self.end()
+            if self.has_exact_usage:
+                self.run.expect_usage(None if self.has_differed else self.both.usage(), self.both.trace)
 
     @until_it_differs
     def end(self):
         self.leave("close")
         self.catch_up()
-        self.run.end(self.both, self.has_exact_usage)
 
     # -- from what was drawn to a call
 

@@ -171,6 +171,7 @@ DESCRIPTORS = st.one_of(
     ),
 )
 
+LAST_CHANGES = st.one_of(writes(OPEN_FILE), resizes(OPEN_FILE), call("chmod", pick("file"), RIGHTS))
 CHANGED = pick("changed")
 CHECKED = Pick("checked slot")
 FIRST_USES = st.one_of(call("sendfile", CHECKED), reads(CHECKED), writes(CHECKED), resizes(CHECKED))

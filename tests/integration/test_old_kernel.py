@@ -6,14 +6,13 @@ import subprocess
 import pytest
 from gluster_sidecar.contract import claims
 
+from tests.differential.runs import differences
 from tests.integration import guests
 from tests.integration.bare import mount
 from tests.integration.claims import MIB, claims_on, mount_for
 from tests.integration.guests import GUESTS, LOCAL
 from tests.integration.sharing import LAYOUTS, applications
-from tests.sharing.programs import LINE, lines_of
 from tests.sharing.promises import Promises
-from tests.sharing.remote import together
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough, guests.needs_amd64]
 
@@ -49,21 +48,18 @@ def test_a_provisioned_claim_is_shared_and_has_its_size(volume):
     assert int(pool.shell(reader, f"df -B1 --output=size {folder}").split()[1]) == 64 * MIB
 
 
+def test_random_calls_give_what_they_give_on_ext4(volume):
+    """Both clients are in one guest, because the clocks of two differ."""
+    assert differences(volume, GUESTS[:1] * 2, LOCAL, sequences=10) == []
+
+
+def test_no_pages_are_stored(start):
+    """The kernel may have CVE-2024-44947."""
+    writer, reader = start(0), start(1)
+    writer.write("f", "small")
+    reader.call("listdir")
+    assert reader.cached_pages(reader.call("open", "f", os.O_RDONLY)) == 0
+
+
 class TestPromises(Promises):
-    def test_all_appends_are_kept_and_readers_see_only_those(self, start):
-        """Before Linux 6.6, readers use the page cache, and can get zeros for new bytes (docs/sharing.md)."""
-        a, b, lines = start(0), start(1), 200
-        a.write("log", "")
-        readers = [start(machine) for machine in (0, 1, 0, 1)]
-        follows = [
-            (reader, "follow", reader.call("open", "log", os.O_RDONLY), 2 * lines * LINE)
-            for reader in readers
-        ]
-        *seen, _, _ = together(
-            *follows, (a, "append", "log", "a", lines, "open"), (b, "append", "log", "b", lines, "reopen")
-        )
-        log = a.read("log")
-        assert sorted(log.splitlines()) == sorted(lines_of("a", lines) + lines_of("b", lines))
-        assert [reader.read("log") for reader in readers] == [log] * 4
-        for text in seen:
-            assert {read for read, written in zip(text, log, strict=True) if read != written} <= {"\0"}
+    pass

@@ -36,7 +36,7 @@ def claim(claims):
 @pytest.fixture
 def start(claims, claim):
     """Applications in a claim with the mount option `acl`."""
-    enter = [["nsenter", *claims.pool.into(client)] for client in CLIENTS]
+    enter = [claims.pool.enter(client) for client in CLIENTS]
     with remote.applications(enter, claims.inside(claim)) as start:
         yield start
 

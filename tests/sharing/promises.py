@@ -149,13 +149,19 @@ class Locks:
 
 
 class Appends:
-    def test_all_appends_are_kept_and_readers_see_only_those(self, start):
+    @pytest.mark.parametrize("opened", ["before", "after"])
+    def test_all_appends_are_kept_and_readers_see_only_those(self, start, opened):
+        """A reader that opens the log before the first appends uses the page cache."""
         a, b, lines = start(0), start(1), 200
         a.write("log", "")
-        together((a, "append", "log", "A", 1, "open"), (b, "append", "log", "B", 1, "open"))
+        first_appends = (a, "append", "log", "A", 1, "open"), (b, "append", "log", "B", 1, "open")
+        if opened == "after":
+            together(*first_appends)
         readers = [start(machine) for machine in (0, 1, 0, 1)]
         length = 2 * (lines + 1) * LINE
         follows = [(one, "follow", one.call("open", "log", os.O_RDONLY), length) for one in readers]
+        if opened == "before":
+            together(*first_appends)
         *seen, _, _ = together(
             *follows, (a, "append", "log", "a", lines, "open"), (b, "append", "log", "b", lines, "reopen")
         )

@@ -323,8 +323,7 @@ fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done)
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         fuse_plan_length(state, node);
-        stale = state->drop.length && node->has_pages &&
-                fuse_pages_are_stale(node, &state->check);
+        stale = state->drop.length && node->has_pages;
     }
     fuse_settle_pages(state, stale, done);
 }
@@ -340,7 +339,7 @@ fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
     {
         fuse_settle_attr(state, node);
         fuse_plan_length(state, node);
-        stale = fuse_pages_are_stale(node, &state->check);
+        stale = state->drop.length || fuse_pages_are_stale(node, &state->check);
         if (node->name && node->name_lost &&
             fuse_name_is_cached(node, fuse_now())) {
             state->drop.parent = node->parent;
@@ -370,8 +369,7 @@ fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
 }
 
 /* After the check of a GETATTR. The kernel drops the pages itself if the size
- * has changed, and would ignore the new size if we did. Without a version, the
- * mtime is all there is. */
+ * has changed. If we do, it ignores the answer, and needs the length from us. */
 void
 fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
 {
@@ -383,6 +381,10 @@ fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
         fuse_record_check(node, check);
         stale = check->version && fuse_pages_are_stale(node, check) &&
                 check->attr.ia_size == node->told_size;
+        if (fuse_node_exposes_zeros(node, &check->attr)) {
+            fuse_plan_length(state, node);
+            stale = state->drop.length > 0;
+        }
         /* The answer is this check's own. */
         if (node->checked == check->began)
             state->began = node->checked_end;

@@ -289,6 +289,29 @@ fuse_last_check(fuse_node_t *node)
     return max(node->checked, node->confirmed);
 }
 
+/* The kernel takes a new length before it drops the old last page, and a reader
+ * could see that page's zeros. Such a length must come by fuse_drop(). */
+gf_boolean_t
+fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
+{
+    return node->readers && node->told_size % getpagesize() &&
+           attr->ia_size > node->told_size;
+}
+
+gf_boolean_t
+fuse_exposes_zeros(fuse_state_t *state, struct iatt *attr)
+{
+    gf_boolean_t exposes = _gf_false;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            exposes = fuse_node_exposes_zeros(node, attr);
+        }
+    }
+    return exposes;
+}
+
 /* Returns for how many seconds the kernel may cache the attributes. Replaces
  * them if a check has overtaken a request that only reads. */
 double
@@ -316,6 +339,13 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             (opcode == FUSE_GETATTR || opcode == FUSE_LOOKUP ||
              opcode == FUSE_READDIRPLUS))
             *attr = node->attr;
+
+        /* The kernel then ignores these, and sends a GETATTR. */
+        if ((opcode == FUSE_LOOKUP || opcode == FUSE_READDIRPLUS) &&
+            fuse_node_exposes_zeros(node, attr)) {
+            fuse_drop_attr(state->this, inode_to_fuse_nodeid(inode));
+            continue;
+        }
 
         if (node->unsettled && !node->settles)
             node->settles = now + SLACK;

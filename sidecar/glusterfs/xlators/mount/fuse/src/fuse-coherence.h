@@ -60,11 +60,20 @@ fuse_is_about_file(fuse_state_t *state)
            IA_ISREG(fuse_kernel_inode(state)->ia_type);
 }
 
+static inline void
+fuse_send_success(fuse_state_t *state)
+{
+    send_fuse_err(state->this, state->finh, 0);
+    free_fuse_state(state);
+}
+
 /* fuse-coherence.c: what the kernel is told */
 
 double
 fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
                const char *name, struct iatt *attr);
+gf_boolean_t
+fuse_exposes_zeros(fuse_state_t *state, struct iatt *attr);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 void
@@ -150,6 +159,10 @@ fuse_finish_lock(fuse_state_t *state);
 
 int
 fuse_readers_start(xlator_t *this);
+void
+fuse_count_read(fuse_state_t *state, gf_boolean_t is_under_way);
+void
+fuse_finish_empty_read(fuse_state_t *state);
 
 /* fuse-waits.c */
 

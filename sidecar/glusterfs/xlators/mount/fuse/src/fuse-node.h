@@ -84,6 +84,7 @@ typedef struct {
 
     int opens;
     int readers; /* through the page cache */
+    int reads;   /* under way */
     gf_boolean_t was_locked;
 
     /* See fuse-readers.c. */
@@ -116,6 +117,8 @@ uint64_t
 fuse_digest(struct iatt *attr);
 gf_boolean_t
 fuse_attr_is_cached(fuse_node_t *node, uint64_t now);
+gf_boolean_t
+fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
 uint64_t
 fuse_last_check(fuse_node_t *node);
 void

@@ -292,13 +292,6 @@ fuse_checks_path(fuse_state_t *state)
 
 /* -- renames and locks */
 
-static void
-fuse_send_success(fuse_state_t *state)
-{
-    send_fuse_err(state->this, state->finh, 0);
-    free_fuse_state(state);
-}
-
 static gf_boolean_t
 fuse_others_must_ask(fuse_state_t *state)
 {

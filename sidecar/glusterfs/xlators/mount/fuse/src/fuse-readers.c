@@ -7,7 +7,7 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Checks the open files that the bricks' news name.
+/* Keeps the pages of open files right. It checks those that the news name.
  *
  * The kernel reads from its pages without a request, unless the read passes the
  * end of the file. FUSE_AUTO_INVAL_DATA would make it ask, but also drop all
@@ -139,4 +139,48 @@ fuse_readers_start(xlator_t *this)
 
     return gf_thread_create_detached(&thread, fuse_reader_thread, this,
                                      "fuseread");
+}
+
+/* -- files that another machine has shortened
+ *
+ * The kernel learns their length from the first READ that ends early, and
+ * ignores the others that are under way. One that begins past the end would
+ * leave the file too long, with zeros. So it is answered last. */
+
+void
+fuse_count_read(fuse_state_t *state, gf_boolean_t is_under_way)
+{
+    if (state->is_counted_read == is_under_way)
+        return;
+
+    WITH_NODE(node, state->this, state->resolve.fd->inode)
+    {
+        node->reads += is_under_way ? 1 : -1;
+        state->is_counted_read = is_under_way;
+    }
+}
+
+static gf_boolean_t
+fuse_is_last_read(fuse_state_t *state)
+{
+    gf_boolean_t is_last = fuse_now() > state->wait.since + SLACK;
+
+    WITH_NODE(node, state->this, state->resolve.fd->inode)
+    {
+        is_last |= !node->reads;
+    }
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        is_last |= state->off >= node->told_size;
+    }
+    return is_last;
+}
+
+/* Answers a READ that has found no byte, and frees the state. */
+void
+fuse_finish_empty_read(fuse_state_t *state)
+{
+    fuse_count_read(state, _gf_false);
+    state->wait.since = fuse_now();
+    fuse_wait(state, fuse_is_last_read, fuse_send_success);
 }
