@@ -1,4 +1,4 @@
-"""POSIX through the claim, for each profile. The known failures are the table in docs/sharing.md.
+"""POSIX through the claim, for each profile. The known failures are in docs/sharing.md.
 
 pjdfstest calls each system call in many ways, most of them invalid. fsx writes, truncates, maps and reads one
 file at random.
@@ -6,6 +6,7 @@ file at random.
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterator
 
@@ -35,14 +36,15 @@ expected_failures = []
 [dummy_auth]
 entries = [["nobody", "nogroup"], ["tests", "tests"]]
 """
-KNOWN_FAILURES = {
-    "enametoolong_path": 14,
-    "rename::to_multiply_linked": 5,
-    "posix_fallocate::update_ctime": 1,
-}
+KNOWN_FAILURES = {"enametoolong_path": 14}
 """A part of the names of failing checks, and their number."""
 SEEDS = (1, 2)
-OPERATIONS = 2_500
+OPERATIONS = int(os.environ.get("FSX_OPERATIONS", 2_500))
+FSX_KINDS = (
+    "close_open read write mapread mapwrite invalidate truncate fsync fdatasync"
+    " posix_fallocate punch_hole sendfile posix_fadvise copy_file_range"
+)
+"""All that it has. By default it leaves several out."""
 
 
 @pytest.fixture(scope="module")
@@ -53,6 +55,7 @@ def app(cluster: Stack, machine: int) -> Iterator[App]:
     for file in programs:
         app.kubectl("cp", str(file), f"{app.name}:/usr/bin/{file.name}")
     app.shell(f"useradd --no-create-home tests && cat > /etc/pjdfstest.toml <<'END'{SETTINGS}END")
+    app.shell(f"(echo '[weights]'; printf '%s = 1\\n' {FSX_KINDS}) > /etc/fsx.toml")
     yield app
     app.delete()
     cluster.pulumi("config", "rm", "profile")
@@ -91,4 +94,4 @@ def test_pjdfstest_has_only_the_known_failures(app: App, folder: str) -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_fsx_reads_what_it_wrote(app: App, folder: str, seed: int) -> None:
-    assert "A-OK" in app.shell(f"cd /tmp && fsx -N {OPERATIONS} -S {seed} {folder}/fsx 2>&1")
+    assert "A-OK" in app.shell(f"cd /tmp && fsx -f /etc/fsx.toml -N {OPERATIONS} -S {seed} {folder}/fsx 2>&1")
