@@ -88,7 +88,7 @@ class Run:
         return "\n".join(lines)
 
 
-def differences(claims, machines, local_folder, sequences):
+def differences(claims, machines, local_folder, sequences, first_seed=1):
     """Prints a report, and returns the kinds of differences.
 
     Each of the two `machines` gets clients of its own. `local_folder` is on ext4 of the first.
@@ -106,7 +106,7 @@ def differences(claims, machines, local_folder, sequences):
         run = Run(claims, mounts, local_folder, processes)
         stack.callback(lambda: print(run.report()))
         end = time.monotonic() + 60 * float(os.environ.get("DIFFERENTIAL_MINUTES", 0))
-        for number in itertools.count(int(os.environ.get("DIFFERENTIAL_SEED", 1))):
+        for number in itertools.count(int(os.environ.get("DIFFERENTIAL_SEED", first_seed))):
             run.play(number, sequences)
             if time.monotonic() > end:
                 break

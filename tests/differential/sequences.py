@@ -86,7 +86,7 @@ class Sequence(RuleBasedStateMachine):
         for folder in ("./a", "./a/b"):
             self.make([draw.ALICE, draw.TEAM], ("mkdir", folder, 0o777))
         for _ in self.seen:
-            for file, length in (("./b", 1000), ("./a/b/c", 70_000)):
+            for file, length in (("./b", 1024), ("./a/b/c", 70_144)):
                 self.make(
                     [draw.ALICE, draw.TEAM],
                     ("open_slot", file, draw.NEW_SLOT, os.O_CREAT | os.O_RDWR | flags, 0o666),

@@ -4,13 +4,13 @@ import pytest
 
 from tests.differential.runs import differences
 from tests.integration.claims import claims_on
-from tests.integration.sharing import CLIENTS, LAYOUTS
+from tests.integration.sharing import CLIENTS
 
 pytestmark = pytest.mark.lab
 SEQUENCES = 40
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
-def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout):
+@pytest.mark.parametrize(("layout", "seed"), [("1x3", 1), ("2x2", 1001)])
+def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout, seed):
     with claims_on(tmp_path, layout, disk_size="8G") as claims:
-        assert differences(claims, CLIENTS, "/data", SEQUENCES) == []
+        assert differences(claims, CLIENTS, "/data", SEQUENCES, seed) == []

@@ -6,7 +6,7 @@ import stat
 
 import pytest
 from gluster_sidecar.claims.meter import NAME_BYTES, Meter
-from gluster_sidecar.contract.claims import FOLDER
+from gluster_sidecar.contract.claims import FOLDER, directory
 from gluster_sidecar.daemon.blame import COUNTERS
 
 from tests.differential.strategies import ACCESS_ACL, acl
@@ -148,3 +148,17 @@ def test_a_meter_in_split_brain_keeps_the_limit_and_is_recreated(claims, claim):
     meter = Meter(claims.provisioner.store.folder(claim.id))
     wait_for("the usage is known", lambda: claims.recount().get(claim.id) == used)
     assert meter.terms().limit == SIZE
+
+
+@pytest.mark.thorough
+def test_with_acls_a_file_that_avoids_a_full_set_has_its_contents(claims, claim):
+    """It leaves a link file on the set of its name, which must not get the file's mode."""
+    for node in NODES[:2]:
+        claims.pool.shell(node, "fallocate -l $(($(df --output=avail /data | tail -1) - 50000))K /data/full")
+    claims.mount(A)  # a new client asks for the free space at once
+    names = [f"f{number}" for number in range(20)]
+    for name in names:
+        (claims.path(claim) / name).write_text(name)
+    on_full_set = (claims.pool.files(1) / "data/brick" / directory(claim.id)).iterdir()
+    assert 0 in [file.stat().st_size for file in on_full_set]
+    assert [(claims.path(claim, B) / name).read_text() for name in names] == names

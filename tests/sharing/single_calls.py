@@ -27,12 +27,11 @@ class Contents:
                 fd = b.call("open", name, os.O_RDONLY)
             assert b.copy_in_kernel(fd, "copy", how) == "2" * length
 
-    def test_a_copy_in_the_kernel_adds_no_zeros_to_a_file_that_was_shortened(self, start):
+    def test_a_copy_in_the_kernel_follows_a_file_that_shrinks_and_grows(self, start):
         a, b = start(0), start(1)
         fd = b.call("open", "f", os.O_RDWR | os.O_CREAT)
-        for length in range(130_001, 400_000, 20_000):
-            b.call("ftruncate", fd, 900_000)
-            a.each([("call", "truncate", "f", 0), ("write", "f", "x" * length)])
+        for length in (900_000, 130_001, 350_001, 200_001, 0, 600_001, 50_000) * 2:
+            a.call("truncate", "f", length)
             b.each([("lock", "flock", fd, "LOCK_SH"), ("call", "lseek", fd, 0, os.SEEK_SET)])
             assert len(b.copy_in_kernel(fd, "copy", "sendfile")) == length
 

@@ -283,9 +283,10 @@ static void
 fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
 {
     fuse_check_t *check = &state->check;
-    /* It may have ignored what it was told. */
-    gf_boolean_t is_unsure = node->has_pages && check->version &&
-                             fuse_pages_are_stale(node, check);
+    /* It may have ignored what it was told, or have learned otherwise. */
+    uint64_t least = node->has_shrunk ? node->shrunk_size : node->told_size;
+    gf_boolean_t is_unsure = check->attr.ia_size >= least && node->has_pages &&
+                             check->version && fuse_pages_are_stale(node, check);
 
     if (!check->error && check->began > node->truncated &&
         (check->attr.ia_size > node->told_size || is_unsure))
@@ -297,8 +298,10 @@ fuse_settle_dropped(fuse_state_t *state)
 {
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (state->check.began > node->truncated)
+        if (state->check.began > node->truncated) {
             node->told_size = max(node->told_size, state->drop.length);
+            node->shrunk_size = max(node->shrunk_size, state->drop.length);
+        }
         if (state->drop.pages_from == 0)
             fuse_pages_dropped(node, state->check.began, state->check.version);
     }

@@ -196,11 +196,11 @@ __fuse_answered(fuse_member_t *member, uint64_t weight, struct iatt *before,
                 struct iatt *after)
 {
     /* A brick before 0.3.0 omits the length before an fallocate. */
-    int64_t growth = before->ia_ctime ? after->ia_size - before->ia_size
-                                      : member->reserved;
+    int64_t growth = before->ia_type ? after->ia_size - before->ia_size
+                                     : member->reserved;
 
     /* A count does not find a deleted file, so it stays out of the meter. */
-    if (member->is_deleted || !after->ia_nlink)
+    if (member->is_deleted || (after->ia_ctime && !after->ia_nlink))
         __fuse_add_local(member, &member->kept, member->opens ? growth : 0);
     else if (growth > 0)
         member->claim->unsent.taken += growth;
@@ -558,7 +558,7 @@ void
 fuse_claim_answered(fuse_state_t *state, struct iatt *before,
                     struct iatt *after)
 {
-    if (state->charge.member && before && after && after->ia_ctime) {
+    if (state->charge.member && before && after && after->ia_type) {
         pthread_mutex_lock(&mutex);
         __fuse_answered(state->charge.member, fuse_weight(state), before, after);
         pthread_mutex_unlock(&mutex);
@@ -572,7 +572,7 @@ fuse_claim_written(xlator_t *this, gf_written_t *written)
     fuse_member_t *member = NULL;
 
     if (!fuse_limits_claims(this) || !written->before || !written->after ||
-        !written->after->ia_ctime ||
+        !written->after->ia_type ||
         !(member = fuse_member(this, written->inode)))
         return;
 

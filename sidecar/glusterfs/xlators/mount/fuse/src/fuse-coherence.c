@@ -39,6 +39,7 @@ fuse_node_lock(xlator_t *this, inode_t *inode)
         node = (fuse_node_t *)(uintptr_t)value;
     } else if ((node = GF_CALLOC(1, sizeof(*node), gf_fuse_mt_node_t))) {
         pthread_mutex_init(&node->lock, NULL);
+        INIT_LIST_HEAD(&node->reads);
         value = (uintptr_t)node;
         __inode_ctx_set1(inode, this, &value);
     }
@@ -132,7 +133,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         /* This answer has overtaken the news of a rename. */
         if (fuse_name_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
             !node->was_reported && !fuse_node_has_name(node, parent, name))
-            node->misled_until = now;
+            fuse_name_misleads(inode, node);
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
         if (state->finh->opcode != FUSE_READDIRPLUS)
             node->looked_up = state->began;
@@ -361,6 +362,7 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             digest = MIXED;
         node->told = digest;
         node->told_size = attr->ia_size;
+        node->has_shrunk = _gf_false;
         node->told_mode = attr->ia_prot;
         if (opcode == FUSE_SETATTR && (state->valid & FATTR_SIZE))
             node->truncated = now;

@@ -160,9 +160,11 @@ fuse_finish_lock(fuse_state_t *state);
 int
 fuse_readers_start(xlator_t *this);
 void
-fuse_count_read(fuse_state_t *state, gf_boolean_t is_under_way);
+fuse_list_read(fuse_state_t *state);
 void
-fuse_finish_empty_read(fuse_state_t *state);
+fuse_unlist_read(fuse_state_t *state);
+gf_boolean_t
+fuse_delays_read(fuse_state_t *state, size_t bytes);
 
 /* fuse-waits.c */
 

@@ -15,7 +15,7 @@
 
 #include <glusterfs/syscall.h>
 
-#include "fuse-coherence.h"
+#include "fuse-node.h"
 
 #define IDLE_THREADS 2
 
@@ -105,6 +105,11 @@ fuse_drop_now(fuse_state_t *state)
     }
     if (drop->pages_from >= 0)
         fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (node->truncated > state->check.began)
+            drop->length = 0;
+    }
     /* After the pages: the old last one ends in zeros. */
     if (drop->length)
         fuse_extend(state->this, state->finh->nodeid, drop->length);

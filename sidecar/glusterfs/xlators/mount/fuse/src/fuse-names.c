@@ -53,6 +53,17 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
     fuse_wake();
 }
 
+/* The kernel has cached a name that the inode has lost. */
+void
+fuse_name_misleads(inode_t *inode, fuse_node_t *node)
+{
+    node->misled_before = node->misled_until;
+    node->misled_until = fuse_now();
+    if (IA_ISDIR(inode->ia_type))
+        node->rename_returns = fuse_news_hold_until(
+            fuse_claim_scope(&node->member));
+}
+
 /* The node's name has led elsewhere since that time. */
 static void
 fuse_name_lose(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
@@ -64,7 +75,7 @@ fuse_name_lose(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
     if (!fuse_name_is_cached(node, time))
         return;
 
-    node->misled_until = node->name_lost;
+    fuse_name_misleads(inode, node);
     expiry = GF_MALLOC(sizeof(*expiry) + strlen(node->name) + 1,
                        gf_fuse_mt_node_t);
     if (!expiry)

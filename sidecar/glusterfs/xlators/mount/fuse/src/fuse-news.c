@@ -343,6 +343,13 @@ fuse_news_watch(xlator_t *this, int scope)
         fuse_news_ask(this);
 }
 
+/* No rename of a folder that the news have yet to report returns before this. */
+uint64_t
+fuse_news_hold_until(int scope)
+{
+    return __atomic_load_n(&watched[scope], __ATOMIC_RELAXED) + WATCH;
+}
+
 /* Whether another client may rely on news of a scope from before that time. */
 gf_boolean_t
 fuse_others_watch(int scope, uint64_t time)

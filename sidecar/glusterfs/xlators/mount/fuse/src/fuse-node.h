@@ -56,9 +56,13 @@ typedef struct {
     gf_boolean_t is_removed;   /* a folder, by this machine */
     /* Path walks that began before this may have come by a lost name. */
     uint64_t misled_until;
+    uint64_t misled_before;  /* the same, without the last rename */
+    uint64_t rename_returns; /* at the earliest */
 
     uint64_t told; /* a digest of the attributes */
     uint64_t told_size;
+    gf_boolean_t has_shrunk; /* since then, a READ has ended early: */
+    uint64_t shrunk_size;
     ia_prot_t told_mode;
     uint64_t truncated; /* last, by this machine */
     uint64_t attr_until;
@@ -84,7 +88,7 @@ typedef struct {
 
     int opens;
     int readers; /* through the page cache */
-    int reads;   /* under way */
+    struct list_head reads; /* under way */
     gf_boolean_t was_locked;
 
     /* See fuse-readers.c. */
@@ -93,6 +97,7 @@ typedef struct {
         inode_t *inode; /* with a reference; NULL if it is in no list */
         uint64_t checked;
         gf_boolean_t is_checking;
+        gf_boolean_t has_failed;
     } watch;
 
     fuse_member_t member; /* under the lock of the claims */
@@ -156,11 +161,15 @@ void
 fuse_news_watch(xlator_t *this, int scope);
 gf_boolean_t
 fuse_news_cover(xlator_t *this, int scope, uint64_t time);
+uint64_t
+fuse_news_hold_until(int scope);
 gf_boolean_t
 fuse_others_watch(int scope, uint64_t time);
 
 /* fuse-names.c */
 
+void
+fuse_name_misleads(inode_t *inode, fuse_node_t *node);
 void
 fuse_names_reported(xlator_t *this, data_t *reports);
 uint64_t

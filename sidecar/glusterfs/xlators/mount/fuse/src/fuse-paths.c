@@ -99,11 +99,13 @@ fuse_truncates_by_path(fuse_state_t *state)
 static gf_boolean_t
 fuse_has_path(fuse_state_t *state)
 {
-    inode_t *inode = state->resolve.hint;
+    inode_t *inode = state->loc.inode;
 
     switch (state->finh->opcode) {
         case FUSE_LOOKUP:
             return _gf_false; /* mkdir() and its like would pass the error on */
+        case FUSE_MKNOD:
+            return !S_ISSOCK(state->mode); /* and so would bind() */
         case FUSE_OPEN:
         case FUSE_OPENDIR:
             return _gf_true;
@@ -131,7 +133,11 @@ fuse_walk_step(fuse_state_t *state, inode_t *inode, fuse_walk_t *walk,
         if (state->finh->opcode == FUSE_OPEN && !IA_ISDIR(inode->ia_type))
             continue;
         walk->is_cached |= fuse_name_is_cached(node, state->began);
-        walk->misled_until = max(walk->misled_until, node->misled_until);
+        /* A rename that has not returned yet must not refuse a second try. */
+        walk->misled_until = max(walk->misled_until,
+                                 state->began < node->rename_returns
+                                     ? node->misled_before
+                                     : node->misled_until);
     }
 }
 

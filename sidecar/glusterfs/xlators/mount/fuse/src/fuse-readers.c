@@ -37,9 +37,12 @@ fuse_watch_reader(fuse_node_t *node, inode_t *inode)
 static void
 fuse_reader_settled(fuse_state_t *state)
 {
+    int error = state->check.error;
+
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         node->watch.is_checking = _gf_false;
+        node->watch.has_failed = error && error != ENOENT && error != ESTALE;
     }
     free_fuse_state(state);
 }
@@ -78,7 +81,8 @@ fuse_reader_is_due(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
     return !news->are_unknown &&
            fuse_now() + 2 * TICK >=
                last + fuse_nanoseconds(priv->attribute_timeout) &&
-           (news->are_late || fuse_last_change(node->watch.inode->gfid) >= last);
+           (news->are_late || node->watch.has_failed ||
+            fuse_last_change(node->watch.inode->gfid) >= last);
 }
 
 static void
@@ -143,44 +147,70 @@ fuse_readers_start(xlator_t *this)
 
 /* -- files that another machine has shortened
  *
- * The kernel learns their length from the first READ that ends early, and
- * ignores the others that are under way. One that begins past the end would
- * leave the file too long, with zeros. So it is answered last. */
+ * Nothing tells the kernel a shorter length unasked. It takes it from the first
+ * READ that ends early, and fills the others that are under way with zeros. So
+ * one that begins past the end waits for all that begin before it. */
+
+/* For those that the kernel is about to send. */
+#define READ_DELAY (10 * MILLISECOND)
 
 void
-fuse_count_read(fuse_state_t *state, gf_boolean_t is_under_way)
+fuse_list_read(fuse_state_t *state)
 {
-    if (state->is_counted_read == is_under_way)
-        return;
-
     WITH_NODE(node, state->this, state->resolve.fd->inode)
     {
-        node->reads += is_under_way ? 1 : -1;
-        state->is_counted_read = is_under_way;
+        list_add(&state->reads, &node->reads);
+    }
+}
+
+void
+fuse_unlist_read(fuse_state_t *state)
+{
+    if (state->reads.next) {
+        WITH_NODE(node, state->this, state->resolve.fd->inode)
+        {
+            list_del(&state->reads);
+        }
     }
 }
 
 static gf_boolean_t
-fuse_is_last_read(fuse_state_t *state)
+fuse_is_lowest_read(fuse_state_t *state)
 {
-    gf_boolean_t is_last = fuse_now() > state->wait.since + SLACK;
+    uint64_t waited = fuse_now() - state->wait.since;
+    gf_boolean_t is_lowest = waited > READ_DELAY;
+    fuse_state_t *other = NULL;
 
     WITH_NODE(node, state->this, state->resolve.fd->inode)
     {
-        is_last |= !node->reads;
+        list_for_each_entry(other, &node->reads, reads)
+            is_lowest &= other->off >= state->off;
     }
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        is_last |= state->off >= node->told_size;
-    }
-    return is_last;
+    return is_lowest || waited > SLACK;
 }
 
-/* Answers a READ that has found no byte, and frees the state. */
-void
-fuse_finish_empty_read(fuse_state_t *state)
+/* For a READ that has found so many bytes. Returns true if it will answer it,
+ * and free the state. */
+gf_boolean_t
+fuse_delays_read(fuse_state_t *state, size_t bytes)
 {
-    fuse_count_read(state, _gf_false);
+    uint64_t end = state->off + bytes;
+    gf_boolean_t is_early = _gf_false;
+
+    if (bytes == state->size)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        is_early = node->readers && end < node->told_size;
+        if (is_early && (!node->has_shrunk || end < node->shrunk_size))
+            node->shrunk_size = end;
+        node->has_shrunk |= is_early;
+    }
+    if (!is_early || bytes)
+        return _gf_false;
+
     state->wait.since = fuse_now();
-    fuse_wait(state, fuse_is_last_read, fuse_send_success);
+    fuse_wait(state, fuse_is_lowest_read, fuse_send_success);
+    return _gf_true;
 }
