@@ -23,6 +23,8 @@ from tests.integration.commands import wait_for
 from tests.sharing.remote import Remote
 
 CALLS = Path(__file__).with_name("calls.py").read_text()
+FRESH_GROUPS = "gid-timeout=0"
+"""One process acts for all users: see "changed groups" in `allowed`."""
 STEPS = 30
 REPORT_SECONDS = 60
 """Clients report their charges each second. A wrong usage stays, because nothing counts the claims here."""
@@ -97,7 +99,14 @@ def differences(claims, machines, local_folder, sequences, first_seed=1):
     mounts = {True: ("/acl-a", "/acl-b"), False: ("/plain-a", "/plain-b")}
     for has_acls, places in mounts.items():
         for machine, place in zip(machines, places, strict=True):
-            mount_for(pool, machine, directory("any"), place, claims.bricks, ("acl",) if has_acls else ())
+            mount_for(
+                pool,
+                machine,
+                directory("any"),
+                place,
+                claims.bricks,
+                (FRESH_GROUPS, "acl") if has_acls else (FRESH_GROUPS,),
+            )
     pool.shell(first, f"mount -o remount,noatime $(findmnt -no TARGET -T {local_folder})")
     with ExitStack() as stack:
         processes = [Remote(pool.enter(machine), "/", CALLS) for machine in (*machines, first, first)]

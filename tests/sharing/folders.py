@@ -71,6 +71,15 @@ class Folders:
             holder.call("fchmod", fd, 0o750)
             assert len(holder.call("listdir", fd)) == len(a.call("listdir", str(number + 1))) == number + 1
 
+    def test_a_folder_can_move_below_its_former_subfolder(self, start):
+        a, b = start(0), start(1)
+        a.call("makedirs", "outer/inner")
+        b.call("open", "outer/inner", os.O_RDONLY)  # keeps both in its caches
+        a.each([("call", "rename", "outer/inner", "top"), ("call", "rename", "outer", "top/below")])
+        assert b.call("listdir", "top/below") == []
+        b.each([("call", "rmdir", "top/below"), ("call", "rmdir", "top")])
+        assert a.call("listdir") == []
+
     def test_all_names_are_current_after_a_lock(self, start):
         a, b = start(0), start(1)
         fd = b.call("open", "lock", os.O_CREAT | os.O_RDWR)

@@ -44,6 +44,14 @@ class Contents:
             a.write("f", letter)
             wait_for("the change", lambda new=letter: b.pread(fd, 1) == new)
 
+    def test_a_mapping_of_a_replaced_file_is_written(self, start):
+        a = start(0)
+        a.each([("write", "f", "old"), ("write", "next", "next")])
+        fd = a.call("open", "f", os.O_RDONLY)
+        a.call("rename", "next", "f")
+        a.write_mapped(f"/proc/self/fd/{fd}", "new")
+        assert (a.pread(fd), a.read("f")) == ("new", "next")
+
     def test_a_zeroed_range_reads_as_zeros(self, start):
         a, b = start(0), start(1)
         a.write("f", "x" * 20_000)
@@ -97,3 +105,11 @@ class Attributes:
             a.call("chmod", name, 0o666)
             member.write(name, "new")
             assert a.read(name) == "new"
+
+    def test_a_write_under_a_lock_drops_the_setuid_that_another_machine_has_set(self, start):
+        a, member = start(0), start(1)
+        fd = member.call("open", "f", os.O_CREAT | os.O_RDWR)
+        member.become(MEMBER, GROUP)
+        a.call("chmod", "f", 0o4755)
+        member.each([("lock", "flock", fd, "LOCK_EX"), ("pwrite", fd, "new"), ("call", "close", fd)])
+        assert (a.read("f"), stat.S_IMODE(a.stat("f")["mode"])) == ("new", 0o755)

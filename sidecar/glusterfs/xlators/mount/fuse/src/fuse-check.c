@@ -196,6 +196,8 @@ fuse_record_check(fuse_node_t *node, fuse_check_t *check)
 {
     if (!check->error && check->began > node->checked) {
         node->attr = check->attr;
+        if (check->began > node->mode_at)
+            node->mode = check->attr.ia_prot;
         node->looked_up = node->checked = check->began;
         node->checked_end = fuse_now();
     }

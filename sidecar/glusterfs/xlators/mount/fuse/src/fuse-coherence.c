@@ -363,7 +363,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         node->told = digest;
         node->told_size = attr->ia_size;
         node->has_shrunk = _gf_false;
-        node->told_mode = attr->ia_prot;
+        node->mode = attr->ia_prot;
+        node->mode_at = opcode == FUSE_SETATTR ? now : node->mode_at;
         if (opcode == FUSE_SETATTR && (state->valid & FATTR_SIZE))
             node->truncated = now;
         if (until > now)
@@ -404,11 +405,11 @@ fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        *mode = node->told_mode;
+        *mode = node->mode;
         is_new = mode->suid || (mode->sgid && mode->group.exec);
         mode->suid = 0;
         mode->sgid &= !mode->group.exec;
-        node->told_mode = *mode;
+        node->mode = *mode;
     }
     return is_new;
 }

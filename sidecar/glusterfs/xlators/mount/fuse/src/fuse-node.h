@@ -63,7 +63,8 @@ typedef struct {
     uint64_t told_size;
     gf_boolean_t has_shrunk; /* since then, a READ has ended early: */
     uint64_t shrunk_size;
-    ia_prot_t told_mode;
+    ia_prot_t mode;   /* as last told or checked */
+    uint64_t mode_at; /* when this machine last set attributes */
     uint64_t truncated; /* last, by this machine */
     uint64_t attr_until;
     gf_boolean_t unsettled;
