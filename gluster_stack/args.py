@@ -5,6 +5,7 @@ The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the tw
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import MISSING, dataclass, field, fields
 from types import MappingProxyType
@@ -14,7 +15,7 @@ import pulumi
 from gluster_sidecar.contract import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES
+from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES, UNSUPPORTED
 
 from gluster_stack import layout
 from gluster_stack.values import spelling
@@ -218,9 +219,24 @@ class GlusterClusterArgs:
 
     def options(self) -> dict[str, str]:
         """Returns the options that the settings imply as strings, overridden by `volume_options`."""
-        given = {key: _option(value) for key, value in self.volume_options.items()}
+        ignored = self.ignored_options()
+        given = {key: _option(value) for key, value in self.volume_options.items() if key not in ignored}
         latency = LATENCY if self.measure_latency else {}
         return {**DURABILITY[self.durability], **PROFILES[self.profile], **latency, **given}
+
+    def ignored_options(self) -> list[str]:
+        """Returns the keys of `volume_options` with a value that the image does not support. Release 0.1.0
+        accepted them, so they are not an error."""
+        return [
+            key
+            for key, value in self.volume_options.items()
+            if key in UNSUPPORTED and _switch(value) in (UNSUPPORTED[key][0], None)
+        ]
+
+
+def _switch(value: object) -> bool | None:
+    """Reads a boolean of GlusterFS, which also knows `enable` and `disable`."""
+    return spelling.boolean(re.sub("(?i)able$", "abled", str(value)))
 
 
 def _option(value: object) -> str:

@@ -7,8 +7,10 @@ from typing import Final
 
 from gluster_sidecar.contract import ENCRYPTED
 from gluster_sidecar.contract.settings import MACHINES
+from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.values.validators import shown
 
 TWO_COPIES: Final = (
     "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
@@ -41,3 +43,9 @@ def cautions(args: GlusterClusterArgs) -> Iterator[str]:
         yield UNFILTERED_PODS
     if args.namespace == "default":
         yield SHARED_NAMESPACE
+    for key in args.ignored_options():
+        unsupported, why = UNSUPPORTED[key]
+        yield (
+            f"volumeOptions has {key} {shown(args.volume_options[key])}, which is not applied: it must stay"
+            f" {'off' if unsupported else 'on'}, because {why}. Remove it from volumeOptions."
+        )

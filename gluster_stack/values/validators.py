@@ -11,7 +11,6 @@ from gluster_sidecar import contract
 from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.refusal import Refusal
-from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.values import spelling
 from gluster_stack.values.outputs import is_late
@@ -90,13 +89,6 @@ def volume_options(value: Any) -> str | None:
             return f"has {shown(key)}, which is no volume option such as network.ping-timeout"
         if not (isinstance(option, str | int | float) and _OPTION_VALUE.fullmatch(str(option))):
             return f"has {shown(option)}, which is no value of an option"
-        if key in UNSUPPORTED:
-            refused, why = UNSUPPORTED[key]
-            # GlusterFS also knows "enable" and "disable".
-            if spelling.boolean(re.sub("(?i)able$", "abled", str(option))) in (refused, None):
-                return (
-                    f"has {key} {shown(option)}, which must stay {'off' if refused else 'on'}, because {why}"
-                )
     return None
 
 

@@ -110,7 +110,7 @@ UNSUPPORTED: Final[Mapping[str, tuple[bool, str]]] = MappingProxyType(
     {
         "cluster.nufa": (True, _OTHER_DISTRIBUTION),
         "cluster.switch": (True, _OTHER_DISTRIBUTION),
-        "storage.gfid2path": (False, "a rebalance needs it to give a moved file exactly its names"),
+        "storage.gfid2path": (False, "a rebalance needs it to find all hard links of a file"),
     }
 )
-"""Switches that do not work with the image's patches: the position that is refused, and why."""
+"""Switches that do not work with the image's patches: the position that is ignored, and why."""

@@ -141,14 +141,6 @@ BAD: list[tuple[str, str, str, str]] = [
     ),
     ("volumeOptions", '{"a.b": []}', "no value of an", "pulumi config set --path volumeOptions.KEY VALUE"),
     ("volumeOptions", '{"a.b": "x\\ny"}', "no value", "pulumi config set --path volumeOptions.KEY VALUE"),
-    *(
-        ("volumeOptions", option, why, "pulumi config set --path volumeOptions.KEY VALUE")
-        for option, why in {
-            '{"cluster.nufa": true}': "must stay off, because its translator lacks the patches",
-            '{"cluster.switch": "Enable"}': "must stay off, because its translator lacks the patches",
-            '{"storage.gfid2path": "off"}': "must stay on, because a rebalance needs it",
-        }.items()
-    ),
     ("diskPrefix", "Disk", "must be lower-case letters", "pulumi config set diskPrefix disk"),
     ("diskPrefix", "x" * 49, "at most 48", "pulumi config set diskPrefix gluster-persistent-storage"),
     ("snapshotHours", "25", "must be from 0 to 24", "pulumi config set snapshotHours 0"),

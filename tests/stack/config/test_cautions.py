@@ -1,11 +1,14 @@
-"""Settings that admit more clients, or fewer, than the user expects."""
+"""Settings that are accepted with a warning."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.config.cautions import OUTSIDE_CLIENTS, SHARED_NAMESPACE, UNFILTERED_PODS, cautions
+from gluster_stack.config.validation import problem
 
 THREE = GlusterClusterArgs(project="p", zone="z", node_count=3, replication=3, namespace="storage")
 
@@ -24,3 +27,27 @@ def test_only_encryption_keeps_out_the_pods_of_machines_that_cannot_run_the_imag
 
 def test_the_namespace_default_gets_a_warning() -> None:
     assert list(cautions(replace(THREE, namespace="default"))) == [SHARED_NAMESPACE]
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("cluster.nufa", True),
+        ("cluster.switch", "Enable"),
+        ("cluster.switch", "*.jpg:a"),
+        ("storage.gfid2path", "off"),
+    ],
+)
+def test_an_option_that_the_patches_cannot_work_with_is_not_applied(key: str, value: object) -> None:
+    args = replace(THREE, volume_options={key: value, "network.ping-timeout": 5})
+    assert problem(args, "volume_options", args.volume_options) == []
+    assert args.options() == {"network.ping-timeout": "5"}
+    (warning,) = cautions(args)
+    assert warning.startswith(f"volumeOptions has {key} ")
+    assert "is not applied" in warning
+
+
+def test_such_an_option_may_be_set_to_its_default() -> None:
+    args = replace(THREE, volume_options={"cluster.nufa": "disable", "storage.gfid2path": True})
+    assert args.options() == {"cluster.nufa": "disable", "storage.gfid2path": "on"}
+    assert list(cautions(args)) == []
