@@ -30,8 +30,10 @@ RUN apt-get update \
         zlib1g-dev
 ARG GLUSTERFS_VERSION=11.1-6
 ARG GLUSTERFS_SHA256=32630c7c8e5bfb6318bb046d9ee71e287a1a81ad6443686123567521671e8f80
+# The archive drops a revision that is superseded, and this address keeps it. The same hash checks both.
+ARG GLUSTERFS_SNAPSHOT=http://snapshot.debian.org/archive/debian/20250901T000000Z/pool/main/g/glusterfs
 COPY image/fetch-glusterfs /usr/local/bin/
-RUN sh /usr/local/bin/fetch-glusterfs "$GLUSTERFS_VERSION" "$GLUSTERFS_SHA256" /src \
+RUN sh /usr/local/bin/fetch-glusterfs "$GLUSTERFS_VERSION" "$GLUSTERFS_SHA256" /src "$GLUSTERFS_SNAPSHOT" \
     && cd /src && autoreconf --force --install --warnings=none
 
 # Stock GlusterFS loses files in a rebalance and in a power cut, among other things: see patches/README.md.
