@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from lab.errors import LabError
-from lab.run import ok
+from lab.run import ok, run
 from lab.tools.progress import Progress, Say, watch
 
 SYSTEM_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -76,6 +76,18 @@ def ensure(say: Say, packages: Mapping[str, tuple[str, ...]] = PACKAGES) -> None
     progress.done(f"Debian packages: installed in {progress.elapsed:.0f} s")
     if still := missing(packages):
         raise LabError(f"installed, but without the programs that the lab needs: {' '.join(still)}")
+
+
+def unpack(package: str, program: str, draft: Path, say: Say) -> None:
+    """Puts one program of a package into `draft`, which needs no root. Raises LabError."""
+    progress = Progress(program, say)
+    fetch = f"cd '{draft}' && apt-get -q download {package}"
+    if not ok(["sh", "-c", fetch]):
+        ok(["apt-get", "-q", "update"])  # a host that never ran an update has no package lists
+        run(["sh", "-c", fetch])
+    extract = f"tar -x --strip-components=3 ./usr/bin/{program}"
+    run(["sh", "-c", f"cd '{draft}' && dpkg-deb --fsys-tarfile *.deb | {extract} && rm *.deb"])
+    progress.done(f"{program}: fetched from Debian in {progress.elapsed:.0f} s")
 
 
 def _unique(words: list[str]) -> list[str]:

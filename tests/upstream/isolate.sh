@@ -40,7 +40,9 @@ printf '127.0.0.1 localhost\n::1 localhost\n192.0.2.1 suite\n' >etc/hosts
 
 pivot_root . old
 cd / && hash -r && umount --lazy /old
+# shellcheck disable=SC3045 # dash has it
 ulimit -c 0
+# shellcheck disable=SC2016 # for the inner shell
 exec env -i PATH=/usr/bin:/usr/sbin HOME=/root VOLUME_OPTIONS="$VOLUME_OPTIONS" HEAL_OPTIONS="$HEAL_OPTIONS" \
     setpriv --bounding-set -sys_module,-sys_time,-sys_boot,-sys_rawio \
     tini -- sh -c 'sh /adapt.sh && cd /src && exec bash "./$0"' "$test"
