@@ -281,7 +281,9 @@ def _version(options: argparse.Namespace) -> int:
 
 def _image_context(_: argparse.Namespace) -> int:
     if sys.stdout.isatty():
-        raise Unavailable("this writes an archive: add `| docker build -t IMAGE -`, or `> FILE.tar`")
+        raise Unavailable(
+            "this writes an archive: add `| docker build --platform linux/amd64 -t IMAGE -`, or `> FILE.tar`"
+        )
     image_context.write(sys.stdout.buffer)
     return 0
 

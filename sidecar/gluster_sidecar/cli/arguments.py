@@ -123,7 +123,8 @@ def parser() -> argparse.ArgumentParser:
     commands.add_parser(
         "image-context",
         help="write the image's build context to standard output, as a tar archive",
-        epilog="to build the image: `kubectl gluster image-context | docker build -t IMAGE -`",
+        epilog="to build the image: `kubectl gluster image-context | docker build"
+        " --platform linux/amd64 -t IMAGE -`",
     )
     return found
 

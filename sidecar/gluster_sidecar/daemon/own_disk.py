@@ -4,6 +4,7 @@ there."""
 from __future__ import annotations
 
 import json
+import logging
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
@@ -11,7 +12,9 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.system import processes
-from gluster_sidecar.system.disk import mount_type, writable
+from gluster_sidecar.system.disk import has_file_labels, mount_type, writable
+
+log = logging.getLogger(__name__)
 
 STATE: Final = Path("/var/lib/glusterd")
 """Where glusterd and its helpers expect their state. Some of them have this path hard-coded."""
@@ -31,6 +34,12 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
         raise DiskError(f"{disk} is not the mount of a disk: glusterd does not start on an empty folder")
     if not writable(str(disk), mountinfo):
         raise DiskError(f"{disk} is read-only: see the machine's log, repair the disk and delete this pod")
+    if has_file_labels(str(disk), mountinfo):
+        log.warning(
+            "%s has an SELinux label on each file, so each start of this pod may relabel them all: give its"
+            " PersistentVolume and StorageClass the mount option context=... (docs/kubernetes.md)",
+            disk,
+        )
     note = disk / "gluster-node.json"
     if note.exists():
         found = json.loads(note.read_text())

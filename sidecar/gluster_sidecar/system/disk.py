@@ -92,6 +92,13 @@ def writable(mount: str, mountinfo: str) -> bool | None:
     return "ro" not in found[2].split(",") if found else None
 
 
+def has_file_labels(mount: str, mountinfo: str) -> bool:
+    """Whether SELinux labels each file at `mount`, instead of the mount as a whole."""
+    file_system = file_system_at(mountinfo, mount)
+    names = {option.partition("=")[0] for option in file_system[2].split(",")} if file_system else set()
+    return "seclabel" in names and "context" not in names
+
+
 def file_system_at(mountinfo: str, directory: str) -> list[str] | None:
     """Returns the type, source and options of the topmost file system mounted at exactly `directory`, from
     the text of /proc/self/mountinfo; None if nothing is mounted there."""
