@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import gc
+import os
 import signal
 from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling  # type: ignore[import-untyped]
+
+from tests.effort import THOROUGH_MINUTES
 
 pytest_plugins = ["tests.isolation"]
 pytest.register_assert_rewrite("tests.sharing")
@@ -36,3 +39,18 @@ class FileByFile(LoadScopeScheduling):  # type: ignore[misc]
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> FileByFile | None:
     return FileByFile(config, log) if config.getoption("dist") == "loadfile" else None
+
+
+def timeout_minutes(item: pytest.Item) -> int:
+    """Only a hang takes this long. The time includes fixtures, which may compile for half an hour."""
+    if item.get_closest_marker("thorough"):
+        return THOROUGH_MINUTES
+    return 60 if item.get_closest_marker("lab") else 15
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if config.getoption("timeout") is not None or "PYTEST_TIMEOUT" in os.environ:
+        return
+    for item in items:
+        if not item.get_closest_marker("timeout"):
+            item.add_marker(pytest.mark.timeout(60 * timeout_minutes(item)))

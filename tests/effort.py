@@ -4,6 +4,9 @@ import os
 
 from hypothesis import settings
 
+THOROUGH_MINUTES = 180
+"""The timeout of one test in `make thorough`."""
+
 THOROUGH = os.environ.get("THOROUGH") == "1"
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from lab.glusterfs import series
 from tests import sanitizer
+from tests.effort import THOROUGH_MINUTES
 
 ROOT = Path(__file__).resolve().parents[1]
 STORM_SHARES = 20
@@ -130,6 +131,7 @@ def run(name):
     part, began = PARTS[name], time.monotonic()
     command = [sys.executable, "-m", "pytest", "--durations=10", *part.options, *part.files]
     environment = os.environ | part.environment | (sanitizer.environment() if part.sanitized else {})
+    environment.setdefault("PYTEST_TIMEOUT", str(60 * THOROUGH_MINUTES))
     passed = subprocess.run(command, cwd=ROOT, env=environment).returncode == 0
     return passed, f"{name}: {'passed' if passed else 'FAILED'} in {(time.monotonic() - began) / 60:.1f} min"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -10,8 +11,10 @@ from lab import releases
 
 
 def source(release: str) -> Path:
-    """Skips the test in a checkout without the history, such as a shallow clone."""
+    """Skips the test in a checkout without the history, such as a shallow clone. In CI it fails."""
     try:
         return releases.source(release)
     except releases.NotInHistory as error:
+        if os.environ.get("CI", "").lower() not in ("", "0", "false"):
+            pytest.fail(str(error), pytrace=False)
         pytest.skip(str(error))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import re
 import tarfile
 import uuid
@@ -107,6 +108,7 @@ def test_a_bundle_of_a_failure_has_statedumps_and_replays(pool: Pool) -> None:
     pool.announce(dead, ready=False)
     wait_for("the failure is observed", lambda: "No data is moved" in kubectl_gluster(pool, "explain"))
     wait_for("the brick is down", lambda: not bricks(pool)[dead][1])
+    wait_for("the leader has published the unready pod", lambda: has_published_unready_pod(pool))
     traces = "grep -lxE 'gluster(d|fsd|fs)' /proc/[0-9]*/comm 2>/dev/null; find /run/gluster -name '*dump*'"
     before = pool.shell(leader, traces)
     listed = kubectl_gluster(pool, "bundle", "-o", file)
@@ -122,6 +124,11 @@ def test_a_bundle_of_a_failure_has_statedumps_and_replays(pool: Pool) -> None:
     assert kubectl_gluster(pool, "replay", file).endswith("the same decisions\n")
     recorded, _ = observations(observed(Path(file)))
     assert any(not pod.ready for pod in recorded[-1].cluster.pods), "the replay includes the failure"
+
+
+def has_published_unready_pod(pool: Pool) -> bool:
+    recorded, _ = observations(json.loads(pool.kubectl("get", "configmap", "gluster-observed", "-o", "json")))
+    return any(not pod.ready for pod in recorded[-1].cluster.pods)
 
 
 def put_aside(pool: Pool, path: str, keep: int) -> str:

@@ -100,12 +100,16 @@ def test_the_object_stays_small() -> None:
 
 
 def test_a_missing_object_blocks_nothing() -> None:
+    paths = []
+
     class Refuses:
         def merge(self, path: str, change: object) -> None:
+            paths.append(path)
             raise ApiError("not found", 404)
 
     world = formed(1, 2)
     Publisher(Refuses(), world.settings).take(world.cluster(1), planner.Decision("steady"), True)
+    assert paths == [f"/api/v1/namespaces/{world.settings.namespace}/configmaps/gluster-observed"]
 
 
 @pytest.mark.parametrize(

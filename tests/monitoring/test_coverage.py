@@ -8,7 +8,7 @@ from pathlib import Path
 from gluster_stack.monitoring.alerts import ALERTS
 
 
-def test_every_alert_is_fired_on_a_real_pool() -> None:
+def test_every_alert_is_named_by_an_integration_test() -> None:
     fired = {
         ast.literal_eval(alert)
         for file in Path(__file__).parents[1].glob("integration/test_alerts_*.py")
