@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 from urllib.parse import urlencode
+
+from gluster_sidecar.kube.kubectl import run_kubectl
 
 from gluster_stack.connection import Object
 from gluster_stack.connection.target import Target
@@ -40,19 +41,9 @@ class Kubectl:
         """Returns the items of a list request. Raises Unreadable."""
         try:
             with self.target.flags() as flags:
-                done = subprocess.run(
-                    [self.program, *flags, "get", "--raw", f"{path}?{urlencode(query)}"],
-                    stdin=subprocess.DEVNULL,
-                    capture_output=True,
-                    timeout=ANSWER_SECONDS,
-                    close_fds=False,
-                )
-            if done.returncode == 0:
-                found: Sequence[Object] = json.loads(done.stdout)["items"]
-                return found
-        except subprocess.TimeoutExpired:
-            raise Unreadable(f"kubectl has not answered for {ANSWER_SECONDS} s") from None
+                command = [self.program, *flags, "get", "--raw", f"{path}?{urlencode(query)}"]
+                output = run_kubectl(command, ANSWER_SECONDS, Unreadable, stdin="")
+            items: Sequence[Object] = json.loads(output)["items"]
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise Unreadable(f"kubectl: {error}") from error
-        said = done.stderr.decode(errors="replace").strip().splitlines()
-        raise Unreadable(f"kubectl: {said[-1] if said else f'status {done.returncode}'}")
+        return items

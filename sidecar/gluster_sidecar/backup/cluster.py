@@ -21,6 +21,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import InPod
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.informer import PAGE
+from gluster_sidecar.kube.paging import list_pages
 from gluster_sidecar.kube.parse.claims import claims
 from gluster_sidecar.model import TaskState
 from gluster_sidecar.status.objects import Objects
@@ -117,13 +118,8 @@ class Cluster:
         return placement(self._reader.read())
 
     def _all(self, path: str) -> Iterator[Object]:
-        query = {"limit": str(PAGE)}
-        while True:
-            page = self._api.get(path, query)
+        for page in list_pages(self._api.get, path, PAGE):
             yield from page["items"]
-            if not (rest := page["metadata"].get("continue")):
-                return
-            query["continue"] = rest
 
     def _claim(self, item: Object, volume: Object) -> LiveClaim:
         meta, attributes = item["metadata"], volume["csi"].get("volumeAttributes") or {}

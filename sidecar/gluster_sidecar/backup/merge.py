@@ -5,13 +5,13 @@ from __future__ import annotations
 import ctypes
 import os
 import stat
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from typing import Final
 
 from gluster_sidecar.claims import files
 from gluster_sidecar.claims.tree import Attributes
+from gluster_sidecar.system.nofollow import open_directory
 
 MOST_NAMED: Final = 5
 _NOREPLACE: Final = 1
@@ -70,13 +70,8 @@ class Merge:
                 self.named += ["/" + "/".join(names)][: MOST_NAMED - len(self.named)]
 
 
-@contextmanager
-def opened(name: str | os.PathLike[str], above: int | None = None) -> Iterator[int]:
-    handle = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=above)
-    try:
-        yield handle
-    finally:
-        os.close(handle)
+def opened(name: str | os.PathLike[str], above: int | None = None) -> AbstractContextManager[int]:
+    return open_directory(name, (), os.O_RDONLY, dir_fd=above)
 
 
 def copy_attributes(source: int, target: int) -> None:

@@ -18,6 +18,7 @@ from typing import Final
 from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract.claims import DATA, Parameters, State
 from gluster_sidecar.errors import SidecarError
+from gluster_sidecar.system.atomic import atomic_write
 
 from .tree import GONE
 
@@ -127,11 +128,8 @@ def is_ready(folder: Path) -> bool:
 
 def write(folder: Path, record: Record) -> None:
     """Creates the record, or replaces the one of the same state."""
-    with (folder / _DRAFT).open("w") as draft:
-        json.dump(encode(replace(record, id="", state=State.CREATING, trashed=None)), draft, indent=1)
-        draft.flush()
-        os.fsync(draft.fileno())
-    (folder / _DRAFT).rename(folder / record.file_name)
+    with atomic_write(folder / record.file_name, draft=folder / _DRAFT, fsync=True) as stream:
+        json.dump(encode(replace(record, id="", state=State.CREATING, trashed=None)), stream, indent=1)
     sync(folder)
 
 

@@ -6,10 +6,12 @@ import errno
 import os
 import stat
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, Generic, TypeVar
+
+from gluster_sidecar.system.nofollow import DIRECTORY_FLAGS, open_directory
 
 from .meter import FILE, NAME_BYTES
 
@@ -21,7 +23,6 @@ GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
 """The errors of a name that has been removed or replaced."""
 UNSURE: Final = 1
 """The stamp of a file of which the client cannot tell whether it has changed."""
-_FOLDER: Final = os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
 
 
 @contextmanager
@@ -33,18 +34,9 @@ def unless_gone() -> Iterator[None]:
             raise
 
 
-@contextmanager
-def opened(top: Path, names: Names, flags: int = os.O_PATH) -> Iterator[int]:
-    """Yields a descriptor of the folder. With O_PATH it asks no brick to open anything."""
-    here = os.open(top, _FOLDER | (os.O_PATH if names else flags))
-    try:
-        for depth, name in enumerate(names, 1):
-            below = os.open(name, _FOLDER | (flags if depth == len(names) else os.O_PATH), dir_fd=here)
-            os.close(here)
-            here = below
-        yield here
-    finally:
-        os.close(here)
+def opened(top: Path, names: Names, flags: int = os.O_PATH) -> AbstractContextManager[int]:
+    """Opens a folder of a claim, by default only as a base for other calls."""
+    return open_directory(top, names, flags)
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +53,7 @@ def walk(top: Path, look: Callable[[os.DirEntry[str]], T]) -> Iterator[Listing[T
     """Yields each folder before those in it, and skips what vanishes. `look` is called while the entry's
     attributes are still cached."""
     above: list[tuple[Listing[T], Iterator[str]]] = []
-    handles = [os.open(top, _FOLDER | os.O_RDONLY)]
+    handles = [os.open(top, DIRECTORY_FLAGS | os.O_RDONLY)]
     try:
         listing = _list((), handles[0], look)
         above.append((listing, iter(listing.folders)))
@@ -73,7 +65,7 @@ def walk(top: Path, look: Callable[[os.DirEntry[str]], T]) -> Iterator[Listing[T
                 os.close(handles.pop())
                 continue
             with unless_gone():
-                handles.append(os.open(name, _FOLDER | os.O_RDONLY, dir_fd=parent.handle))
+                handles.append(os.open(name, DIRECTORY_FLAGS | os.O_RDONLY, dir_fd=parent.handle))
                 listing = _list((*parent.names, name), handles[-1], look)
                 above.append((listing, iter(listing.folders)))
                 yield listing

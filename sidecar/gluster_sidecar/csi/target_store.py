@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 import logging
-import os
 import threading
 from pathlib import Path
 from typing import Any, TypeVar
 
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.system.atomic import atomic_write
 
 log = logging.getLogger(__name__)
 
@@ -63,12 +63,8 @@ class Record:
                 self._write(_without(self._uses, target), _without(self._aside, target))
 
     def _write(self, uses: dict[str, Use], aside: dict[str, Any]) -> None:
-        draft = self._file.with_suffix(".new")
-        with draft.open("w") as handle:
-            json.dump({**aside, **{target: use.to_json() for target, use in uses.items()}}, handle, indent=1)
-            handle.flush()
-            os.fsync(handle.fileno())
-        draft.replace(self._file)
+        with atomic_write(self._file, fsync=True) as stream:
+            json.dump({**aside, **{target: use.to_json() for target, use in uses.items()}}, stream, indent=1)
         self._uses, self._aside = uses, aside
 
 

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import json
 import logging
-import os
 import secrets
 import threading
 import time
@@ -24,6 +23,7 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.model import Unclean
+from gluster_sidecar.system.atomic import atomic_write
 from gluster_sidecar.system.run_files import LIFE_FILE, RANKED_FILE, put
 
 from .own_disk import sync
@@ -122,9 +122,5 @@ class Durable:
                 log.warning("the stop counts as a power cut: %s", error)
 
     def _write(self, record: object) -> None:
-        draft = (self.disk / NOTE).with_suffix(".new")
-        with draft.open("w") as file:
-            json.dump(record, file)
-            file.flush()
-            os.fsync(file.fileno())  # or a power cut may replace the last record with an empty file
-        draft.rename(self.disk / NOTE)
+        with atomic_write(self.disk / NOTE, fsync=True) as stream:
+            json.dump(record, stream)

@@ -13,6 +13,8 @@ import shutil
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.system.atomic import atomic_write
+
 log = logging.getLogger(__name__)
 
 ASIDE: Final = "set-aside"
@@ -107,9 +109,8 @@ def _move(path: Path, place: Path) -> None:
 
 def _rewrite(state: Path, file: Path, text: str) -> None:
     """Replaces the file atomically. The draft is outside the folders in which glusterd reads every file."""
-    draft = state / "draft.new"
-    draft.write_text(text)
-    draft.rename(file)
+    with atomic_write(file, draft=state / "draft.new") as stream:
+        stream.write(text)
 
 
 def settle_requests(state: Path) -> None:

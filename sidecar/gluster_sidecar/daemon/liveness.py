@@ -26,6 +26,7 @@ from typing import Final
 
 from gluster_sidecar.model import Service
 from gluster_sidecar.model.own import format_service
+from gluster_sidecar.system.process_stat import ProcessStat
 from gluster_sidecar.system.run_files import BRICKS_FILE, END_FILE, SERVICE_FILE, put
 
 from .disk_probe import DiskProbe
@@ -139,17 +140,15 @@ def expected_bricks(run: Path = Path("/run")) -> set[int]:
 
 def process_of(pid: int, boot: str, proc: Path = Path("/proc")) -> str:
     """Returns `Part.process` for a PID. Raises OSError if there is no such process."""
-    started = (proc / str(pid) / "stat").read_text().rpartition(")")[2].split()[19]
-    return f"{pid}.{started}.{boot}"
+    return f"{pid}.{ProcessStat(pid, proc).start_ticks}.{boot}"
 
 
 def processor_seconds(pid: int) -> float:
     """Returns the CPU time that a process has used, or 0 if there is no such process."""
     try:
-        words = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+        return ProcessStat(pid).cpu_ticks / TICKS
     except OSError:
         return 0.0
-    return (int(words[11]) + int(words[12])) / TICKS
 
 
 def running_bricks(found: Iterable[Part]) -> list[str]:

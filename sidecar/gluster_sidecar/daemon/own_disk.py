@@ -12,6 +12,7 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.system import processes
+from gluster_sidecar.system.atomic import atomic_write
 from gluster_sidecar.system.disk import has_file_labels, mount_type, writable
 
 log = logging.getLogger(__name__)
@@ -52,9 +53,10 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
         raise DiskError(
             f"{disk} is not blank and not ours, it holds {', '.join(strange[:5])}: nothing is touched"
         )
-    draft.write_text(json.dumps(dict(owner)))
-    sync(disk)
-    draft.rename(note)
+    with atomic_write(note, draft=draft) as stream:
+        json.dump(dict(owner), stream)
+        stream.flush()
+        sync(disk)
     sync(disk)
 
 

@@ -15,6 +15,7 @@ from urllib.parse import urlencode
 from gluster_sidecar.errors import ApiError, Conflict, ObservationError
 
 from . import Object
+from .kubectl import run_kubectl
 
 ANSWER_SECONDS: Final = 10.0
 WRITER: Final = "gluster-operator"
@@ -79,7 +80,7 @@ class Kubectl:
         """The namespace defaults to that of the kubeconfig context. Raises Unavailable."""
         if namespace is None:
             words = ("config", "view", "--minify", "--output=jsonpath={..namespace}")
-            namespace = _run(("kubectl", *options, *words)).strip()
+            namespace = run_kubectl(("kubectl", *options, *words), ANSWER_SECONDS, Unavailable).strip()
         return cls(namespace or "default", options)
 
     def get(self, path: str, query: Mapping[str, str]) -> Object:
@@ -92,26 +93,26 @@ class Kubectl:
         return found
 
     def text(self, path: str, query: Mapping[str, str]) -> str:
-        return _run(self._command(path, query))
+        return run_kubectl(self._command(path, query), ANSWER_SECONDS, Unavailable)
 
     def execute(
         self, pod: str, container: str, command: tuple[str, ...], seconds: float = ANSWER_SECONDS
     ) -> str:
         where = ("exec", f"--namespace={self.namespace}", pod, f"--container={container}", "--")
-        return _run(("kubectl", *self.options, *where, *command), seconds)
+        return self._run((*where, *command), seconds)
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
         what = ("patch", f"--namespace={self.namespace}", kind, name, "--type=merge")
         how = (f"--field-manager={WRITER}", f"--patch={json.dumps(change)}")
         try:
-            _run(("kubectl", *self.options, *what, *how))
+            self._run((*what, *how))
         except Unavailable as error:
             if "(Conflict)" in str(error):  # this is how kubectl prints the API server's reason
                 raise Changed(str(error)) from error
             raise
 
     def create(self, path: str, body: Object) -> None:
-        _run(("kubectl", *self.options, "create", "--raw", path, "--filename=-"), given=json.dumps(body))
+        self._run(("create", "--raw", path, "--filename=-"), stdin=json.dumps(body))
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
         command = self._command(path, {**query, "watch": "true"})
@@ -141,32 +142,11 @@ class Kubectl:
         for process in self._watches:
             process.terminate()
 
+    def _run(self, words: tuple[str, ...], seconds: float = ANSWER_SECONDS, stdin: str | None = None) -> str:
+        return run_kubectl(("kubectl", *self.options, *words), seconds, Unavailable, stdin=stdin)
+
     def _command(self, path: str, query: Mapping[str, str]) -> tuple[str, ...]:
         return ("kubectl", *self.options, "get", "--raw", f"{path}?{urlencode(query)}" if query else path)
-
-
-def _run(command: tuple[str, ...], seconds: float = ANSWER_SECONDS, given: str = "") -> str:
-    """Runs a command and returns its output. Raises Unavailable.
-
-    Avoids `system.processes.run`, which needs system features that an operator's machine may lack (macOS). It
-    would also take the terminal away from a kubectl plugin that prompts for a password.
-    """
-    try:
-        stdin = subprocess.PIPE if given else None
-        with subprocess.Popen(
-            command, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE
-        ) as process:
-            try:
-                output, errors = process.communicate(given.encode() or None, seconds)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                raise Unavailable(f"kubectl has not answered for {seconds:.0f} s") from None
-    except OSError as error:
-        raise Unavailable(f"kubectl cannot be started: {error.strerror}") from error
-    if process.returncode != 0:
-        said = errors.decode(errors="replace").strip().splitlines() or [f"status {process.returncode}"]
-        raise Unavailable(f"kubectl: {said[-1]}")
-    return output.decode(errors="replace")
 
 
 @dataclass(frozen=True, slots=True)

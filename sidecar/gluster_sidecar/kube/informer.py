@@ -12,6 +12,7 @@ from gluster_sidecar.errors import ApiError
 
 from . import Object
 from .client import Api, Silence
+from .paging import list_pages
 
 log = logging.getLogger(__name__)
 
@@ -98,17 +99,10 @@ class Mirror:
 
     def _list(self) -> tuple[str, dict[str, Object]]:
         """Returns the list's resourceVersion, and the stored part of each object by name."""
-        found = dict[str, Object]()
-        meta = self._add_page({}, found)
-        while rest := meta.get("continue"):
-            meta = self._add_page({"continue": rest}, found)
-        return meta["resourceVersion"], found
-
-    def _add_page(self, start: Mapping[str, str], found: dict[str, Object]) -> Object:
-        """Adds the objects of one page to `found`. Returns the list's metadata."""
-        page = self._api.get(self._path, {**self._query, **start, "limit": str(PAGE)})
-        found |= {item["metadata"]["name"]: self._keep(item) for item in page["items"]}
-        return dict(page["metadata"])
+        objects = dict[str, Object]()
+        for page in list_pages(self._api.get, self._path, PAGE, self._query):
+            objects |= {item["metadata"]["name"]: self._keep(item) for item in page["items"]}
+        return page["metadata"]["resourceVersion"], objects
 
     def _list_and_watch(self) -> None:
         version, objects = self._list()

@@ -7,6 +7,8 @@ from typing import Final
 
 from gluster_sidecar.contract import RUN_DIRECTORY
 
+from .atomic import atomic_write
+
 _FOLDER: Final = f"{RUN_DIRECTORY}/gluster-sidecar"
 
 START_FILE: Final = f"{_FOLDER}/start.json"
@@ -87,6 +89,5 @@ PROBLEM_FILE: Final = f"{_FOLDER}/problem"
 def put(file: Path, text: str) -> None:
     """Writes a file atomically, so that the other container never reads part of it. Raises OSError."""
     file.parent.mkdir(exist_ok=True)
-    draft = file.with_suffix(".new")
-    draft.write_text(text)
-    draft.rename(file)
+    with atomic_write(file) as stream:
+        stream.write(text)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import os
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -13,6 +12,7 @@ from typing import Final
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.gluster import connections
+from gluster_sidecar.system.atomic import atomic_write
 
 log = logging.getLogger(__name__)
 
@@ -120,8 +120,5 @@ def put_secret(file: Path, text: str) -> None:
     """Replaces the file if its text differs. Only root can read it."""
     if file.exists() and file.read_text() == text:
         return
-    draft = file.with_suffix(".new")
-    draft.unlink(missing_ok=True)
-    with os.fdopen(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as handle:
-        handle.write(text)
-    draft.rename(file)
+    with atomic_write(file, private=True) as stream:
+        stream.write(text)

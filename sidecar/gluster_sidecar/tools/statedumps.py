@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.system.process_stat import ProcessStat
+
 FOLDER: Final = Path("/var/run/gluster")
 """GlusterFS looks for the options of a dump here."""
 SECTIONS: Final = {
@@ -43,13 +45,12 @@ def servers(proc: Path) -> Iterator[tuple[str, int]]:
 
 def why_not(proc: Path, pid: int) -> str:
     """Says why the process must not get the signal; empty if it may. Raises OSError."""
-    stat = (proc / f"{pid}/stat").read_text().rpartition(")")[2].split()
-    state, started, blocked = stat[0], int(stat[19]) / os.sysconf("SC_CLK_TCK"), int(stat[29])
-    if state in "TtZ":
+    stat = ProcessStat(pid, proc)
+    if stat.state in "TtZ":
         return "the process is stopped"
-    age = float((proc / "uptime").read_text().split()[0]) - started
+    age = float((proc / "uptime").read_text().split()[0]) - stat.start_ticks / os.sysconf("SC_CLK_TCK")
     # GlusterFS blocks the signal once it has a thread that waits for it.
-    handled = blocked & 1 << (signal.SIGUSR1 - 1)
+    handled = stat.blocks(signal.SIGUSR1)
     return "" if handled and age >= START_SECONDS else "the process is starting"
 
 

@@ -1,0 +1,30 @@
+"""The atomic write, and the path walk that follows no link."""
+
+import os
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.system.atomic import atomic_write
+from gluster_sidecar.system.nofollow import open_directory
+
+
+def test_a_failed_write_keeps_the_old_text(tmp_path: Path) -> None:
+    (tmp_path / "file").write_text("old")
+    with pytest.raises(UnicodeError), atomic_write(tmp_path / "file") as stream:
+        stream.writelines(["new", "\ud800"])
+    assert (tmp_path / "file").read_text() == "old"
+
+
+def test_a_private_file_does_not_inherit_the_mode_of_a_leftover(tmp_path: Path) -> None:
+    (tmp_path / "key.new").touch(0o644)
+    with atomic_write(tmp_path / "key", private=True) as stream:
+        stream.write("secret")
+    assert (tmp_path / "key").stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("names", [["link"], ["link", "child"]])
+def test_no_link_is_followed(tmp_path: Path, names: list[str]) -> None:
+    (tmp_path / "real/child").mkdir(parents=True)
+    (tmp_path / "link").symlink_to("real")
+    with pytest.raises(NotADirectoryError), open_directory(tmp_path, names, os.O_RDONLY):
+        pass
