@@ -39,7 +39,9 @@ class Guarded(Stored):
 
 
 def abandon(monkeypatch: pytest.MonkeyPatch, cluster: Any, *words: str) -> int:
-    monkeypatch.setattr(command, "_reader", lambda _: Reader(cluster, clock=lambda: cluster.objects.at))
+    monkeypatch.setattr(
+        "gluster_sidecar.cli.common.connect", lambda _: Reader(cluster, clock=lambda: cluster.objects.at)
+    )
     return command.main(["abandon", *words])
 
 

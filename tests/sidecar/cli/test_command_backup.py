@@ -22,7 +22,7 @@ from tests.stack.recording import CRON_JOB, record
     ],
 )
 def test_a_wrong_restore_is_refused_in_one_line(monkeypatch, capsys, words, said):
-    monkeypatch.setattr("gluster_sidecar.cli.__main__.source", lambda *_: None)
+    monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: None)
     assert main(["backup", "restore", *words]) == 2
     (line,) = capsys.readouterr().err.splitlines()
     assert said in line

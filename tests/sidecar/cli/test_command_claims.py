@@ -49,7 +49,7 @@ class Cluster:
 @pytest.fixture
 def run(monkeypatch, capsys):
     def said(*words, cluster=None, code=0):
-        monkeypatch.setattr("gluster_sidecar.cli.__main__.source", lambda *_: cluster or Cluster())
+        monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: cluster or Cluster())
         assert main(["claims", *words]) == code
         return [" ".join(line.split()) for line in "".join(capsys.readouterr()).splitlines()]
 

@@ -45,7 +45,7 @@ class Shell:
 def shell(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Shell:
     made, world = Shell(capsys), states.cluster().world
     observed = (Observation(world.cluster(1), "steady", ()),), world.settings
-    monkeypatch.setattr("gluster_sidecar.cli.__main__.source", lambda *_: made)
+    monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: made)
     monkeypatch.setattr(Reader, "read", lambda _: made.objects)
     monkeypatch.setattr(Reader, "observed", lambda _: observed)
     return made

@@ -118,7 +118,7 @@ def test_each_copy_is_shown_with_its_distinguishing_details(
         def read(self) -> object:
             return states.healthy()
 
-    monkeypatch.setattr(command, "_reader", lambda options: Reader())
+    monkeypatch.setattr("gluster_sidecar.cli.common.connect", lambda options: Reader())
     assert command.main(["split-brain"]) == 1
     said = capsys.readouterr().out
     assert said.startswith("/a/report in set 2\n  node 3 (gke-storage-0003): 5 B, file, changed 20")

@@ -70,7 +70,7 @@ class Stored:
 def stored(monkeypatch: pytest.MonkeyPatch) -> Stored:
     found = Stored()
     reader = Reader(found, clock=lambda: found.objects.at)  # type: ignore[arg-type]
-    monkeypatch.setattr(command, "_reader", lambda options: reader)
+    monkeypatch.setattr("gluster_sidecar.cli.common.connect", lambda options: reader)
     return found
 
 

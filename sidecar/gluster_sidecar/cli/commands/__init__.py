@@ -1,1 +1,4 @@
-"""The subcommands of `kubectl gluster` that do more than show the status."""
+"""One module for each command of `kubectl gluster`, and their helpers.
+
+A command's `register` adds its flags, and `execute` returns its exit code. `cli.arguments` lists them.
+"""

@@ -2,15 +2,41 @@
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, confirm
 from gluster_sidecar.contract import BRICKS_ANNOTATION, DRAIN_FINALIZER, GUARDED, NODE_LABEL
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.status.phrases import parse_time
 from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.summary import STALE_SECONDS
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "abandon",
+        parents=[common.connection_flags()],
+        help="let a destroy delete all data although no sidecar runs",
+    )
+    common.add_yes_flag(parser)
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    space = reader.source.namespace
+    if not guards(reader):
+        print(f"Nothing in namespace {space} is guarded.")
+        return 0
+    print("No sidecar runs. Without its guards, a destroy or a shrink deletes disks that hold data.")
+    if not (options.yes or confirm(f"Abandon the data in namespace {space}?")):
+        return 1
+    lift(reader)
+    print("Done. `pulumi destroy` can end now.")
+    return 0
 
 
 @dataclass(frozen=True, slots=True)

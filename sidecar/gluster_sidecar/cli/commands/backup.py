@@ -13,6 +13,8 @@ from typing import Final
 from urllib.parse import quote
 
 from gluster_sidecar.backup.catalog import Backup, Listed
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.backup import Verb
@@ -24,8 +26,62 @@ from .backup_claims import Targets
 from .backup_jobs import JobFailed, Jobs
 from .claims import new_title, table
 
+JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or Kubernetes refuses"
 INTERRUPTED: Final = 130
 MOST_NAMED: Final = 30
+
+
+def register(commands: Subparsers) -> None:
+    _add_verbs(
+        commands.add_parser(
+            "backup", parents=[common.connection_flags()], help="back claims up, and restore them"
+        )
+    )
+
+
+def execute(options: argparse.Namespace) -> int:
+    return main(common.connect(options).source, options, print_lines)
+
+
+def _add_verbs(backup: argparse.ArgumentParser) -> None:
+    verbs = backup.add_subparsers(metavar="VERB", dest="verb")
+    backup.set_defaults(verb="list", what="", output=None)
+
+    def verb(name: str, does: str, claim: str = "") -> argparse.ArgumentParser:
+        # A default here would override what stands before the verb.
+        added = verbs.add_parser(
+            name, parents=[common.connection_flags(argparse.SUPPRESS)], help=does, epilog=JOB_CODES
+        )
+        if claim:
+            added.add_argument("what", nargs="?", default="", metavar="[NAMESPACE/]CLAIM", help=claim)
+        return added
+
+    now = verb(
+        "now", "back up all claims, and remove old backups", "back up only this one, and remove nothing"
+    )
+    now.add_argument("--reread", action="store_true", help="also read the files that seem unchanged")
+    now.add_argument(
+        "--take-over",
+        action="store_true",
+        help="go on in the repository of another storage cluster, or begin anew where one has vanished",
+    )
+    lists = verb("list", "list the newest backup of each claim", "list all backups of this one")
+    lists.add_argument("-o", "--output", choices=["json"], help="print JSON, for programs")
+    restore = verb("restore", "restore files, and create their claims if need be", "the claim to restore")
+    restore.add_argument("--all", action="store_true", help="restore all claims")
+    restore.add_argument("--path", default="", help="restore only this file or folder, from the claim's top")
+    restore.add_argument(
+        "--from",
+        dest="origin",
+        default="",
+        metavar="ID|TIME",
+        help="a backup's ID, or a day or time in UTC for the last backup until then (default: the newest)",
+    )
+    restore.add_argument(
+        "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore into this claim"
+    )
+    restore.add_argument("--overwrite", action="store_true", help="replace the files that exist")
+    verb("rehearse", "check the repository, and restore and compare a sample")
 
 
 def main(source: Source, options: argparse.Namespace, tell: Callable[[str], None]) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import io
 import json
 import re
@@ -13,6 +14,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract import CLUSTER_LABEL, DATA_CONTAINER, OBSERVED_NAME, SIDECAR_CONTAINER, tools
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.status.json_output import document
@@ -47,6 +50,21 @@ _IN_TEXT = re.compile(
 )
 _KEYS = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----", re.DOTALL)
 REMOVED: Final = "REMOVED"
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "bundle", parents=[common.connection_flags()], help="write what support needs into a file"
+    )
+    parser.add_argument("-o", "--output", type=Path, metavar="FILE", help="default: gluster-NAMESPACE.tar.gz")
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    path = options.output or Path(f"gluster-{reader.source.namespace}.tar.gz")
+    print_lines(*Bundle(reader).write(path))
+    print(f"Written to {path}. Read CONTENTS.txt in it before you give it away.")
+    return 0
 
 
 def without_secrets(value: Any) -> Any:

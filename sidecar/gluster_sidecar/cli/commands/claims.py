@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import argparse
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CONTROLLER, driver_name
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.claims import CONTAINER, OPERATOR_COMMAND, Entry, Report, Restored, State
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.report import shown
 from gluster_sidecar.status.claims import Listed, listed, summary, without_source
 from gluster_sidecar.status.json_output import plain
 from gluster_sidecar.status.reader import Reader
@@ -23,6 +27,56 @@ VOLUMES: Final = "/api/v1/persistentvolumes"
 TRASH: Final = (State.TRASHED, State.REMOVING)
 ORPHANS: Final = (State.ORPHAN, State.DAMAGED)
 _TITLE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "claims",
+        parents=[common.connection_flags()],
+        help="list claims with their usage, or restore a deleted one",
+    )
+    parser.add_argument(
+        "verb",
+        nargs="?",
+        default="list",
+        choices=["list", "trash", "orphans", "restore", "discard"],
+        help="`trash` lists deleted claims, and `orphans` folders without a PersistentVolume. `restore` makes"
+        " one of them a claim again. `discard` removes a claim from the trash, or deletes an orphan",
+    )
+    parser.add_argument(
+        "what", nargs="?", default="", metavar="NAMESPACE/NAME|ID", help="what to restore or discard"
+    )
+    parser.add_argument(
+        "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore under this name"
+    )
+    parser.add_argument("-o", "--output", choices=["json"], help="print a list as JSON, for programs")
+    common.add_yes_flag(parser)
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    if (options.verb in ("restore", "discard")) != bool(options.what):
+        raise UsageError("`restore` and `discard` take one claim or ID, and the lists take none")
+    if options.verb == "list":
+        print_lines(*overview(reader, as_json=bool(options.output)))
+        return 0
+    if (report := reader.report()) is None:
+        raise not_here(reader)
+    if not options.what:
+        print_lines(*leftovers(report, options.verb, as_json=bool(options.output)))
+        return 0
+    entry = chosen(report, options.what)
+    if options.verb == "restore":
+        title = restore(reader.source, entry, options.name)
+        print_lines(f"Restored {entry.id} as claim {title}, which Kubernetes binds in a moment")
+    elif entry.state is State.READY:
+        raise Unavailable(f"{entry.title} is not deleted: delete it, and wait until `claims trash` lists it")
+    elif options.yes or confirm(shown(f"Discard the files of {entry.title or entry.id}?")):
+        ask(reader.source, "discard", identity=entry.id)
+        print_lines(f"Discarded {entry.title or entry.id}")
+    else:
+        return 1
+    return 0
 
 
 def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import argparse
 import io
+import sys
 import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO, Final
 
+from gluster_sidecar.cli.common import Subparsers, UsageError
 from gluster_sidecar.kube.access import Unavailable
 
 PACKAGE: Final = Path(__file__).resolve().parents[2]
@@ -21,6 +24,24 @@ BESIDE: Final = (
     "patches/series",
     "patches/*.patch",
 )
+
+
+def register(commands: Subparsers) -> None:
+    commands.add_parser(
+        "image-context",
+        help="write the image's build context to standard output, as a tar archive",
+        epilog="to build the image: `kubectl gluster image-context | docker build"
+        " --platform linux/amd64 -t IMAGE -`",
+    )
+
+
+def execute(_: argparse.Namespace) -> int:
+    if sys.stdout.isatty():
+        raise UsageError(
+            "this writes an archive: add `| docker build --platform linux/amd64 -t IMAGE -`, or `> FILE.tar`"
+        )
+    write(sys.stdout.buffer)
+    return 0
 
 
 def write(output: BinaryIO) -> None:

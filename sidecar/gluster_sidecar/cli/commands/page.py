@@ -3,6 +3,7 @@ permissions."""
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import os
 import secrets
@@ -11,17 +12,39 @@ import time
 import webbrowser
 from typing import Final
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers
 from gluster_sidecar.contract import PAGE, PAGE_PORT
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.page.serving import serve
 from gluster_sidecar.status.reader import Reader
 
 AGAIN_SECONDS: Final = 2.0
 """The delay before port forwarding is retried after the pod has gone."""
 
 
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "page", parents=[common.connection_flags()], help="show the status and its history in a browser"
+    )
+    parser.add_argument("--port", type=_port, default=0, help="local port (default: any free port)")
+    parser.add_argument("--no-browser", action="store_true", help="print the address only")
+
+
+def execute(options: argparse.Namespace) -> int:
+    run(common.connect(options), options.port, browser=not options.no_browser)
+    return 0
+
+
+def _port(text: str) -> int:
+    if not 0 <= int(text) < 1 << 16:
+        raise argparse.ArgumentTypeError(f"{text} is no port")
+    return int(text)
+
+
 def run(reader: Reader, port: int, *, browser: bool) -> None:
     """Runs until Ctrl-C. Raises OSError if the port is taken, and Unavailable."""
+    from gluster_sidecar.page.serving import serve  # would slow the start of every other command
+
     key = secrets.token_urlsafe(16)
 
     def opened(port: int) -> None:

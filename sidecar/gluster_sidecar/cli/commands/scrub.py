@@ -1,113 +1,71 @@
-"""`kubectl gluster scrub`: compares the copies of a set. `scrub_repair` reports and heals the differences.
-
-GlusterFS heals only what it has marked: writes that did not reach a copy. It does not notice when a disk
-loses or corrupts data. Each node lists its own brick (`tools.inventory`), and this module compares the lists.
-"""
+"""`kubectl gluster scrub`: compares all copies (`scrub_comparison`), and repairs them (`scrub_repair`)."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable, Collection, Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field, replace
-from datetime import datetime
-from itertools import islice
-from typing import Final
+import argparse
+import shutil
+import sys
 
-from gluster_sidecar.cli.remote import ask, path_on_disk
-from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION, STATUS_NAME
-from gluster_sidecar.contract.scrub import IDLE
-from gluster_sidecar.contract.tools import INVENTORY
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.report.replicas import SERVES
-from gluster_sidecar.status.summary import place
-from gluster_sidecar.status.view import Copy, Set
-from gluster_sidecar.tools.inventory import LIST_SECONDS, PIECE, Held, Part, Place, Question
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, print_lines
+from gluster_sidecar.contract.scrub import RATE
+from gluster_sidecar.report import shown
+from gluster_sidecar.status import what_if
+from gluster_sidecar.status.overview import status
+from gluster_sidecar.tools.inventory import Question
 
-from .scrub_differences import Difference, Row, aligned, confirmed, suspects
-
-AT_ONCE: Final = 50
-"""The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""
+from .locate import path_of
+from .scrub_repair import Repair
 
 
-def record_clean(source: Source, question: Question, began: datetime | None) -> Iterator[str]:
-    """Records a scrub that found no difference, if it read the whole volume. Yields a line if that fails.
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "scrub",
+        parents=[common.connection_flags()],
+        help="compare all copies, and find what a disk has lost or altered",
+        epilog="exit code: 0 the copies are alike, or were made so; 1 they differ; 2 not known",
+    )
+    parser.add_argument(
+        "what", nargs="?", default="/", metavar="/PATH", help="a file or folder in the volume (default: /)"
+    )
+    parser.add_argument("--quick", action="store_true", help="compare sizes, and read no contents")
+    parser.add_argument(
+        "--rate",
+        type=_rate,
+        default=RATE,
+        metavar="MB",
+        help=f"MB a second that each node may read (default: {RATE})",
+    )
+    repair = parser.add_mutually_exclusive_group()
+    repair.add_argument(
+        "--heal", action="store_true", help="heal where most copies agree, and names that some lack"
+    )
+    repair.add_argument(
+        "--keep", metavar="NODE", help="keep this node's version of /PATH; the others are copied aside first"
+    )
 
-    `began` is None if GlusterFS was still healing. Such a scrub only clears the differences of an earlier
-    one.
-    """
-    if question != Question(rate=question.rate):
-        return
-    marks: dict[str, str | None] = {DIFFERENCES_ANNOTATION: None}
-    if began:
-        marks[SCRUBBED_ANNOTATION] = str(int(began.timestamp()))
-    try:
-        source.merge(STATUS_NAME, {"metadata": {"annotations": marks}})
-    except Unavailable as error:
-        yield f"The time of this scrub was not recorded for monitoring: {error}"
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    view = status(reader.read())
+    question = Question(
+        f"/{path_of(options.what)}", not options.keep, contents=not options.quick, rate=options.rate
+    )
+    kept = what_if.named(view, options.keep) if options.keep else None
+    repair = Repair(reader.source, view, heals=options.heal, keeps=kept)
+    for line in repair.run(question, _show_progress):
+        print_lines(line)  # print at once: a scrub takes hours
+    return repair.code
 
 
-@dataclass(slots=True)
-class Scrub:
-    """The scrub of one set."""
+def _show_progress(path: str) -> None:
+    """Shows the current path on a progress line, if stderr is a terminal."""
+    if sys.stderr.isatty():
+        width = shutil.get_terminal_size().columns
+        print(f"\r\033[K{shown(path)[: width - 1]}\r", end="", file=sys.stderr, flush=True)
 
-    source: Source
-    one: Set
-    question: Question
-    wait: Callable[[], None]
-    """Waits until a write in flight has reached all copies."""
-    tell: Callable[[str], None]
-    """Receives the current path, to show the progress."""
-    entries: int = field(default=0, init=False)
-    """The number of entries compared so far."""
 
-    @property
-    def copies(self) -> list[Copy]:
-        """The copies that can be queried."""
-        return [copy for copy in self.one.copies if copy.state in SERVES and copy.pod]
-
-    @property
-    def arbiter(self) -> int | None:
-        return next((number for number, copy in enumerate(self.copies) if copy.arbiter), None)
-
-    def run(self) -> Iterator[Difference]:
-        """Yields the differences. If it raises Unavailable, the results so far are valid but incomplete."""
-        with ThreadPoolExecutor(len(self.copies)) as pool:
-            listed = [self._list(pool, copy) for copy in self.copies]
-            found = suspects(self._counted(aligned(listed)), self.arbiter)
-            while places := tuple(islice(found, AT_ONCE)):
-                yield from confirmed(places, self.arbiter, lambda some: self._look(pool, some), self.wait)
-
-    def _counted(self, rows: Iterator[Row]) -> Iterator[Row]:
-        for row in rows:
-            self.entries += not row[0].piece
-            yield row
-
-    def _list(self, pool: ThreadPoolExecutor, copy: Copy) -> Iterator[Held]:
-        """Yields the inventory of a copy. Fetches the next part while the current one is compared."""
-        coming = pool.submit(self._ask, copy, self.question)
-        while True:
-            part = coming.result()
-            if part.more:
-                after = part.held[-1].place
-                coming = pool.submit(self._ask, copy, replace(self.question, after=after))
-                self.tell(after[0])
-            yield from part.held
-            if not part.more:
-                return
-
-    def _look(self, pool: ThreadPoolExecutor, places: Collection[Place]) -> Mapping[Place, Row]:
-        question = replace(self.question, places=tuple(places))
-        parts = pool.map(lambda copy: self._ask(copy, question).held, self.copies)
-        return dict(zip(places, zip(*parts, strict=True), strict=True))
-
-    def _ask(self, copy: Copy, question: Question) -> Part:
-        words = json.dumps(encode(replace(question, arbiter=copy.arbiter)))
-        pieces = len(question.places or "1") if question.contents else 0
-        seconds = LIST_SECONDS + pieces * PIECE / (question.rate * 1e6) * 2
-        try:
-            program = (INVENTORY, path_on_disk(copy), words)
-            return ask(self.source, copy, Part, program, seconds, *IDLE)
-        except Unavailable as error:
-            raise Unavailable(f"{place(copy)}: {error}") from error
+def _rate(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("it takes one MB a second at least")
+    return int(text)

@@ -22,7 +22,7 @@ from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, View
 from gluster_sidecar.tools.inventory import Question
 
-from .scrub import Scrub, record_clean
+from .scrub_comparison import Scrub, record_clean
 from .scrub_differences import Difference, State, What, alike, majority
 from .split_brain import entries, put_aside, versions
 

@@ -5,6 +5,7 @@ GlusterFS overwrites the other versions, so each is first backed up on its own n
 
 from __future__ import annotations
 
+import argparse
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
@@ -13,12 +14,16 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Final
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
 from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
 from gluster_sidecar.contract import DATA_CONTAINER
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.tools import VERSIONS
 from gluster_sidecar.gluster.xml import split_brain_entries
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.status import what_if
+from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, Set, View
@@ -35,6 +40,44 @@ _DONE: Final = re.compile(r"^(Healed |GFID split-brain resolved for file )", re.
 """The success messages of glfsheal (heal/src/glfs-heal.c). It exits with 0 for some refusals too."""
 _XML: Final = re.compile(r"<\?xml.*</cliOutput>", re.DOTALL)
 """Finds the XML in output that also contains warnings."""
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "split-brain",
+        parents=[common.connection_flags()],
+        help="list files whose copies conflict, or keep one version",
+        epilog="exit code: 0 none is left, or it is settled; 1 there are some; 2 not known, or not settled",
+    )
+    parser.add_argument("what", nargs="?", default="", metavar="/PATH", help="a path in the volume")
+    parser.add_argument(
+        "--keep", metavar="NODE", help="keep this node's version; the others are copied aside first"
+    )
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    view = status(reader.read())
+    how = f"To keep one version: kubectl gluster split-brain -n {view.namespace} /PATH --keep NODE"
+    if options.what:
+        entry = find(reader.source, view, options.what)
+        if not options.keep:
+            print_lines(*shown(entry), how)
+            return 1
+        for line in settle(reader.source, view, entry, what_if.named(view, options.keep)):
+            print_lines(line)  # print at once: copying a large file takes long
+        return 0
+    if options.keep:
+        raise UsageError("--keep needs the path of an entry")
+    some, silent = listed(reader.source, view)
+    for entry in entries(reader.source, some[:MOST]):
+        print_lines(*shown(entry))
+    if more := some[MOST:]:
+        print_lines(f"{len(more)} more are not shown")
+    if silent:
+        print_lines(f"Not complete: {', '.join(map(place, silent))} did not answer")
+    print_lines(how if some else "No entry is known to be in split-brain")
+    return 1 if some else UNKNOWN if silent else 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,22 +6,52 @@ of the brick process that the annotation names. So the write requires the object
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.contract import OVERRIDE_ANNOTATION, member_name
 from gluster_sidecar.kube.access import Changed, Unavailable
 from gluster_sidecar.model import Brick
 from gluster_sidecar.planner.queries import each_brick, said_lost, the_nodes
 from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
+from gluster_sidecar.status import what_if
 from gluster_sidecar.status.objects import Objects
+from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import Picture, picture
 
 TRIES: Final = 5
 """A write can conflict, because the node's sidecar updates the same object whenever a number changes."""
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "take-as-right",
+        parents=[common.connection_flags()],
+        help="rely on the only copy that is left, whatever it may lack",
+    )
+    parser.add_argument("node", metavar="NODE", help="the node that has that copy")
+    common.add_yes_flag(parser)
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    objects = reader.read()
+    nodes = what_if.named(status(objects), options.node)
+    if len(nodes) != 1:
+        raise UsageError("name one node")
+    chosen = choice(objects, *nodes)
+    print_lines(*price(chosen))
+    if not (options.yes or confirm(f"Take the copy of node {chosen.node} as right?")):
+        return 1
+    declare(reader, chosen)
+    print("Done. The leader now recreates what was lost: kubectl gluster status -w")
+    return 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Iterator
 from typing import Final
 
+from gluster_sidecar import __version__
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, NODE_LABEL, SIDECAR_CONTAINER
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -16,6 +20,22 @@ ASK: Final = (
 )
 """A tag says nothing, and Kubernetes does not show an image's labels."""
 PARTS: Final = (("nodes", NODE_LABEL, SIDECAR_CONTAINER), ("clients", f"name={CLIENT}", CLIENT_CONTAINER))
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "version",
+        parents=[common.connection_flags()],
+        help="show the release of this command, the nodes and the clients",
+    )
+    parser.add_argument("--client", action="store_true", help="of this command only; ask no cluster")
+
+
+def execute(options: argparse.Namespace) -> int:
+    print_lines(f"kubectl-gluster: {__version__}")
+    if not options.client:
+        print_lines(*of_cluster(common.connect(options).source))
+    return 0
 
 
 def of_cluster(source: Source) -> Iterator[str]:

@@ -1,0 +1,45 @@
+"""`kubectl gluster can-i`: shows what a drain, loss or removal would cost."""
+
+from __future__ import annotations
+
+import argparse
+
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
+from gluster_sidecar.status import what_if
+from gluster_sidecar.status.overview import status
+from gluster_sidecar.status.snapshot import machine_names
+
+
+def register(commands: Subparsers) -> None:
+    parser = commands.add_parser(
+        "can-i",
+        parents=[common.connection_flags()],
+        help="show what a drain, loss or removal would cost",
+        epilog="exit code: 0 yes, 1 no, 2 not known",
+    )
+    parser.add_argument("verb", choices=["drain", "lose", "remove"], help="what would happen")
+    parser.add_argument("what", metavar="MACHINE|NODE", help="the machine or node that it would happen to")
+
+
+def execute(options: argparse.Namespace) -> int:
+    reader = common.connect(options)
+    objects = reader.read()
+    view = status(objects)
+    machines = () if options.verb == "remove" else machine_names(objects)
+    if other := what_if.without_node(view, machines, options.what):
+        answer = other
+    elif not (nodes := what_if.named(view, options.what)):
+        raise UsageError("name a machine or a node")
+    elif options.verb == "drain":
+        answer = what_if.may_drain(view, nodes)
+    else:
+        observations, settings = reader.observed()
+        cluster = observations[-1].cluster
+        lose = options.verb == "lose"
+        answer = what_if.may_lose(cluster, nodes) if lose else what_if.may_remove(cluster, settings, nodes)
+    if not what_if.is_followed(view):
+        answer = what_if.Answer(None, ("no sidecar leads, so what is known may be old.", *answer.why))
+    word, code = {True: ("YES", 0), False: ("NO", 1), None: ("NOT KNOWN", UNKNOWN)}[answer.may]
+    print_lines(f"{word}: {answer.why[0]}", *answer.why[1:])
+    return code

@@ -1,0 +1,52 @@
+"""What the commands share: flags, the connection, output and questions."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from typing import Final, TypeAlias
+
+from gluster_sidecar.kube.access import Unavailable, source
+from gluster_sidecar.report import shown
+from gluster_sidecar.status.reader import Reader
+
+UNKNOWN: Final = 2
+"""The exit code for an unknown result, and for invalid arguments."""
+
+Subparsers: TypeAlias = "argparse._SubParsersAction[argparse.ArgumentParser]"
+
+
+class UsageError(Unavailable):
+    """The command line is wrong in a way that argparse cannot detect."""
+
+
+def add_yes_flag(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("-y", "--yes", action="store_true", help="do not ask for confirmation")
+
+
+def connection_flags(default: str | None = None) -> argparse.ArgumentParser:
+    shared = argparse.ArgumentParser(add_help=False, argument_default=default)
+    shared.add_argument("-n", "--namespace", help="namespace of the storage (default: the context's)")
+    shared.add_argument("--context", help="kubeconfig context to use")
+    shared.add_argument("--kubeconfig", help="kubeconfig file to use")
+    return shared
+
+
+def connect(options: argparse.Namespace) -> Reader:
+    given = {"context": options.context, "kubeconfig": options.kubeconfig}
+    return Reader(source(options.namespace, tuple(f"--{k}={v}" for k, v in given.items() if v)))
+
+
+def print_lines(*lines: str) -> None:
+    """Prints lines with control characters escaped, because they contain untrusted names."""
+    print(*map(shown, lines), sep="\n", flush=True)
+
+
+def confirm(question: str) -> bool:
+    """Asks the operator. Raises UsageError without a terminal."""
+    if not sys.stdin.isatty():
+        raise UsageError("nothing was changed: there is no terminal to ask you on, so add --yes")
+    agrees = input(f"{question} Type yes: ").strip() == "yes"
+    if not agrees:
+        print("Nothing was changed.")
+    return agrees
