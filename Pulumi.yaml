@@ -318,3 +318,8 @@ config:
     type: string
     default: ""
     description: Web address of your copy of the folder docs/runbooks. Each alert then links to its page in the annotation runbook_url
+  logLevel:
+    type: string
+    default: info
+    description: >-
+      Lowest level that the sidecars and the CSI driver log, one of debug (adds API requests and queries of glusterd), info, warning and error. A change restarts the nodes one by one; a client pod gets it when it is replaced

@@ -170,6 +170,8 @@ class GlusterClusterArgs:
     """Switches on GlusterFS's own profile, for the metric `gluster_brick_request_seconds`."""
     runbook_url: str = ""
     """Web address of a copy of the folder docs/runbooks. Each alert then links to its page."""
+    log_level: str = "info"
+    """Lowest level that the sidecars and the CSI driver log: `debug`, `info`, `warning` or `error`."""
 
     def __post_init__(self) -> None:
         for item in fields(self):
@@ -193,6 +195,7 @@ class GlusterClusterArgs:
             access=self.access,
             client_networks=tuple(self.client_networks),
             authority=self.certificate_authority or AUTHORITY,
+            log_level=self.log_level,
         )
 
     def server(self) -> str:

@@ -174,7 +174,7 @@ def _controller(args: GlusterClusterArgs) -> core.ContainerArgs:
         image=args.image,
         image_pull_policy=args.image_pull_policy,
         args=[*claims.COMMAND, *flags],
-        env=pod.environment(args.settings(), ("namespace",)),
+        env=pod.environment(args.settings(), ("namespace", "log_level")),
         ports=[core.ContainerPortArgs(name=pod.HEALTH, container_port=CONTROLLER_PORT, protocol="TCP")],
         security_context=pod.confined(*pod.COPYING),
         volume_mounts=[

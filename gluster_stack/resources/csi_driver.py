@@ -41,10 +41,10 @@ HOLDER: Final = contract.CLIENT
 FILTER: Final = contract.FILTER
 PLUGIN_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.plugin")
 HOLDER_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.hold")
-_PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder")
+_PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder", "log_level")
 _HOLDER_READS: Final = (
     *("pod_labels", "cluster_name", "namespace", "cluster_domain", "kubelet_folder"),
-    *("access", "client_networks"),
+    *("access", "client_networks", "log_level"),
 )
 """The settings that each DaemonSet needs. Any other would cause needless rollouts."""
 _FILTER_RULES: Final = (

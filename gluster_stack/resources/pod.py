@@ -176,7 +176,7 @@ def _resources(requests: Mapping[str, Any], limits: Mapping[str, Any]) -> core.R
     return core.ResourceRequirementsArgs(requests=amounts(requests), limits=amounts(limits))
 
 
-UNSAID: Final = ("access", "authority", "cluster_domain", "kubelet_folder")
+UNSAID: Final = ("access", "authority", "cluster_domain", "kubelet_folder", "log_level")
 """Fields that are left out while they have their defaults: an image of an earlier release refuses to start
 with a variable that it does not know."""
 

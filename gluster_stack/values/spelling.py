@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from gluster_sidecar.codec import folded
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.contract.settings import MACHINES, OPEN
+from gluster_sidecar.contract.settings import LOG_LEVELS, MACHINES, OPEN
 from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
 CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
@@ -24,6 +24,7 @@ CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
     "file_system": ("ext4", "xfs"),
     "image_pull_policy": ("IfNotPresent", "Always", "Never"),
     "monitoring": ("none", "prometheus-operator", "google"),
+    "log_level": LOG_LEVELS,
 }
 TOLERATION_CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
     "operator": ("Exists", "Equal"),
@@ -58,6 +59,8 @@ def boolean(value: object) -> bool | None:
 
 def usual(name: str, value: Any) -> Any:
     """Returns the value of a field in the spelling that the stack uses, or as it is."""
+    if name == "log_level" and isinstance(value, str) and folded(value) == "warn":
+        return "warning"
     if name in CHOICES:
         switch = boolean(value)
         chosen = _choice(value, CHOICES[name])

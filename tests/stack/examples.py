@@ -56,6 +56,7 @@ ODD: dict[str, Any] = {
     "sidecar_limits": {"cpu": 2},
     "monitoring": "prometheus-operator",
     "monitoring_labels": {"release": "metrics"},
+    "log_level": "debug",
     "runbook_url": "https://git.example/runbooks",
 }
 """No value is a default, so the tests notice code that ignores a setting."""

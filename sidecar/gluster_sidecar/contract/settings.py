@@ -21,6 +21,7 @@ from . import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER, host_name
 PREFIX: Final = "GLUSTER_SIDECAR_"
 MACHINES: Final = "machines"
 OPEN: Final = "open"
+LOG_LEVELS: Final = ("debug", "info", "warning", "error")
 _DNS_LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _DNS_NAME = re.compile(rf"{_DNS_LABEL.pattern}(\.{_DNS_LABEL.pattern})*")
 _FOLDER = re.compile(r"(/[A-Za-z0-9][A-Za-z0-9._-]*)+")
@@ -137,6 +138,9 @@ class Settings:
 
     authority: str = _setting("AUTHORITY", _matching(_DNS_NAME, "the name of a Secret"), AUTHORITY)
     """Secret with the authority that signs certificates, where connections are encrypted."""
+
+    log_level: str = _setting("LOG_LEVEL", _one_of(*LOG_LEVELS), "info")
+    """The lowest level that is logged. GlusterFS's own logs follow the volume's options."""
 
     def host(self, node: int) -> str:
         """Name of the node in the pool and in every brick."""

@@ -55,9 +55,7 @@ def main(arguments: list[str] | None = None) -> int:
         "--dry-run", action="store_true", help="print what would be done now, and why; do nothing"
     )
     options = parser.parse_args(arguments)
-    logging.basicConfig(
-        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
-    )
+    logs.configure()
     try:
         settings, identity = _settings()
         api = Api.in_cluster(os.environ)

@@ -28,7 +28,7 @@ from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
 from gluster_sidecar.kube.informer import Mirror
-from gluster_sidecar.system import signals
+from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.threads import keep_on
 from gluster_sidecar.tls.secrets import ClientKeys
 from gluster_sidecar.tls.stage import Encryption
@@ -54,9 +54,7 @@ FIRST_NAMES_SECONDS: Final = 5
 
 
 def main() -> int:
-    logging.basicConfig(
-        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
-    )
+    logs.configure()
     stop = threading.Event()
     signals.on_stop(stop.set)
     try:

@@ -11,7 +11,6 @@ anything, the daemon checks that:
 from __future__ import annotations
 
 import json
-import logging
 import os
 import sys
 import threading
@@ -62,9 +61,7 @@ PROBE: Final = "gluster-health"
 
 
 def main() -> int:
-    logging.basicConfig(
-        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
-    )
+    logs.configure()
     stop, note = threading.Event(), Path(PROBLEM_FILE)
     signals.on_stop(stop.set)
     try:

@@ -54,6 +54,7 @@ class Cli:
         self._tally: Tally = Tally() if tally is None else tally
 
     def ask(self, *words: str, seconds: int = READ_SECONDS) -> ET.Element:
+        log.debug("gluster %s", " ".join(words))
         self._tally["gluster_sidecar_gluster_commands_total", "ask"] += 1
         return self._run(words, seconds)
 

@@ -1,5 +1,4 @@
-"""Rotates GlusterFS's logs, which would otherwise grow for years in a container. GlusterFS leaves that
-to logrotate, which is not in the image."""
+"""Sets up our own log, and rotates GlusterFS's. GlusterFS leaves that to logrotate, which the image lacks."""
 
 from __future__ import annotations
 
@@ -10,12 +9,23 @@ import threading
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.contract.settings import LOG_LEVELS, PREFIX
+
 log = logging.getLogger(__name__)
 
 FOLDER: Final = Path("/var/log/glusterfs")
 MOST_BYTES: Final = 16 << 20
 """The size limit of one log. `NAME.1` holds the same amount of earlier output."""
 EVERY_SECONDS: Final = 60.0
+
+
+def configure() -> None:
+    """Logs to standard error at `Settings.log_level`. `Settings.from_env` reports an invalid level."""
+    level = os.environ.get(f"{PREFIX}LOG_LEVEL", "")
+    logging.basicConfig(
+        level=level.upper() if level in LOG_LEVELS else logging.INFO,
+        format="%(asctime)s %(levelname)s %(name)s %(message)s",
+    )
 
 
 def bound(folder: Path = FOLDER, most: int = MOST_BYTES) -> list[str]:

@@ -173,6 +173,7 @@ BAD: list[tuple[str, str, str, str]] = [
         "pulumi config set --path 'tolerations[0]' VALUE",
     ),
     ("priorityClass", "High", "must be the name of", "pulumi config set priorityClass high"),
+    ("logLevel", "loud", "must be debug or info or warning or error", "pulumi config set logLevel info"),
     ("measureLatency", "maybe", "must be true or false", "pulumi config set measureLatency false"),
     ("runbookUrl", "docs/runbooks", "must be the http", "pulumi config set runbookUrl ''"),
     ("monitoring", "grafana", "must be none or", "pulumi config set monitoring none"),

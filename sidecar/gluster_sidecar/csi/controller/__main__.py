@@ -7,7 +7,6 @@ no elections of their own.
 from __future__ import annotations
 
 import argparse
-import logging
 import os
 import sys
 import threading
@@ -21,7 +20,7 @@ from gluster_sidecar.csi import grpc_server, rpc
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.system import exposition, signals
+from gluster_sidecar.system import exposition, logs, signals
 from gluster_sidecar.system.http_server import serve_text
 
 from . import operator, report
@@ -34,9 +33,7 @@ STOP_SECONDS: Final = 2
 
 
 def main() -> int:
-    logging.basicConfig(
-        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
-    )
+    logs.configure()
     parser = argparse.ArgumentParser(prog="csi controller")
     parser.add_argument("--storage-class", required=True)
     for number in ("--trash-days", "--overcommit-percent", "--copy-rate"):

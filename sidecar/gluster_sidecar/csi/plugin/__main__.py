@@ -28,7 +28,7 @@ from gluster_sidecar.csi.leftovers import CSI_SOCKET
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import SettingsError
 from gluster_sidecar.firewall.exposure import keep_knocking
-from gluster_sidecar.system import signals
+from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.system.threads import keep_on
 
@@ -40,9 +40,7 @@ STOP_SECONDS: Final = 5
 
 
 def main() -> int:
-    logging.basicConfig(
-        stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s %(message)s"
-    )
+    logs.configure()
     stop = threading.Event()
     signals.on_stop(stop.set)
     try:
