@@ -16,7 +16,7 @@ from typing import Final
 
 from gluster_sidecar.claims import recount, tree
 from gluster_sidecar.claims.copier import Copier
-from gluster_sidecar.claims.instant import Instant
+from gluster_sidecar.claims.instant import PointInTimeCopy
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.contract.amounts import count, size
 
@@ -120,7 +120,9 @@ def snapshots(say: Callable[[str], None]) -> None:
         changing = [top / str(number) / "0" for number in range(FOLDERS)]
         folder, target = claims.provisioner.store.folder(claim.id), claims.provisioner.store.root / "copy"
         target.mkdir()
-        instant = Instant(Copier(folder / "data", target), Meter(folder), 10, harness.now, _unpaced, _unpaced)
+        instant = PointInTimeCopy(
+            Copier(folder / "data", target), Meter(folder), 10, harness.now, _unpaced, _unpaced
+        )
         for number in range(SNAPSHOTS):  # an update of that copy ends like a new snapshot
             with _writer(changing) as held, _writer([claims.path(other, harness.B) / "file"]) as beside:
                 began = time.monotonic()

@@ -175,7 +175,7 @@ class GlusterClusterArgs:
 
     def __post_init__(self) -> None:
         for item in fields(self):
-            object.__setattr__(self, item.name, spelling.usual(item.name, getattr(self, item.name)))
+            object.__setattr__(self, item.name, spelling.normalize(item.name, getattr(self, item.name)))
 
     def settings(self) -> Settings:
         """The sidecar's settings. Holds nothing that changes with the number of nodes."""

@@ -15,11 +15,11 @@ from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
-from gluster_stack.admission.deletion import let_free
+from gluster_stack.admission.deletion import allow_volume_release
 from gluster_stack.args import GlusterClaimArgs
 from gluster_stack.compat import also_with_cluster_args, deprecated
 from gluster_stack.resources.membership import wait_for
-from gluster_stack.resources.rbac import let_tell
+from gluster_stack.resources.rbac import allow_events
 from gluster_stack.values.outputs import when_known
 
 TYPE: Final = "gluster-stack:index:GlusterClaim"
@@ -104,8 +104,8 @@ class GlusterClaim(pulumi.ComponentResource):
 
         role = when_known("{}-gluster-claim-{}".format, cluster.namespace, volume)
         rights = [
-            let_tell(name, claim, namespace, cluster, child),
-            *let_free(f"{name}-claim", role, volume, labels, cluster.namespace, child),
+            allow_events(name, claim, namespace, cluster, child),
+            *allow_volume_release(f"{name}-claim", role, volume, labels, cluster.namespace, child),
         ]
         self.persistent_volume_claim = core.PersistentVolumeClaim(
             name,

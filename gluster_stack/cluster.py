@@ -9,12 +9,12 @@ from gluster_sidecar.codec import camel_case
 
 from gluster_stack import disks
 from gluster_stack.admission.deletion import abandon_command, declare_guard
-from gluster_stack.admission.sidecar_limits import declare_reach
+from gluster_stack.admission.sidecar_limits import declare_sidecar_limits
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.backup import declare_backup
 from gluster_stack.claim import GlusterClaim
 from gluster_stack.config.cautions import cautions
-from gluster_stack.config.immutable import declare_foundation
+from gluster_stack.config.immutable import declare_immutable_settings
 from gluster_stack.config.validation import problem, problems
 from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.monitoring.objects import declare_monitoring
@@ -90,11 +90,13 @@ class GlusterCluster(pulumi.ComponentResource):
         self.kubernetes = provider
         root = pulumi.ResourceOptions(parent=self, provider=provider)
         within = pulumi.ResourceOptions(depends_on=[*declare_namespace(name, args, root)])
-        foundation = declare_foundation(name, args, title, say, pulumi.ResourceOptions.merge(root, within))
+        foundation = declare_immutable_settings(
+            name, args, title, say, pulumi.ResourceOptions.merge(root, within)
+        )
         child = pulumi.ResourceOptions.merge(root, pulumi.ResourceOptions(depends_on=[foundation]))
         shared = (
             *declare_access(name, args, child),
-            *declare_reach(name, args, child),
+            *declare_sidecar_limits(name, args, child),
             *declare_keys(name, args, child),
             *declare_scheduling(name, args, child),
             declare_status(name, args, child),
@@ -102,7 +104,9 @@ class GlusterCluster(pulumi.ComponentResource):
         )
         guard = declare_guard(name, args, child)
         clients = declare_client_entry(name, args, child)
-        storage = disks.way(args).declare_disks(name, args, usable := on_ipv4(clients[0], foundation), child)
+        storage = disks.select_backend(args).declare_disks(
+            name, args, usable := on_ipv4(clients[0], foundation), child
+        )
         mark = mark_of(args)
         # Nodes are components, so they take `providers`. Their children inherit the protection.
         whole = pulumi.ResourceOptions(parent=self, providers=[provider], protect=args.protect_disks)

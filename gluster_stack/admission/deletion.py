@@ -100,10 +100,10 @@ def declare_node_rights(
     )
     if volume is None:
         return role, bound
-    return role, bound, *let_free(f"{own}-volume", volume, volume, labels, args.namespace, opts)
+    return role, bound, *allow_volume_release(f"{own}-volume", volume, volume, labels, args.namespace, opts)
 
 
-def let_free(
+def allow_volume_release(
     name: str,
     role_name: pulumi.Input[str],
     volume: pulumi.Input[str],

@@ -43,7 +43,7 @@ CONTROLLERS: Final = [
 """The users that create a controller's pods, with and without `--use-service-account-credentials`."""
 
 
-def declare_reach(
+def declare_sidecar_limits(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """Declares both policies and their bindings."""

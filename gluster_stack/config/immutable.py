@@ -81,7 +81,7 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
     return found
 
 
-def declare_foundation(
+def declare_immutable_settings(
     name: str, args: GlusterClusterArgs, title: str, say: Say, opts: pulumi.ResourceOptions
 ) -> pulumi.Output[pulumi.Resource]:
     """Returns a dependency that fails if an immutable setting has changed."""

@@ -18,7 +18,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_stack import disks, layout
 from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs, default
 from gluster_stack.values import spelling, validators
-from gluster_stack.values.outputs import is_late, known_part
+from gluster_stack.values.outputs import contains_output, known_part
 from gluster_stack.values.problems import Problem
 from gluster_stack.values.validators import Check, between, each, like
 
@@ -36,13 +36,13 @@ def problems(args: GlusterClusterArgs) -> list[Problem]:
     found: list[Problem] = []
     for item in fields(args):
         value = getattr(args, item.name)
-        if item.name in LATE and is_late(value):
+        if item.name in LATE and contains_output(value):
             if isinstance(default(item.name), str):
                 continue
             value = known_part(value)
         found += problem(args, item.name, value)
     wrong = {problem.field for problem in found}
-    together = [*_together(args, wrong), *disks.way(args).together(args, wrong)]
+    together = [*_together(args, wrong), *disks.select_backend(args).together(args, wrong)]
     found += [problem for problem in together if problem.field not in wrong]
     order = [item.name for item in fields(args)]
     return sorted(found, key=lambda problem: order.index(problem.field))
@@ -53,7 +53,7 @@ def problem(args: GlusterClusterArgs, name: str, value: object) -> list[Problem]
     if name == "backup" and isinstance(value, Mapping):
         return _of_backup(value)
     why = _why(args, name, value)
-    return [Problem(name, value, why, meant(args, name, value))] if why else []
+    return [Problem(name, value, why, suggest_value(args, name, value))] if why else []
 
 
 def _of_backup(value: Mapping[str, Any]) -> list[Problem]:
@@ -75,14 +75,14 @@ def _schedule(text: str) -> str | None:
     return None
 
 
-def meant(args: GlusterClusterArgs, name: str, value: object) -> object:
+def suggest_value(args: GlusterClusterArgs, name: str, value: object) -> object:
     """Returns the valid value that an invalid one probably meant, or else the default or an example."""
     valid = (guess for guess in spelling.guesses(name, value) if not _why(args, name, guess))
     return next(valid, EXAMPLES.get(name, default(name)))
 
 
 def _why(args: GlusterClusterArgs, name: str, value: object) -> str | None:
-    own = disks.way(args).CHECKS.get(name) or _OWN.get(name)
+    own = disks.select_backend(args).CHECKS.get(name) or _OWN.get(name)
     kind, words = _kind(name)
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
         return f"must be {words}"

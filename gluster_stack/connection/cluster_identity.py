@@ -9,8 +9,9 @@ from __future__ import annotations
 from typing import Final
 
 import pulumi
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
-from gluster_stack.connection.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.connection.kubectl import Kubectl, Unreadable
 from gluster_stack.connection.target import Target
 
 NAME: Final = "kubernetes-cluster"
@@ -22,7 +23,7 @@ def identity(context: str | None) -> str:
     query = {"fieldSelector": "metadata.name=kube-system"}
     try:
         return str(Kubectl.find(context).items("/api/v1/namespaces", query)[0]["metadata"]["uid"])
-    except (Unreadable, *NONSENSE):
+    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
         return ""
 
 

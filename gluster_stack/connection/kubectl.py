@@ -16,9 +16,6 @@ from gluster_stack.connection.target import Target
 
 ANSWER_SECONDS: Final = 10
 
-NONSENSE: Final = (LookupError, TypeError, AttributeError)
-"""The exceptions that reading a malformed object raises."""
-
 
 class Unreadable(Exception):
     """A read from Kubernetes failed. The message gives the reason on one line."""

@@ -1,4 +1,4 @@
-"""The sources of the nodes' disks. Each has one module, and `way` selects it.
+"""The sources of the nodes' disks. Each has one module, and `select_backend` selects it.
 
 A module is imported only if a cluster uses it, because it may need an extra package.
 """
@@ -10,10 +10,10 @@ import importlib.util
 import pulumi
 
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.disks.interface import Way
+from gluster_stack.disks.interface import DiskBackend
 
 
-def way(args: GlusterClusterArgs) -> Way:
+def select_backend(args: GlusterClusterArgs) -> DiskBackend:
     """Returns the disk module that the arguments select. Raises RunError if it lacks its package."""
     if args.storage_class:
         from gluster_stack.disks import provided

@@ -54,7 +54,7 @@ class Disks(Protocol):
         ...
 
 
-class Way(Protocol):
+class DiskBackend(Protocol):
     """What a module of this package offers."""
 
     @property

@@ -48,7 +48,7 @@ class Reported:
 
 
 def reported(maps: Sequence[Object]) -> Reported:
-    """Parses the ConfigMaps. Raises ValueError or one of `kubectl.NONSENSE` if they are malformed."""
+    """Parses the ConfigMaps. Raises one of `MALFORMED_OBJECT_ERRORS` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
     for item in maps:
         data = item.get("data") or {}

@@ -6,10 +6,11 @@ import asyncio
 
 import pulumi
 from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
-from gluster_stack.connection.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.connection.kubectl import Kubectl, Unreadable
 from gluster_stack.progress.estimate import Cost, cost, reported
 
 
@@ -32,7 +33,7 @@ def _find(args: GlusterClusterArgs, context: str | None) -> Cost | None:
     try:
         maps = Kubectl.find(context).items(f"/api/v1/namespaces/{args.namespace}/configmaps", query)
         return cost(reported(maps), args)
-    except (Unreadable, ValueError, *NONSENSE) as error:
+    except (Unreadable, ValueError, *MALFORMED_OBJECT_ERRORS) as error:
         return Cost(
             f"How much data a change of nodeCount moves, and whether there is room, is not known: {error}"
         )

@@ -29,12 +29,13 @@ from gluster_sidecar.contract import (
     SettledKey,
     first_release,
 )
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.admission.deletion import abandon_command
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
 from gluster_stack.connection import Object
-from gluster_stack.connection.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.connection.kubectl import Kubectl, Unreadable
 from gluster_stack.node import POD_MINUTES
 from gluster_stack.progress.diagnosis import (
     Cause,
@@ -118,7 +119,7 @@ class Waiting:
             pods = self._read("pods")
             found = self._troubles(pods, now)
             progress = self._progress(pods)
-        except (Unreadable, ValueError, *NONSENSE) as error:
+        except (Unreadable, ValueError, *MALFORMED_OBJECT_ERRORS) as error:
             self._unreadable += 1
             if self._unreadable == LOOKS:
                 yield Message(pulumi.log.info, f"if pods are not ready, this cannot tell why: {error}")
@@ -157,7 +158,7 @@ class Waiting:
     def _has_passed(self, name: str) -> bool:
         return f"{self.args.namespace}/{name}" in self.passed
 
-    # These raise Unreadable, ValueError, or one of NONSENSE.
+    # These raise Unreadable, ValueError, or one of MALFORMED_OBJECT_ERRORS.
 
     def _read(self, kind: str, label: str = "") -> Sequence[Object]:
         """Lists the storage cluster's objects of one kind."""

@@ -136,9 +136,11 @@ def declare_access(
     granted = grant(f"{name}-sidecar", NAME, RULES, args, opts, only(args.cluster_name))
     # Machines decide who may connect to glusterd and the bricks; volumes, which claims get Events.
     users, machines = layout.users_role(args.namespace), layout.machines_role(args.namespace)
-    reads = [*let_see(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
+    reads = [*allow_cluster_reads(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
     if args.access == MACHINES:
-        reads += let_see(f"{name}-machines", {"nodes": ("list", "watch")}, machines, NAME, args, opts)
+        reads += allow_cluster_reads(
+            f"{name}-machines", {"nodes": ("list", "watch")}, machines, NAME, args, opts
+        )
     return (
         *granted,
         *reads,
@@ -147,7 +149,7 @@ def declare_access(
     )
 
 
-def let_see(
+def allow_cluster_reads(
     name: str,
     verbs: Mapping[str, Sequence[str]],
     role_name: str,
@@ -205,7 +207,7 @@ def _declare_events_role(
     )
 
 
-def let_tell(
+def allow_events(
     name: str,
     claim: pulumi.Input[str],
     namespace: pulumi.Input[str],

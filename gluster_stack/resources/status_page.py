@@ -18,7 +18,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.pod import environment, http_probe, pull_secrets, unprivileged
-from gluster_stack.resources.rbac import grant, let_see
+from gluster_stack.resources.rbac import allow_cluster_reads, grant
 from gluster_stack.resources.scheduling import fitting
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.page")
@@ -37,7 +37,7 @@ def declare_page(
 ) -> core.Service:
     """Declares one pod that reads the cluster's state and keeps the graphs of the last hours."""
     granted = grant(f"{name}-page", contract.PAGE, RULES, args, opts)
-    seen = let_see(
+    seen = allow_cluster_reads(
         f"{name}-page",
         {"nodes": ("list",), "persistentvolumes": ("list",)},
         role_name=layout.page_role(args.namespace),

@@ -1,6 +1,6 @@
 """Reads settings as people type them. Pure.
 
-`usual` rewrites what has one meaning. `guesses` proposes what a refused value probably meant.
+`normalize` rewrites what has one meaning. `guesses` proposes what a refused value probably meant.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def boolean(value: object) -> bool | None:
     return _BOOLEANS.get(str(value).strip().lower()) if isinstance(value, str | int) else None
 
 
-def usual(name: str, value: Any) -> Any:
+def normalize(name: str, value: Any) -> Any:
     """Returns the value of a field in the spelling that the stack uses, or as it is."""
     if name == "log_level" and isinstance(value, str) and folded(value) == "warn":
         return "warning"

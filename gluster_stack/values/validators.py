@@ -13,7 +13,7 @@ from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.refusal import Refusal
 
 from gluster_stack.values import spelling
-from gluster_stack.values.outputs import is_late
+from gluster_stack.values.outputs import contains_output
 
 _SYSTEM_FOLDER = re.compile("bin|boot|dev|etc|lib(32|64|x32)?|proc|root|run|sbin|sys|tmp|usr|var")
 _LABEL_KEY = re.compile(
@@ -38,7 +38,7 @@ Check = Callable[[Any], str | None]
 
 def shown(value: object) -> str:
     """A value on one line, shortened."""
-    if is_late(value):
+    if contains_output(value):
         return "an Output"
     try:
         text = json.dumps(dict(value) if isinstance(value, Mapping) else value)

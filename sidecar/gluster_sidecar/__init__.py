@@ -7,4 +7,4 @@ from .moved import Forwarder
 __version__ = "0.3.0"
 """The version of the whole project. A test keeps the Dockerfile's default equal to it."""
 
-sys.meta_path.append(Forwarder())
+sys.meta_path.insert(0, Forwarder())

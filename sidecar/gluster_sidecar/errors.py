@@ -1,4 +1,4 @@
-"""Every error this package raises on purpose, split by who must act on it.
+"""The errors that several layers share, split by who must act on them.
 
     SidecarError
     ├── SettingsError      an operator: the environment is wrong; exit code 2, all keys at once
@@ -7,15 +7,16 @@
     │       └── Conflict   ... because another writer was first, or the object already exists
     └── ActionError        nobody: a step failed; the next cycle observes the result
 
-Anything else is a bug: it ends the process and shows as a restart. Each library's errors are mapped in one
-module (`kube.client`, `gluster.cli`) and chained with `from`.
+Other modules define their own beside the code that raises them. An error that nobody handles is a bug: it
+ends the process and shows as a restart. Each library's errors are mapped in one module (`kube.client`,
+`gluster.cli`) and chained with `from`.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-NONSENSE: Final = (KeyError, TypeError, ValueError, AttributeError)
+MALFORMED_OBJECT_ERRORS: Final = (LookupError, TypeError, ValueError, AttributeError)
 """The exceptions that Python raises when an object has an unexpected shape."""
 
 

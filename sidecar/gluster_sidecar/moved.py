@@ -1,15 +1,18 @@
-"""Forwards the module names of earlier releases, for `import` and for `python -m`.
+"""Forwards the names of earlier releases, for `import` and for `python -m`. docs/api.md says what is public.
 
 Users' programs import the stack's modules by these names, and `kubectl gluster` runs the tools by them
-(`contract.tools`). The table has both packages, because the stack always imports this one.
+(`contract.tools`). The tables have both packages, because the stack always imports this one.
 """
 
 from __future__ import annotations
 
 import importlib
 import sys
-from importlib.machinery import ModuleSpec
+from collections.abc import Sequence
+from importlib.machinery import ModuleSpec, PathFinder
+from operator import attrgetter
 from types import CodeType, ModuleType
+from typing import Any
 
 MOVED: dict[str, str] = {
     "gluster_sidecar.csi.show": "gluster_sidecar.csi.holder.bind_mount",
@@ -52,14 +55,113 @@ MOVED: dict[str, str] = {
     "gluster_stack.snapshots": "gluster_stack.disks.snapshots",
     "gluster_stack.waiting": "gluster_stack.progress.watcher",
 }
+RENAMED: dict[str, dict[str, str]] = {
+    "gluster_sidecar.backup.save": {"lacks": "describe_missing"},
+    "gluster_sidecar.backup.turn": {"Turn": "BackupLock"},
+    "gluster_sidecar.claims.housekeeping": {"tidy": "remove_expired"},
+    "gluster_sidecar.claims.instant": {"Unsteady": "SourceChangedError", "Instant": "PointInTimeCopy"},
+    "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
+    "gluster_sidecar.cli.arguments": {"CODES": "status.CODES", "JOB_CODES": "backup.JOB_CODES"},
+    "gluster_sidecar.cli.commands.backup": {"everything": "select_all_backups"},
+    "gluster_sidecar.cli.commands.claims": {
+        "not_here": "wrong_namespace_error",
+        "ask": "call_controller",
+        "of_claims": "format_claims",
+        "of_entries": "format_entries",
+        "chosen": "select_entry",
+    },
+    "gluster_sidecar.cli.commands.scrub": {
+        "AT_ONCE": "gluster_sidecar.cli.commands.scrub_comparison:AT_ONCE",
+        "Scrub": "gluster_sidecar.cli.commands.scrub_comparison:Scrub",
+        "record_clean": "gluster_sidecar.cli.commands.scrub_comparison:record_clean",
+    },
+    "gluster_sidecar.cli.commands.scrub_differences": {"What": "DifferenceKind"},
+    "gluster_sidecar.cli.commands.scrub_repair": {"shown": "format_difference"},
+    "gluster_sidecar.cli.commands.split_brain": {"shown": "format_entry", "listed": "list_split_brain"},
+    "gluster_sidecar.cli.commands.take_as_right": {"price": "describe_loss"},
+    "gluster_sidecar.cli.remote": {"ask": "run_tool"},
+    "gluster_sidecar.csi.call_limits": {"Patience": "CallLimiter", "CallLimiter.lend": "CallLimiter.timeout"},
+    "gluster_sidecar.daemon.checkpoint": {"Durable": "Checkpointer", "life": "boot_token"},
+    "gluster_sidecar.daemon.dirty_marking": {"Marker": "DirtyMarker"},
+    "gluster_sidecar.daemon.glusterd": {"Running": "GlusterdHandle"},
+    "gluster_sidecar.daemon.glusterd_files": {"mend_state": "repair_state"},
+    "gluster_sidecar.daemon.liveness": {
+        "Part": "GlusterProcess",
+        "Said": "ProbeResult",
+        "ask": "probe",
+        "parts": "find_processes",
+    },
+    "gluster_sidecar.daemon.rebalance_failures": {"Unmoved": "RebalanceFailureReporter"},
+    "gluster_sidecar.daemon.shd_watchdog": {
+        "Progress": "HealWatchdog",
+        "unknown": "find_orphans",
+        "end_useless": "kill_orphaned_and_stuck",
+    },
+    "gluster_sidecar.daemon.stranded": {"Stranded": "StrandedFileReporter"},
+    "gluster_sidecar.daemon.tls_required": {"Closed": "TlsRequiredMarker"},
+    "gluster_sidecar.errors": {"NONSENSE": "MALFORMED_OBJECT_ERRORS"},
+    "gluster_sidecar.firewall.exposure": {"Door": "ExposureListener"},
+    "gluster_sidecar.kube.client": {"Silence": "WatchTimeout"},
+    "gluster_sidecar.kube.election": {"Keeper": "LeaseRenewer"},
+    "gluster_sidecar.kube.event_recorder": {"Outbox": "EventRecorder"},
+    "gluster_sidecar.kube.informer": {"Mirror": "Informer"},
+    "gluster_sidecar.page.document": {"Shown": "PageContent"},
+    "gluster_sidecar.page.history": {"remembered": "history_from_observations"},
+    "gluster_sidecar.page.server": {"Answer": "Response", "asked": "requested_path"},
+    "gluster_sidecar.page.state": {"Board": "PageState"},
+    "gluster_sidecar.system.filesystem": {"Unavailable": "FileSystemError", "Silent": "FileSystemTimeout"},
+    "gluster_sidecar.system.logs": {"bound": "rotate"},
+    "gluster_sidecar.system.processes": {"Answer": "ProcessResult"},
+    "gluster_sidecar.tls.certificates": {"lasts": "is_valid_for", "ends": "expires_at"},
+    "gluster_sidecar.tools.inventory": {
+        "Held": "InventoryEntry",
+        "Question": "InventoryRequest",
+        "Part": "InventoryPage",
+    },
+    "gluster_sidecar.tools.versions": {"Answer": "VersionsResponse", "NotKept": "SaveError"},
+    "gluster_stack.admission.deletion": {"let_free": "allow_volume_release"},
+    "gluster_stack.admission.sidecar_limits": {"declare_reach": "declare_sidecar_limits"},
+    "gluster_stack.config.immutable": {"declare_foundation": "declare_immutable_settings"},
+    "gluster_stack.config.validation": {"meant": "suggest_value"},
+    "gluster_stack.connection.kubectl": {"NONSENSE": "gluster_sidecar.errors:MALFORMED_OBJECT_ERRORS"},
+    "gluster_stack.disks": {"way": "select_backend", "Way": "DiskBackend"},
+    "gluster_stack.disks.interface": {"Way": "DiskBackend"},
+    "gluster_stack.resources.rbac": {"let_see": "allow_cluster_reads", "let_tell": "allow_events"},
+    "gluster_stack.values.outputs": {"is_late": "contains_output"},
+    "gluster_stack.values.spelling": {"usual": "normalize"},
+}
+"""For each module, its old names and the new ones. `MODULE:NAME` is in another module."""
 _EMPTIED = "gluster_sidecar.world"
 """The package of some old names, which Python imports first."""
+
+
+class AliasLoader:
+    """Adds the old names once a module is loaded. mypy does not see them, so our own code cannot use them."""
+
+    def __init__(self, loader: Any) -> None:
+        self._loader = loader
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._loader, name)
+
+    def exec_module(self, module: ModuleType) -> None:
+        self._loader.exec_module(module)
+        for old, new in RENAMED[module.__name__].items():
+            home, _, new_name = new.rpartition(":")
+            value = attrgetter(new_name)(importlib.import_module(home) if home else module)
+            owner, _, old_name = old.rpartition(".")
+            setattr(getattr(module, owner) if owner else module, old_name, value)
 
 
 class Forwarder:
     """A finder and loader. It inherits nothing from `importlib.abc`, whose import would slow every start."""
 
-    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+    def find_spec(
+        self, name: str, path: Sequence[str] | None = None, target: object = None
+    ) -> ModuleSpec | None:
+        if name in RENAMED and (spec := PathFinder.find_spec(name, path)):
+            spec.loader = AliasLoader(spec.loader)  # type: ignore[assignment]
+            return spec
         if name == _EMPTIED:
             return ModuleSpec(name, None, is_package=True)
         return ModuleSpec(name, self) if name in MOVED else None  # type: ignore[arg-type]

@@ -76,7 +76,7 @@ def check() -> int:
     # The kubelet probes repeatedly. A hung process from an earlier check holds the lock, so none pile up.
     try:
         filesystem.ask(str(MOUNT), CHECK_SECONDS, MOUNT.parent)
-    except filesystem.Unavailable as error:
+    except filesystem.FileSystemError as error:
         print(f"{MOUNT}: {error}", file=sys.stderr)
         return 1
     return 0

@@ -34,9 +34,9 @@ from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.planner.actions import DeletePod, LiftFinalizer, NoteBalanced, RemakeMember
 
 from gluster_stack.resources import csi_driver, rbac
@@ -95,7 +95,7 @@ def account(admin: Api, context: ssl.SSLContext, server: str, namespace: str, na
 # --- duties of the sidecar
 
 
-def follows(mirror: Mirror, changed: threading.Event, change: Callable[[], object], key: str) -> None:
+def follows(mirror: Informer, changed: threading.Event, change: Callable[[], object], key: str) -> None:
     """Checks that another client's change arrives through the watch, not by a list after a denied watch."""
     mirror.start()
     try:
@@ -131,7 +131,7 @@ def who_is_there(site: Site) -> None:
     key, change = _annotate(site, f"{site.core}/pods/{name}")
     changed = threading.Event()
     query = {"labelSelector": ",".join(f"{k}={v}" for k, v in labels.items())}
-    follows(Mirror(site.api, f"{site.core}/pods", query, changed.set), changed, change, key)
+    follows(Informer(site.api, f"{site.core}/pods", query, changed.set), changed, change, key)
 
 
 def members_plan_and_status(site: Site) -> None:
@@ -139,7 +139,7 @@ def members_plan_and_status(site: Site) -> None:
     key, change = _annotate(site, f"{site.core}/configmaps/{name}")
     changed = threading.Event()
     query = {"labelSelector": contract.KIND_LABEL}
-    follows(Mirror(site.api, f"{site.core}/configmaps", query, changed.set), changed, change, key)
+    follows(Informer(site.api, f"{site.core}/configmaps", query, changed.set), changed, change, key)
 
 
 def which_template_a_node_has(site: Site) -> None:
@@ -160,7 +160,7 @@ def _guarded(site: Site, kind: str, labels: dict[str, str], spec: Object) -> Non
     key, change = _annotate(site, f"{site.core}/{kind}/{name}")
     changed = threading.Event()
     query = {"labelSelector": f"{contract.NODE_LABEL}"}
-    follows(Mirror(site.api, f"{site.core}/{kind}", query, changed.set), changed, change, key)
+    follows(Informer(site.api, f"{site.core}/{kind}", query, changed.set), changed, change, key)
 
 
 def a_member_that_nobody_wants_goes(site: Site) -> None:
@@ -220,7 +220,7 @@ def an_event(site: Site) -> None:
     """Posting an Event never raises, so this checks that the Event exists."""
     reason = f"Rule{secrets.token_hex(4)}"
     about = {"kind": "ConfigMap", "metadata": {"name": contract.STATUS_NAME}}
-    outbox = Outbox(site.api, "pod")
+    outbox = EventRecorder(site.api, "pod")
     Events(outbox, site.namespace).post(about, reason, "done")
     outbox.send()
     found = site.admin.get(f"{site.core}/events")["items"]
@@ -235,7 +235,7 @@ def a_job_that_cannot_start_is_ended(site: Site) -> None:
     # Kubernetes' controller would race with the compare-and-swap.
     spec = {"managedBy": "test.example/none", "template": {"spec": {**_POD, "restartPolicy": "Never"}}}
     site.admin.create(jobs, {"metadata": meta, "spec": spec})
-    watcher = JobWatcher(site.api, site.settings, Events(Outbox(site.api, "pod"), site.namespace))
+    watcher = JobWatcher(site.api, site.settings, Events(EventRecorder(site.api, "pod"), site.namespace))
     watcher.check({"metadata": {"name": contract.STATUS_NAME}}, datetime.fromtimestamp(0, UTC))
     if "activeDeadlineSeconds" not in site.admin.get(f"{jobs}/{name}")["spec"]:
         raise ApiError("it has no deadline")
@@ -248,9 +248,9 @@ def names_follow(site: Site, which: str, path: str, key: str, change: Callable[[
     """Checks the watch on `path`, one of the two lists that the holder mirrors."""
     changed = threading.Event()
     names, _ = hold._names(site.settings, site.api, changed)
-    mirror: Mirror = getattr(names, which).__self__
+    mirror: Informer = getattr(names, which).__self__
     mirror.stop()
-    follows(Mirror(site.api, path, mirror._query, changed.set), changed, change, key)
+    follows(Informer(site.api, path, mirror._query, changed.set), changed, change, key)
 
 
 def where_the_members_are(site: Site) -> None:

@@ -10,7 +10,7 @@ import pytest
 from gluster_sidecar.backup import catalog, restic
 from gluster_sidecar.backup.repository import Repository
 from gluster_sidecar.claims import housekeeping
-from gluster_sidecar.cli.commands.backup import everything
+from gluster_sidecar.cli.commands.backup import select_all_backups
 from gluster_sidecar.contract.claims import DATA, directory
 
 from tests.files import fill
@@ -65,7 +65,7 @@ def failure_of_run(backups):
         backups.run()
     except restic.Failed as error:
         failure = str(error)
-    chosen, _ = everything(catalog.overview(backups.repository.backups()), None)
+    chosen, _ = select_all_backups(catalog.overview(backups.repository.backups()), None)
     assert chosen["team/database"].files == FILES
     return failure
 
@@ -73,7 +73,7 @@ def failure_of_run(backups):
 def test_a_snapshot_that_is_deleted_while_restic_reads(site, backups, monkeypatch):
     def delete():
         site.claims.provisioner.delete(backups.snapshot.id, is_snapshot=True)
-        housekeeping.tidy(site.claims.provisioner, trash_days=1)
+        housekeeping.remove_expired(site.claims.provisioner, trash_days=1)
 
     interrupt_restic(monkeypatch, delete)
     assert "its snapshot was deleted" in failure_of_run(backups)

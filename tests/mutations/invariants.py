@@ -481,7 +481,7 @@ INVARIANTS: Final = (
         "controller/observe/blames",
         "elif told.scanned > since:",
         "elif told:",
-        "controller/test_blames.py::test_a_brick_clears_another_by_a_scan_that_began_when_it_was_known_to_run",
+        "controller/test_blames.py::test_a_scan_from_before_a_brick_started_is_ignored",
     ),
     mutant(
         "evidence-first: the scan of another process",

@@ -31,7 +31,7 @@ from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.system import disk, hosts
 
@@ -175,7 +175,7 @@ def large_pool(folder: Path, count: int, me: int) -> Iterator[tuple[Loop, Stored
         Writer(settings, api),
         Lease(leases, "default", "pod"),
         Health(),
-        Announcer(Events(Outbox(api, "pod"), "default")),
+        Announcer(Events(EventRecorder(api, "pod"), "default")),
         run / "start.json",
     )
     with (

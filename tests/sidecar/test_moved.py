@@ -1,7 +1,9 @@
-"""The module names of the releases still work, for `import` and for `python -m`."""
+"""The names of the releases still work, for `import` and for `python -m`."""
 
+import ast
 import importlib
 import importlib.util
+import pkgutil
 import subprocess
 import sys
 
@@ -55,3 +57,28 @@ def test_a_tool_runs_under_its_old_name_with_its_arguments(tmp_path):
         ).stdout
 
     assert run(tools.VERSIONS) == run("tools.versions") != ""
+
+
+def defined_names(body: list[ast.stmt]) -> list[str]:
+    """Returns the classes, methods, functions and constants without a leading underscore."""
+    names = []
+    for node in body:
+        if isinstance(node, ast.ClassDef | ast.FunctionDef):
+            names.append(node.name)
+        if isinstance(node, ast.ClassDef):
+            names += [f"{node.name}.{member}" for member in defined_names(node.body)]
+        if isinstance(node, ast.AnnAssign) and node.value and ast.unparse(node.target).isupper():
+            names.append(ast.unparse(node.target))
+    return [name for name in names if not name.startswith("_")]
+
+
+def test_every_name_of_the_newest_release_is_found() -> None:
+    release, missing = source(RELEASES[-1]), []
+    for root, package in ((release, "gluster_stack"), (release / "sidecar", "gluster_sidecar")):
+        for file in root.glob(f"{package}/**/*.py"):
+            for name in defined_names(ast.parse(file.read_text()).body):
+                try:
+                    pkgutil.resolve_name(f"{name_of(file, root)}:{name}")
+                except (ImportError, AttributeError):
+                    missing.append(f"{name_of(file, root)}:{name}")
+    assert not missing, f"add these to moved.py: {' '.join(missing)}"

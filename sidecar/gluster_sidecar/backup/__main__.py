@@ -26,7 +26,7 @@ from gluster_sidecar.contract.backup import FAILED, MOUNT_POINT, SECRET_FOLDER, 
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.report import shown
 
@@ -37,7 +37,7 @@ from .repository import Repository
 from .restic import Failed, NoRepository, Restic, credentials
 from .restore import Item, Restore, require_path
 from .snapshots import Snapshots
-from .turn import Turn
+from .turn import BackupLock
 from .volume import Volume
 
 POST_SECONDS: Final = 5.0
@@ -76,7 +76,7 @@ class Job:
         settings, pod = Settings.from_env(os.environ), os.uname().nodename
         self._api, self._namespace = Api.in_cluster(os.environ), settings.namespace
         self._cluster = Cluster(self._api, settings.namespace, settings.volume_name)
-        self._turn = Turn(self._api, settings.namespace, pod, _now)
+        self._turn = BackupLock(self._api, settings.namespace, pod, _now)
 
     def backup(self, options: argparse.Namespace) -> None:
         request = run.Request(options.claim, options.reread, options.take_over)
@@ -157,7 +157,10 @@ class Job:
             attempt.failure = shown(str(error) or repr(error))
             raise
         finally:
-            about, outbox = self._turn.end(verb, attempt.good, attempt.failure), Outbox(self._api, BACKUP)
+            about, outbox = (
+                self._turn.end(verb, attempt.good, attempt.failure),
+                EventRecorder(self._api, BACKUP),
+            )
             if attempt.failure and attempt.failure != getattr(attempt.report, verb).failure:
                 message = f"the {verb} has failed: {attempt.failure}"
                 Events(outbox, self._namespace).post(about, f"{verb}_failed", message, warning=True)

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 
 from gluster_sidecar.contract.amounts import count, size
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from . import catalog
 from .catalog import COMPLETE, INCOMPLETE, OURS, RUNS, Backup
@@ -74,7 +74,7 @@ class Repository:
         try:
             (snapshots,) = (message for message in said if isinstance(message, list))
             found = sorted(map(catalog.backup_of, snapshots), key=lambda one: one.at)
-        except (*NONSENSE, IndexError) as error:
+        except (*MALFORMED_OBJECT_ERRORS, IndexError) as error:
             raise Failed(f"the list of backups cannot be read: {error!r}") from error
         # restic leaves out a snapshot that it cannot load, and only says so.
         if skipped := [line for line in said if isinstance(line, str) and line.startswith("Ignoring")]:
@@ -253,7 +253,7 @@ class Repository:
 
     def _holder(self, lock: str) -> str:
         """Returns the host of a lock; empty if it has gone meanwhile."""
-        with contextlib.suppress(Failed, *NONSENSE):
+        with contextlib.suppress(Failed, *MALFORMED_OBJECT_ERRORS):
             return str(json.loads("".join(self.restic.run("cat", "lock", lock, "--no-lock")))["hostname"])
         return ""
 

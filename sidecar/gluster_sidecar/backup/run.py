@@ -125,7 +125,7 @@ class Run:
                 source = save.Source(
                     claim.description,
                     folder,
-                    without=[self.volume.hidden] * (not claim.folder),
+                    without=[] if claim.folder else [self.volume.hidden],
                     may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
                 )
                 saved = save.save(self.repository, source, storage, now, parent)
@@ -138,7 +138,7 @@ class Run:
                 f"its folder cannot be read: {error.strerror}" if isinstance(error, OSError) else str(error)
             )
         else:
-            trouble = save.lacks(saved)
+            trouble = save.describe_missing(saved)
         if not self.cluster.exists(claim):  # its files may have been removed under restic's hands
             self.repository.say(f"{claim.title}: deleted meanwhile")
         elif troubles := [one for one in (doubt or self.cluster.doubt(), trouble) if one]:

@@ -65,7 +65,7 @@ def save(repository: Repository, source: Source, storage: str, now: datetime, pa
     return replace(saved, added=added, errors=errors)
 
 
-def lacks(saved: Saved) -> str:
+def describe_missing(saved: Saved) -> str:
     """Says what is missing; empty for nothing."""
     if not saved.errors:
         return ""

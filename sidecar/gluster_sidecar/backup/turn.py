@@ -31,7 +31,7 @@ REPORT_ATTEMPTS: Final = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Turn:
+class BackupLock:
     api: Api
     namespace: str
     pod: str
@@ -42,7 +42,7 @@ class Turn:
         return item, backup_state(item)
 
     def take(self, verb: Verb, say: Say) -> Report:
-        """Waits for the turn. Returns the report, which then names this pod."""
+        """Waits for the lock. Returns the report, which then names this pod."""
         awaited = ""
         while True:
             item, state = self.read()
@@ -53,7 +53,8 @@ class Turn:
                     report = replace(report, ended=(*report.ended, holder.pod)[-MOST_ENDED:])
                 elif not self._is_abandoned(pod):
                     if awaited != holder.pod:
-                        say(f"Waiting for the {holder.verb} in pod {(awaited := holder.pod)}")
+                        say(f"Waiting for the {holder.verb} in pod {holder.pod}")
+                        awaited = holder.pod
                     time.sleep(PAUSE_SECONDS)
                     continue
                 killed = (
@@ -67,7 +68,7 @@ class Turn:
                 continue
 
     def end(self, verb: Verb, good: datetime | None, failure: str) -> Object:
-        """Passes the turn on, and returns the ConfigMap. `good` is when a complete run began."""
+        """Releases the lock, and returns the ConfigMap. `good` is when a complete run began."""
         for _ in range(REPORT_ATTEMPTS - 1):
             try:
                 return self._end(verb, good, failure)

@@ -18,7 +18,7 @@ from gluster_sidecar.errors import SidecarError
 
 from . import records, tree
 from .copier import Copier
-from .instant import Instant, Unsteady
+from .instant import PointInTimeCopy, SourceChangedError
 from .meter import Meter
 from .records import Record
 from .store import Store
@@ -62,7 +62,9 @@ class Job:
         self._folder, origin = copies.store.folder(record.id), copies.store.folder(record.origin)
         self._copier = Copier(origin / DATA, self._folder / f"{_WORK}{secrets.token_hex(4)}")
         hold = record.parameters.hold_seconds
-        self._instant = Instant(self._copier, Meter(origin), hold, copies.clock, self._paced, self._unpaced)
+        self._instant = PointInTimeCopy(
+            self._copier, Meter(origin), hold, copies.clock, self._paced, self._unpaced
+        )
         self._bytes = 0
         self._lock = threading.Lock()
 
@@ -106,7 +108,9 @@ class Job:
                 shutil.rmtree(other)
         self._copier.target.mkdir(0o700, exist_ok=True)
         if not self._is_still and not tree.has_stamps(self._instant.meter.folder):
-            raise Unsteady("the controller's machine runs an old client: delete its gluster-client pod")
+            raise SourceChangedError(
+                "the controller's machine runs an old client: delete its gluster-client pod"
+            )
 
     def _copy_still(self) -> datetime:
         found = tree.survey(self._copier.source, is_still=True)
@@ -114,7 +118,9 @@ class Job:
             self._instant.latest = found
             self._copier.update(found, self._paced)
             if not self._copier.has(found):
-                raise Unsteady(f"{next(self._copier.behind(found), 'a folder')!r} is listed, but not found")
+                raise SourceChangedError(
+                    f"{next(self._copier.behind(found), 'a folder')!r} is listed, but not found"
+                )
             # A listing can omit a file that moves between replica sets. The next one has it.
             found = tree.survey(self._copier.source, is_still=True)
             if not any(self._copier.behind(found)):

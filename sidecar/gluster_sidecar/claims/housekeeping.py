@@ -23,7 +23,9 @@ def expiry(record: Record, trash_days: int) -> datetime | None:
     return record.trashed and record.trashed + timedelta(days=trash_days)
 
 
-def tidy(provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS) -> None:
+def remove_expired(
+    provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS
+) -> None:
     """Makes one round. A folder that fails is logged, and keeps no other from being removed."""
     for record in provisioner.store.all():
         if not provisioner.copies.leads():

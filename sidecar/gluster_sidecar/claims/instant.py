@@ -36,12 +36,12 @@ PROGRESS: Final = 0.7
 _HOLDS: Final = Locks()
 
 
-class Unsteady(SidecarError):
+class SourceChangedError(SidecarError):
     """No instant could be proven this time."""
 
 
 @dataclass(slots=True)
-class Instant:
+class PointInTimeCopy:
     copier: Copier
     meter: Meter
     """The source's."""
@@ -55,7 +55,8 @@ class Instant:
     """How long the writers were held in the last call."""
 
     def copy(self) -> datetime:
-        """Returns the instant that the copy shows. Raises Unsteady; another call goes on from there."""
+        """Returns the instant that the copy shows. Raises SourceChangedError; another call goes on from
+        there."""
         before, self.held = math.inf, 0.0
         for number in range(1, MOST_PASSES + 1):
             began = time.monotonic()
@@ -68,12 +69,12 @@ class Instant:
                 break
             before = took
         if took + NOTICE_SECONDS > self.hold_seconds:
-            raise Unsteady(f"a pass over its changes takes {took:.0f} s, {self._ways()}")
+            raise SourceChangedError(f"a pass over its changes takes {took:.0f} s, {self._ways()}")
         instant, stage = self._last_pass()
         if stage:
             self.copier.update(stage.survey, self.paced, stage)
             if not self.copier.has(stage.survey):
-                raise Unsteady("a part of the copy has vanished")
+                raise SourceChangedError("a part of the copy has vanished")
         return instant
 
     def _last_pass(self) -> tuple[datetime, Stage | None]:
@@ -89,12 +90,14 @@ class Instant:
                     return instant, stage
                 if not (stage := self.copier.stage(found)):
                     self.copier.update(found, self.unpaced)
-        raise Unsteady(f"it kept changing while its writers were held, {self._ways()}")
+        raise SourceChangedError(f"it kept changing while its writers were held, {self._ways()}")
 
     def _survey(self) -> tuple[datetime, Survey]:
         instant, self.latest = self.clock(), survey(self.copier.source)
         if not self.latest.is_sure:
-            raise Unsteady("the volume is being healed or upgraded, so changes may go unseen; it waits")
+            raise SourceChangedError(
+                "the volume is being healed or upgraded, so changes may go unseen; it waits"
+            )
         time.sleep(TICK_SECONDS)
         return instant, self.latest
 

@@ -25,8 +25,8 @@ _WRITERS: Final = Locks()
 
 
 @dataclass(frozen=True, slots=True)
-class Terms:
-    """The controller's part."""
+class QuotaSettings:
+    """Limit, usage correction and write freeze, set by the CSI controller."""
 
     limit: int = 0
     base: int = 0
@@ -59,13 +59,13 @@ class Meter:
     folder: Path
     """The claim's."""
 
-    def terms(self) -> Terms:
+    def terms(self) -> QuotaSettings:
         """A meter that is missing or damaged has the limit 0."""
         try:
             limit, base, hold = map(int, self._get(_TERMS).split())
         except ValueError:
-            return Terms()
-        return Terms(limit, base, hold)
+            return QuotaSettings()
+        return QuotaSettings(limit, base, hold)
 
     def counters(self) -> Counters:
         found = self._get(_COUNTERS)
@@ -83,7 +83,7 @@ class Meter:
             if (terms := replace(before, **values)) != before:
                 os.setxattr(self.folder / FILE, _TERMS, " ".join(map(str, astuple(terms))).encode())
 
-    def recreate(self, terms: Terms) -> None:
+    def recreate(self, terms: QuotaSettings) -> None:
         """Replaces a meter that cannot be read, such as one in split-brain."""
         with _WRITERS.of(self.folder):
             (self.folder / FILE).unlink(missing_ok=True)

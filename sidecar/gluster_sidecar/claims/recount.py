@@ -17,7 +17,7 @@ from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import SidecarError
 
 from . import tree
-from .meter import Counters, Meter, Terms
+from .meter import Counters, Meter, QuotaSettings
 from .records import Record
 from .store import Store
 
@@ -126,7 +126,7 @@ class Recount:
             count.seen = counters
         return max(0, used)
 
-    def _read(self, record: Record, meter: Meter) -> tuple[Terms, Counters]:
+    def _read(self, record: Record, meter: Meter) -> tuple[QuotaSettings, Counters]:
         try:
             return meter.terms(), meter.counters()
         except OSError as error:
@@ -134,7 +134,7 @@ class Recount:
                 raise
         # With two copies, writers of different files can split it, and no heal can choose.
         log.warning("the meter of %s cannot be read, and is recreated", record.id)
-        terms = Terms(record.size, self.used.get(record.id, 0))
+        terms = QuotaSettings(record.size, self.used.get(record.id, 0))
         meter.recreate(terms)
         self._counts.pop(record.id, None)
         return terms, Counters()

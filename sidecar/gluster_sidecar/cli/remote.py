@@ -25,7 +25,9 @@ class Answer(Protocol):
 A = TypeVar("A", bound=Answer)
 
 
-def ask(source: Source, copy: Copy, kind: type[A], words: tuple[str, ...], seconds: float, *how: str) -> A:
+def run_tool(
+    source: Source, copy: Copy, kind: type[A], words: tuple[str, ...], seconds: float, *how: str
+) -> A:
     """Runs a module of `gluster_sidecar` and decodes its JSON output. `words` holds the module's name and
     arguments. `how` is a command prefix, such as `nice`. Raises Unavailable."""
     if not copy.pod:

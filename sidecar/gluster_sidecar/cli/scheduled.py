@@ -15,11 +15,11 @@ from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.kube.access import InPod
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.reader import Reader
-from gluster_sidecar.tools.inventory import Question
+from gluster_sidecar.tools.inventory import InventoryRequest
 
 from .commands.scrub_repair import Repair
 
@@ -35,7 +35,7 @@ class Result(NamedTuple):
 def scrub(repair: Repair, rate: int, log: Callable[[str], None]) -> Result:
     """Scrubs the whole volume. A scrub that cannot finish leaves earlier results in place."""
     try:
-        for line in repair.run(Question(rate=rate), lambda path: None):
+        for line in repair.run(InventoryRequest(rate=rate), lambda path: None):
             log(line)
         if repair.found:
             marks = {DIFFERENCES_ANNOTATION: str(repair.found)}
@@ -61,7 +61,7 @@ def main(rate: int) -> int:
     source = replace(InPod.of(None), may_execute=True)
     objects = Reader(source).read()
     result = scrub(Repair(source, status(objects), details=False), rate, _log)
-    outbox = Outbox(source.api, SCRUB)
+    outbox = EventRecorder(source.api, SCRUB)
     for about in objects.maps:
         if about["metadata"]["name"] == STATUS_NAME:
             message = f"scheduled scrub: {result.message}"

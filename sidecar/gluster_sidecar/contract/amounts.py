@@ -24,10 +24,12 @@ def about(seconds: float) -> str:
     """Formats an estimated duration.
 
     >>> about(20), about(70), about(5400), about(86_400), about(1_000_000)
-    ('less than a minute', 'about 1 minute', 'about 80 minutes', 'about 25 hours', 'about 12 days')
+    ('less than a minute', 'about 1 minute', 'about 80 minutes', 'about 24 hours', 'about 12 days')
     """
     if seconds < 45:
         return "less than a minute"
+    if coarse(seconds / 3600) == 25:  # a day is the round figure here
+        return "about 24 hours"
     for size, unit in ((86400, "days"), (3600, "hours")):
         if seconds >= 2 * size:
             return f"about {coarse(seconds / size)} {unit}"

@@ -18,7 +18,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import CLUSTER_LABEL, JOBS_ANNOTATION, NOT_STARTED_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.jobs import WORKLOADS
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.errors import NONSENSE, ApiError
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.events import Events
@@ -50,7 +50,7 @@ class JobWatcher:
                     for item in maps() if leads() else ():
                         if item["metadata"]["name"] == STATUS_NAME:
                             self.check(item, datetime.now(UTC))  # noqa: TID251
-                except (ApiError, *NONSENSE) as error:
+                except (ApiError, *MALFORMED_OBJECT_ERRORS) as error:
                     log.info("the Jobs are not checked: %s", error)
 
         threading.Thread(target=run, name="jobs", daemon=True).start()
@@ -90,7 +90,7 @@ class JobWatcher:
         for item in items:
             try:
                 yield parse.job(item, pods)
-            except NONSENSE as error:
+            except MALFORMED_OBJECT_ERRORS as error:
                 log.warning("Job %s makes no sense: %r", item["metadata"]["name"], error)
 
     @property

@@ -17,7 +17,7 @@ from gluster_sidecar.contract import STATUS_NAME, MemberKey, Stage, member_name
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ActionError, ApiError, Conflict, ObservationError, SidecarError
-from gluster_sidecar.kube.election import Keeper, Lease
+from gluster_sidecar.kube.election import Lease, LeaseRenewer
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.actions import Action, Note, Wait
 from gluster_sidecar.planner.crash_recovery import may_start, to_mark
@@ -84,7 +84,7 @@ class Loop:
 
     def run(self) -> None:
         """Runs until `stop` is set. An external error ends a cycle; a bug ends the process."""
-        keeper = Keeper(self.lease, self.clock, self._may_keep_lease)
+        keeper = LeaseRenewer(self.lease, self.clock, self._may_keep_lease)
         keeper.start(self.stop)
         while not self.stop.is_set():
             keeper.check()

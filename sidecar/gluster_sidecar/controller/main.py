@@ -19,9 +19,9 @@ from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
 from gluster_sidecar.kube.events import Events
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.system import clock, logs, signals, threads
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.tls.secrets import NodeKeys
@@ -86,8 +86,8 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     wake = threading.Event()
     core = f"/api/v1/namespaces/{settings.namespace}"
     labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
-    pods = Mirror(api, f"{core}/pods", {"labelSelector": labels}, wake.set)
-    documents = Mirror(api, f"{core}/configmaps", {"labelSelector": KIND_LABEL}, wake.set)
+    pods = Informer(api, f"{core}/pods", {"labelSelector": labels}, wake.set)
+    documents = Informer(api, f"{core}/configmaps", {"labelSelector": KIND_LABEL}, wake.set)
     for mirror in (pods, documents):
         mirror.start()
     gluster = Cli(tally=api.tally)
@@ -98,12 +98,12 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         gluster=gluster,
         pods=pods.objects,
         documents=documents.objects,
-        controllers=Mirror(api, f"{core}/replicationcontrollers", ours, wake.set),
-        claims=Mirror(api, f"{core}/persistentvolumeclaims", ours, wake.set),
+        controllers=Informer(api, f"{core}/replicationcontrollers", ours, wake.set),
+        claims=Informer(api, f"{core}/persistentvolumeclaims", ours, wake.set),
         volume=lambda name: _volume(api, name),
     )
-    outbox = Outbox(api, identity.pod_name, REPEATED_SECONDS)
-    to_users = Outbox(api, identity.pod_name, USERS_SECONDS)
+    outbox = EventRecorder(api, identity.pod_name, REPEATED_SECONDS)
+    to_users = EventRecorder(api, identity.pod_name, USERS_SECONDS)
     lease = Lease(api, settings.namespace, identity.pod_name)
 
     def measure() -> Samples:

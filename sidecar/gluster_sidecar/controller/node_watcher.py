@@ -16,7 +16,7 @@ from typing import Final
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.system.run_files import MACHINES_FILE, put
 
 log = logging.getLogger(__name__)
@@ -75,7 +75,7 @@ def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)
 def follow(api: Api) -> None:
     """Updates the file in its own thread, so that a new machine need not wait for a cycle of the loop."""
     changed = threading.Event()
-    mirror = Mirror(api, NODES, {}, changed.set, keep=essentials)
+    mirror = Informer(api, NODES, {}, changed.set, keep=essentials)
 
     def run() -> None:
         before = ""

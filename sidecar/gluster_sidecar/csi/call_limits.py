@@ -20,14 +20,14 @@ SHORT_SECONDS: Final = 2.0
 within two minutes."""
 
 
-class Patience:
+class CallLimiter:
     """Thread-safe."""
 
     def __init__(self, waiters: int = WAITERS) -> None:
         self._free = threading.BoundedSemaphore(waiters)
 
     @contextmanager
-    def lend(self, seconds: float, *, hangs: bool) -> Iterator[float]:
+    def timeout(self, seconds: float, *, hangs: bool) -> Iterator[float]:
         """How many seconds the caller may wait, `seconds` at most."""
         if hangs or not self._free.acquire(blocking=False):
             yield min(seconds, SHORT_SECONDS)

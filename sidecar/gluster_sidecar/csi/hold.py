@@ -26,8 +26,8 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.threads import keep_on
 from gluster_sidecar.tls.secrets import ClientKeys
@@ -86,7 +86,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
     folder = Path(driver_folder(settings.namespace, settings.kubelet_folder))
     folder.mkdir(parents=True, exist_ok=True)
-    record, outbox = Record(folder / leftovers.RECORD), Outbox(api, os.uname().nodename, USERS_SECONDS)
+    record, outbox = Record(folder / leftovers.RECORD), EventRecorder(api, os.uname().nodename, USERS_SECONDS)
     told = Told(record, outbox, slices.objects)
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
@@ -132,16 +132,16 @@ def filter_only(settings: Settings, api: Api, stop: threading.Event) -> None:
         remove()
 
 
-def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Mirror]:
+def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer]:
     """Returns the `Names` and the mirror of the clients' EndpointSlice."""
     labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
-    pods = Mirror(
+    pods = Informer(
         api,
         f"/api/v1/namespaces/{settings.namespace}/pods",
         {"labelSelector": f"{labels},{NODE_LABEL}"},
         changed.set,
     )
-    slices = Mirror(
+    slices = Informer(
         api,
         f"/apis/discovery.k8s.io/v1/namespaces/{settings.namespace}/endpointslices",
         {"labelSelector": f"kubernetes.io/service-name={settings.cluster_name}"},

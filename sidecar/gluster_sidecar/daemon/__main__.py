@@ -23,7 +23,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.settings import MACHINES, Identity, Settings
 from gluster_sidecar.errors import SettingsError, SidecarError
 from gluster_sidecar.firewall import rules
-from gluster_sidecar.firewall.exposure import Door
+from gluster_sidecar.firewall.exposure import ExposureListener
 from gluster_sidecar.firewall.nftables import PacketFilter, machines_rules
 from gluster_sidecar.system import latency, logs, signals
 from gluster_sidecar.system.run_files import (
@@ -41,19 +41,19 @@ from gluster_sidecar.system.threads import keep_on
 
 from . import change_log, liveness, shd_watchdog
 from .blame_reporter import BlameReporter
-from .checkpoint import Durable, life
+from .checkpoint import Checkpointer, boot_token
 from .crash_cleanup import blamed_bricks, remove_half_made
-from .dirty_marking import Marker
+from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
-from .glusterd import Running, configuration, end_bricks, supervise
-from .glusterd_files import client_name, clients, is_arbiter, mend_state, renew_volume_files
+from .glusterd import GlusterdHandle, configuration, end_bricks, supervise
+from .glusterd_files import client_name, clients, is_arbiter, renew_volume_files, repair_state
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state
 from .profile import Profile
-from .rebalance_failures import Unmoved, log_of
-from .stranded import Stranded
-from .tls_required import Closed
+from .rebalance_failures import RebalanceFailureReporter, log_of
+from .stranded import StrandedFileReporter
+from .tls_required import TlsRequiredMarker
 
 CONFIGURATION: Final = Path("/etc/glusterfs/glusterd.vol")
 PROBE: Final = "gluster-health"
@@ -71,11 +71,11 @@ def main() -> int:
         check_disk(disk, owner, Path("/proc/self/mountinfo").read_text())
         state = place_state(disk)
         renew_volume_files(state)
-        durable, own_host = Durable(disk, life()), settings.host(identity.node)
-        if not durable.kept_a_record():  # after a rollback, the record has a gap that it does not show
+        checkpointer, own_host = Checkpointer(disk, boot_token()), settings.host(identity.node)
+        if not checkpointer.kept_a_record():  # after a rollback, the record has a gap that it does not show
             change_log.distrust(disk)
-        if unclean := durable.unclean():
-            latest = durable.latest_before_cut(remove_half_made(disk, unclean.since))
+        if unclean := checkpointer.unclean():
+            latest = checkpointer.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
             blames = blamed_bricks(clients(state, settings.volume_name), own_host)
@@ -95,54 +95,54 @@ def main() -> int:
     put(Path(UNCLEAN_FILE), json.dumps(encode(unclean)))
     if unclean:  # discard the permission for an earlier start, if the file survived
         Path(START_FILE).unlink(missing_ok=True)
-    marker = Marker(disk, settings.volume_name)
+    marker = DirtyMarker(disk, settings.volume_name)
     # Start before glusterd, because copies that lost power together wait for each other's marks.
     keep_on("what other copies may lack", marker.run, stop, lambda: None)
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     marker.brick_may_run = True
     table = rules.table_name(settings.namespace)
     networks = rules.parse(settings.client_networks)
-    gate = PacketFilter(table, partial(machines_rules, table, networks))
-    door = Door(networks)
+    firewall = PacketFilter(table, partial(machines_rules, table, networks))
+    exposure = ExposureListener(networks)
     if settings.access == MACHINES:
-        gate.close(stop)
-        keep_on("who may connect", gate.run, stop, gate.distrust)
-        keep_on("whether pods get through", door.run, stop, lambda: None)
+        firewall.close(stop)
+        keep_on("who may connect", firewall.run, stop, firewall.distrust)
+        keep_on("whether pods get through", exposure.run, stop, lambda: None)
     else:
-        gate.open()
-    closed = Closed(disk)
-    closed.restore()
-    keep_on("whether plain connections are refused", closed.run, stop, lambda: None)
+        firewall.open()
+    tls_marker = TlsRequiredMarker(disk)
+    tls_marker.restore()
+    keep_on("whether plain connections are refused", tls_marker.run, stop, lambda: None)
     restart = Path(RESTART_FILE)
 
     def mend(in_vain: bool) -> None:
         asked = restart.read_text() if restart.exists() else ""
-        mend_state(state, own_host, in_vain=in_vain, yields=settings.volume_name if asked == YIELD else "")
+        repair_state(state, own_host, in_vain=in_vain, yields=settings.volume_name if asked == YIELD else "")
 
-    running = Running()
+    running = GlusterdHandle()
     probe = DiskProbe(disk / PROBE, took=partial(latency.record, Path(DISK_LATENCY_FILE)))
-    teller = BlameReporter(lambda: liveness.running_bricks(liveness.parts()))
-    progress = shd_watchdog.Progress(lambda: teller.oldest)
+    reporter = BlameReporter(lambda: liveness.running_bricks(liveness.find_processes()))
+    watchdog = shd_watchdog.HealWatchdog(lambda: reporter.oldest)
     watcher = liveness.Watcher(
         running.parts,
         probe,
-        exposed=lambda: gate.wrong or door.wrong(),
-        stuck_healers=progress.see,
+        exposed=lambda: firewall.wrong or exposure.wrong(),
+        stuck_healers=watchdog.see,
         brick_took=partial(latency.record, Path(BRICK_LATENCY_FILE)),
     )
     # Each runs in its own thread, so that a hung disk does not block the supervision of glusterd.
     keep_on("what serves", watcher.run, stop, watcher.take_back)
     keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
-    keep_on("what the bricks blame", teller.run, stop, lambda: teller.file.unlink(missing_ok=True))
+    keep_on("what the bricks blame", reporter.run, stop, lambda: reporter.file.unlink(missing_ok=True))
     if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
         own_name = partial(client_name, state, settings.volume_name, own_host)
-        stranded = Stranded(settings.disk, teller.bricks, own_name)
+        stranded = StrandedFileReporter(settings.disk, reporter.bricks, own_name)
         keep_on("what only old bricks have", stranded.run, stop, lambda: None)
-    left = Unmoved(log_of(settings.volume_name))
-    keep_on("what did not move", left.run, stop, lambda: None)
-    waits = LockWaits(liveness.parts)
+    failures = RebalanceFailureReporter(log_of(settings.volume_name))
+    keep_on("what did not move", failures.run, stop, lambda: None)
+    waits = LockWaits(liveness.find_processes)
     keep_on("what waits for a lock", waits.run, stop, lambda: None)
-    keep_on("what a power cut cannot undo", durable.run, stop, lambda: None)
+    keep_on("what a power cut cannot undo", checkpointer.run, stop, lambda: None)
     keep_on("the record of changes", partial(change_log.keep_trimmed, disk), stop, lambda: None)
     keep_on("the brick's profile", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
     logs.keep_bounded(stop)
@@ -153,11 +153,11 @@ def main() -> int:
         mend,
         running,
         watcher.distrust_if_stale,
-        lambda: progress.stuck,
+        lambda: watchdog.stuck,
     )
-    if end_bricks(liveness.parts()):
-        gate.open()  # nothing listens any more, and the pod may never return to this machine
-        durable.end()
+    if end_bricks(liveness.find_processes()):
+        firewall.open()  # nothing listens any more, and the pod may never return to this machine
+        checkpointer.end()
     return 0
 
 

@@ -35,7 +35,7 @@ NOTE: Final = "gluster-durable.json"
 """A file at the root of the disk."""
 
 
-def life(file: Path = Path(LIFE_FILE)) -> str:
+def boot_token(file: Path = Path(LIFE_FILE)) -> str:
     """Returns a token that changes with each power cut: it lives in memory that the pod's containers
     share."""
     if not file.exists():
@@ -44,7 +44,7 @@ def life(file: Path = Path(LIFE_FILE)) -> str:
 
 
 @dataclass(slots=True)
-class Durable:
+class Checkpointer:
     disk: Path
     life: str
     ranked_file: Path = Path(RANKED_FILE)

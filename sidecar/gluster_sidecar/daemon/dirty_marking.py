@@ -50,7 +50,7 @@ Entry = tuple[str, os.stat_result]
 
 
 @dataclass(slots=True)
-class Marker:
+class DirtyMarker:
     disk: Path
     volume: str
     mark_file: Path = Path(MARK_FILE)

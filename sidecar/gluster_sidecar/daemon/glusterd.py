@@ -65,19 +65,21 @@ def note_ended(file: Path) -> None:
 
 
 @dataclass(slots=True)
-class Running:
+class GlusterdHandle:
     """The current glusterd process, shared with the health checks."""
 
     child: subprocess.Popen[bytes] | None = None
 
-    def parts(self) -> list[liveness.Part]:
+    def parts(self) -> list[liveness.GlusterProcess]:
         """Returns glusterd and the processes that it started."""
-        found, child = liveness.parts(), self.child
+        found, child = liveness.find_processes(), self.child
         if child is not None and child.poll() is None:
             with contextlib.suppress(OSError):
                 boot = Path("/proc/sys/kernel/random/boot_id").read_text()[:8]
                 process = liveness.process_of(child.pid, boot)
-                found.append(liveness.Part(liveness.Kind.GLUSTERD, child.pid, process, GLUSTERD_SOCKET))
+                found.append(
+                    liveness.GlusterProcess(liveness.Kind.GLUSTERD, child.pid, process, GLUSTERD_SOCKET)
+                )
         return found
 
 
@@ -92,7 +94,7 @@ def end(child: subprocess.Popen[bytes]) -> None:
         child.wait()
 
 
-def end_bricks(parts: Iterable[liveness.Part]) -> bool:
+def end_bricks(parts: Iterable[liveness.GlusterProcess]) -> bool:
     """Sends SIGTERM to all bricks, after glusterd has exited. Returns whether all exited in time."""
     handles = []
     for part in parts:
@@ -113,7 +115,7 @@ def supervise(
     restart_file: Path,
     note: Path,
     mend: Callable[[bool], None],
-    running: Running,
+    running: GlusterdHandle,
     watch: Callable[[], None],
     stuck: Callable[[], Iterable[int]] = tuple,
 ) -> None:
@@ -126,7 +128,7 @@ def supervise(
     in_vain = 0
     while not stop.is_set():
         mend(in_vain > 0)
-        shd_watchdog.end_useless(stuck())
+        shd_watchdog.kill_orphaned_and_stuck(stuck())
         note_ended(restart_file)
         child, began = subprocess.Popen(["glusterd", "-N", "--log-level=INFO", "-l", "-"]), time.monotonic()
         running.child = child

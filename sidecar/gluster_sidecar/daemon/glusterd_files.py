@@ -140,7 +140,7 @@ def yield_to_peers(state: Path, volume: str) -> None:
         log.warning("the configuration of volume %s gives way to that of the peers", volume)
 
 
-def mend_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "") -> None:
+def repair_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "") -> None:
     """Repairs, before each start, what glusterd cannot recover from itself. `in_vain`: the last start failed.
     `yields`: the volume, if any, for which glusterd is to adopt its peers' configuration."""
     try:

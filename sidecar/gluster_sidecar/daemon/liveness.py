@@ -80,7 +80,7 @@ QUIET_SECONDS: Final = 3600.0
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class GlusterProcess:
     kind: Kind
     pid: int
     process: str
@@ -93,28 +93,28 @@ class Part:
         return f"{self.kind} {self.path}".strip()
 
 
-class Said(StrEnum):
+class ProbeResult(StrEnum):
     ANSWERS = "answers"
     SILENT = "silent"
     ABSENT = "absent"
     """The process does not listen on its socket yet."""
 
 
-def ask(path: str, seconds: float = ASK_SECONDS) -> Said:
+def probe(path: str, seconds: float = ASK_SECONDS) -> ProbeResult:
     """Probes a GlusterFS process at its socket, with a timeout of `seconds`."""
     try:
         with socket.socket(socket.AF_UNIX) as caller:
             caller.settimeout(seconds)
             caller.connect(path)
             caller.sendall(struct.pack(">I", _LAST_FRAGMENT | len(_CALL)) + _CALL)
-            return Said.ANSWERS if caller.recv(1) else Said.ABSENT
+            return ProbeResult.ANSWERS if caller.recv(1) else ProbeResult.ABSENT
     except (TimeoutError, BlockingIOError):  # the latter means that the listen backlog is full
-        return Said.SILENT
+        return ProbeResult.SILENT
     except OSError:
-        return Said.ABSENT
+        return ProbeResult.ABSENT
 
 
-def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
+def find_processes(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[GlusterProcess]:
     """Returns the running bricks and heal daemons, found through glusterd's PID files."""
     boot = (proc / "sys/kernel/random/boot_id").read_text()[:8]
     found = []
@@ -125,7 +125,9 @@ def parts(run: Path = Path("/run"), proc: Path = Path("/proc")) -> list[Part]:
                 pid = int(file.read_text())
                 words = (proc / str(pid) / "cmdline").read_text().split("\0")
                 path = words[words.index("--brick-name") + 1] if kind is Kind.BRICK else ""
-                found.append(Part(kind, pid, process_of(pid, boot, proc), words[words.index("-S") + 1], path))
+                found.append(
+                    GlusterProcess(kind, pid, process_of(pid, boot, proc), words[words.index("-S") + 1], path)
+                )
     return found
 
 
@@ -139,7 +141,7 @@ def expected_bricks(run: Path = Path("/run")) -> set[int]:
 
 
 def process_of(pid: int, boot: str, proc: Path = Path("/proc")) -> str:
-    """Returns `Part.process` for a PID. Raises OSError if there is no such process."""
+    """Returns `GlusterProcess.process` for a PID. Raises OSError if there is no such process."""
     return f"{pid}.{ProcessStat(pid, proc).start_ticks}.{boot}"
 
 
@@ -151,7 +153,7 @@ def processor_seconds(pid: int) -> float:
         return 0.0
 
 
-def running_bricks(found: Iterable[Part]) -> list[str]:
+def running_bricks(found: Iterable[GlusterProcess]) -> list[str]:
     """Returns `PROCESS PATH` for each brick in `found`."""
     return sorted(f"{part.process} {part.path}" for part in found if part.kind is Kind.BRICK)
 
@@ -160,16 +162,16 @@ def running_bricks(found: Iterable[Part]) -> list[str]:
 class Watcher:
     """Probes each process, kills hung ones, and reports to the sidecar."""
 
-    parts: Callable[[], list[Part]]
+    parts: Callable[[], list[GlusterProcess]]
     disk: DiskProbe
     bricks_file: Path = Path(BRICKS_FILE)
     service_file: Path = Path(SERVICE_FILE)
     end_file: Path = Path(END_FILE)
-    ask: Callable[[str], Said] = ask
+    ask: Callable[[str], ProbeResult] = probe
     clock: Callable[[], float] = time.monotonic
     exposed: Callable[[], str] = lambda: ""
     """Returns `Service.exposed`."""
-    stuck_healers: Callable[[Iterable[Part]], Collection[int]] = lambda _: ()
+    stuck_healers: Callable[[Iterable[GlusterProcess]], Collection[int]] = lambda _: ()
     """Returns the PIDs of heal daemons that are idle although heals are pending."""
     spent: Callable[[int], float] = processor_seconds
     brick_took: Callable[[float], None] = lambda seconds: None
@@ -220,16 +222,16 @@ class Watcher:
         self.bricks_file.unlink(missing_ok=True)
         self.service_file.unlink(missing_ok=True)
 
-    def _hear(self, part: Part) -> None:
+    def _hear(self, part: GlusterProcess) -> None:
         asked, said = self.clock(), self.ask(part.socket)
-        if said is Said.ANSWERS:
+        if said is ProbeResult.ANSWERS:
             self._answered_at[part.process] = self.clock()
             self._started.add(part.process)
             if part.kind is Kind.BRICK:
                 self.brick_took(self.clock() - asked)
         else:
             self._answered_at.pop(part.process, None)
-        if said is not Said.SILENT:
+        if said is not ProbeResult.SILENT:
             self._silent_since.pop(part.process, None)
             return
         spent = self.spent(part.pid)
@@ -243,7 +245,7 @@ class Watcher:
         if long and not self.disk.wrong():
             self._end(part, f"did not answer for {most:.0f} s")
 
-    def _end(self, part: Part, why: str) -> None:
+    def _end(self, part: GlusterProcess, why: str) -> None:
         """Sends SIGKILL, which also ends a stopped process. Never hits another process that reuses the
         PID."""
         with contextlib.suppress(OSError):
@@ -260,7 +262,7 @@ class Watcher:
         self._answered_at.pop(part.process, None)
         self._started.discard(part.process)  # it may linger on a hung disk, but no longer serves
 
-    def _end_as_asked(self, found: Iterable[Part]) -> None:
+    def _end_as_asked(self, found: Iterable[GlusterProcess]) -> None:
         try:
             process = self.end_file.read_text().strip()
         except FileNotFoundError:
@@ -274,7 +276,7 @@ class Watcher:
                 self._taken_out_at = self.clock()
         self.end_file.unlink(missing_ok=True)
 
-    def _tell(self, found: list[Part]) -> None:
+    def _tell(self, found: list[GlusterProcess]) -> None:
         bricks = [part for part in found if part.kind is Kind.BRICK]
         started = running_bricks(part for part in bricks if part.process in self._started)
         self._served |= {part.pid for part in bricks if part.process in self._started}

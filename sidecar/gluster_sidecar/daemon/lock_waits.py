@@ -19,7 +19,7 @@ from gluster_sidecar.contract.lock_waits import LockWait
 from gluster_sidecar.gluster.gfid import path_of
 from gluster_sidecar.system.run_files import LOCK_WAITS_FILE, put
 
-from .liveness import Part
+from .liveness import GlusterProcess
 
 EVERY_SECONDS: Final = 2.0
 LONG_SECONDS: Final = 60
@@ -53,7 +53,7 @@ def _machine(client: str) -> str:
 
 @dataclass(slots=True)
 class LockWaits:
-    parts: Callable[[], Iterable[Part]]
+    parts: Callable[[], Iterable[GlusterProcess]]
     file: Path = Path(LOCK_WAITS_FILE)
     _told: list[str] | None = None
 

@@ -56,7 +56,7 @@ def unmoved(log: str) -> list[str]:
 
 
 @dataclass(slots=True)
-class Unmoved:
+class RebalanceFailureReporter:
     """Reads the log whenever its size changes, and reports to the sidecar."""
 
     log: Path

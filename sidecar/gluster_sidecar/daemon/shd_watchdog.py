@@ -17,7 +17,7 @@ from typing import Final
 
 from gluster_sidecar.system.clock import now
 
-from .liveness import TICKS, Kind, Part, processor_seconds
+from .liveness import TICKS, GlusterProcess, Kind, processor_seconds
 
 log = logging.getLogger(__name__)
 
@@ -35,7 +35,7 @@ class _Window:
 
 
 @dataclass(slots=True)
-class Progress:
+class HealWatchdog:
     """Tracks whether heal daemons do any work while heals are pending."""
 
     oldest: Callable[[], float | None]
@@ -46,7 +46,7 @@ class Progress:
     _windows: dict[str, _Window] = field(default_factory=dict)
     """By process."""
 
-    def see(self, parts: Iterable[Part]) -> frozenset[int]:
+    def see(self, parts: Iterable[GlusterProcess]) -> frozenset[int]:
         """Returns the PIDs of heal daemons that were idle for `STUCK_SECONDS` while an entry was pending.
 
         The entry must be newer than the heal daemon, so that an unhealable entry does not cause endless
@@ -72,7 +72,7 @@ class Progress:
         return self.stuck
 
 
-def unknown(proc: Path = Path("/proc")) -> list[int]:
+def find_orphans(proc: Path = Path("/proc")) -> list[int]:
     """Returns the PIDs of running heal daemons that glusterd has forgotten: their PID file is missing or
     holds another PID.
 
@@ -90,9 +90,9 @@ def unknown(proc: Path = Path("/proc")) -> list[int]:
     return found
 
 
-def end_useless(stuck: Iterable[int]) -> None:
+def kill_orphaned_and_stuck(stuck: Iterable[int]) -> None:
     """Kills forgotten and stuck heal daemons. glusterd must be stopped, or it could be starting one."""
-    for pids, why in ((unknown(), "glusterd does not know it"), (stuck, "it heals nothing")):
+    for pids, why in ((find_orphans(), "glusterd does not know it"), (stuck, "it heals nothing")):
         for pid in pids:
             log.error("heal daemon %d runs, and %s: it is killed", pid, why)
             with contextlib.suppress(ProcessLookupError):

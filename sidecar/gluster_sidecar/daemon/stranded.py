@@ -30,7 +30,7 @@ OWN_NAME: Final = ".glusterfs/client-name"
 
 
 @dataclass(slots=True)
-class Stranded:
+class StrandedFileReporter:
     mount: str
     """The mount point of the disk."""
     running: Callable[[], Iterable[str]]

@@ -13,7 +13,7 @@ from gluster_sidecar.tls.stage import put_secret, stage_in
 LOOK_SECONDS: Final = 5.0
 
 
-class Closed:
+class TlsRequiredMarker:
     """Records in a marker file on the node's `disk` that encryption is required. Never stores a key there."""
 
     def __init__(self, disk: Path, folder: Path = Path(ENCRYPTION_FOLDER)) -> None:

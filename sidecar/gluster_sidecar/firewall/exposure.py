@@ -54,7 +54,7 @@ def keep_knocking(service: str, machine: str, stop: threading.Event) -> None:
 
 
 @dataclass(slots=True)
-class Door:
+class ExposureListener:
     """A node's side. `allowed` are the networks whose clients may connect on purpose."""
 
     allowed: Sequence[Network]

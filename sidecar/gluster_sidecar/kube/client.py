@@ -31,7 +31,7 @@ sends a bookmark about every minute, but does not guarantee it: Kubernetes 1.34 
 if no pod changes."""
 
 
-class Silence(ApiError):
+class WatchTimeout(ApiError):
     """A watch received nothing for `SILENCE_SECONDS`: nothing happened, or its connection has died."""
 
 
@@ -175,7 +175,7 @@ class Api:
         return pod_exec.run(f"{self._server}{pod}/exec?{query}", self._credentials(), context, seconds)
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[Object]:
-        """The events of a watch until the server ends it. Raises ApiError, or Silence."""
+        """The events of a watch until the server ends it. Raises ApiError, or WatchTimeout."""
         answer = self._open(
             "GET",
             path,
@@ -197,7 +197,7 @@ class Api:
                     if line.strip():
                         yield json.loads(line)
         except urllib3.exceptions.ReadTimeoutError as error:
-            raise Silence(f"watch of {path}: nothing for {SILENCE_SECONDS} s") from error
+            raise WatchTimeout(f"watch of {path}: nothing for {SILENCE_SECONDS} s") from error
         except (urllib3.exceptions.HTTPError, OSError, ValueError) as error:
             raise ApiError(f"watch of {path} broke: {error}") from error
         finally:

@@ -5,8 +5,8 @@ This module only acquires, renews and releases it. Timestamps from other
 machines are never compared with our clock: a lease counts as expired when WE have not seen it renewed for its
 whole duration (as in client-go's leader election).
 
-A step may take minutes, so a separate thread (`Keeper`) renews the lease. The loop checks the lease before
-each step, and starts no step if it could not be renewed.
+A step may take minutes, so a separate thread (`LeaseRenewer`) renews the lease. The loop checks the lease
+before each step, and starts no step if it could not be renewed.
 """
 
 from __future__ import annotations
@@ -137,7 +137,7 @@ class Lease:
         return bool(holder)
 
 
-class Keeper:
+class LeaseRenewer:
     """Renews a lease during long steps, but only while `may` returns True: a loop that hangs or fails must
     not keep other sidecars from leading."""
 

@@ -63,7 +63,7 @@ class _Entry:
     """The body of an attempt with unknown outcome. The retry reuses it, so the API creates only one Event."""
 
 
-class Outbox:
+class EventRecorder:
     """A thread-safe queue. `host` names the source. Repeats within `quiet_seconds` are counted."""
 
     def __init__(

@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from . import Object
-from .event_recorder import Event, Outbox
+from .event_recorder import Event, EventRecorder
 
 
 @dataclass(frozen=True, slots=True)
 class Events:
     """Posts Events on the objects of one namespace."""
 
-    outbox: Outbox
+    outbox: EventRecorder
     namespace: str
 
     def post(self, about: Object, rule: str, message: str, *, warning: bool = False) -> None:

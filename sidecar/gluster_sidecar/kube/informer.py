@@ -11,7 +11,7 @@ from typing import Final
 from gluster_sidecar.errors import ApiError
 
 from . import Object
-from .client import Api, Silence
+from .client import Api, WatchTimeout
 from .paging import list_pages
 
 log = logging.getLogger(__name__)
@@ -21,7 +21,7 @@ PAGE: Final = 100
 Nodes at once, of which 0.2 MB is useful, and 9 MB for a hundred at a time."""
 
 
-class Mirror:
+class Informer:
     """A local copy of one list of objects, kept current by a watch in its own thread.
 
     It lists once and then receives only changes, so the load on Kubernetes does not grow with the square of
@@ -79,7 +79,7 @@ class Mirror:
         while not self._stop.is_set():
             try:
                 self._list_and_watch()
-            except Silence as silence:
+            except WatchTimeout as silence:
                 log.info("%s: lists again", silence)  # at once; the copy is trusted unless that fails
                 continue
             except ApiError as error:

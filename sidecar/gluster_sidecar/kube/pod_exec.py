@@ -16,7 +16,7 @@ from http.client import HTTPException, HTTPSConnection
 from typing import Final
 from urllib.parse import urlsplit
 
-from gluster_sidecar.errors import NONSENSE, ApiError
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
 OUTPUT, STATUS = b"\x01", b"\x03"
 _FINAL: Final = 0x80
@@ -44,7 +44,7 @@ def run(url: str, credentials: Mapping[str, str], context: ssl.SSLContext | None
                 said = " ".join(answer.read(500).decode(errors="replace").split())
                 raise ApiError(f"{to.path}: {said}", answer.status)
             return output(answer.fp.read)
-    except (HTTPException, OSError, *NONSENSE) as error:
+    except (HTTPException, OSError, *MALFORMED_OBJECT_ERRORS) as error:
         raise ApiError(f"{to.path}: incomplete answer: {error}") from error
 
 

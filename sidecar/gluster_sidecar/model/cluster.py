@@ -161,7 +161,7 @@ class Cluster:
             if not pod.running:
                 continue
             if member is None and (self.plan is not None or self.members):
-                continue  # no member object is needed only at the end of a teardown
+                continue  # a node needs its member ConfigMap, except at the end of a teardown
             knows = _KNOWS.get(member.state, 2) if member else 2
             if node == self.me and self.pool is not None:  # fresher than what it last reported
                 knows = 2 if self.outcast else 0 if self.pool.volume else 1 if self.pool.peers else 2

@@ -33,7 +33,7 @@ _MARKS: Final = {
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class PageContent:
     """Everything that the page shows."""
 
     view: View
@@ -44,7 +44,7 @@ class Shown:
     """The time zone for all displayed times; None for the local one."""
 
 
-def page(shown: Shown) -> str:
+def page(shown: PageContent) -> str:
     view = shown.view
     head = tag(
         "head",
@@ -61,7 +61,7 @@ def page(shown: Shown) -> str:
     return "<!DOCTYPE html>\n" + html(tag("html", head, body, lang="en"))
 
 
-def _sections(shown: Shown) -> Iterator[Element]:
+def _sections(shown: PageContent) -> Iterator[Element]:
     view = shown.view
     yield _verdict(shown)
     if view.volume or view.leader:
@@ -82,7 +82,7 @@ def _section(title: str, *children: Child) -> Element:
     return tag("section", tag("h2", title), *children)
 
 
-def _verdict(shown: Shown) -> Element:
+def _verdict(shown: PageContent) -> Element:
     view = shown.view
     word = tag("strong", mark(_MARKS[view.level]), WORDS[view.level])
     to_do: list[Child] = []
@@ -141,7 +141,7 @@ def _back() -> Element:
     return tag("p", label, tag("span", "now", id="when"), class_="scripted")
 
 
-def _footer(shown: Shown) -> Element:
+def _footer(shown: PageContent) -> Element:
     view = shown.view
     there = view.at.astimezone(shown.zone)
     return tag(

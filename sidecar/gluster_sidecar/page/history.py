@@ -16,7 +16,9 @@ from .samples import MINUTE, MOST, Sample, figures
 from .timeline import change_of_leader, changes_of_copies
 
 
-def remembered(observations: Sequence[Observation], view: View) -> tuple[list[Sample], list[Happened]]:
+def history_from_observations(
+    observations: Sequence[Observation], view: View
+) -> tuple[list[Sample], list[Happened]]:
     """Converts observations to samples and events. The leader stores only changes, so each observation is
     valid until the next. The last is valid until now if the leader is still the same."""
     found, events = list[Sample](), list[Happened]()

@@ -31,7 +31,7 @@ HEADERS: Final = {
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Response:
     kind: str
     body: bytes
     version: str = ""
@@ -40,10 +40,10 @@ class Answer:
     """The number of seconds since the data was read."""
 
 
-def asked(path: str, key: str, host: str, client: str) -> str | None:
+def requested_path(path: str, key: str, host: str, client: str) -> str | None:
     """Returns the requested path within the page; None if the caller must not learn that the page exists.
 
-    >>> asked("/key/status.json", "key", "localhost:8080", "127.0.0.1")
+    >>> requested_path("/key/status.json", "key", "localhost:8080", "127.0.0.1")
     'status.json'
 
     `host` is the Host header. Without a key it must name this machine, because a foreign page in the same
@@ -57,7 +57,7 @@ def asked(path: str, key: str, host: str, client: str) -> str | None:
     return path[len(folder) :] if key or host.rpartition(":")[0] in LOCAL else None
 
 
-def server(address: tuple[str, int], key: str, ask: Callable[[str], Answer | None]) -> BoundedServer:
+def server(address: tuple[str, int], key: str, ask: Callable[[str], Response | None]) -> BoundedServer:
     """Returns a listening server, which responds once `serve_forever` runs. Raises OSError if the port is
     taken.
 
@@ -75,23 +75,23 @@ def server(address: tuple[str, int], key: str, ask: Callable[[str], Answer | Non
 
         def do_GET(self) -> None:
             path, host = self.path.partition("?")[0], self.headers.get("Host", "")
-            wanted = asked(path, key, host, self.client_address[0])
+            wanted = requested_path(path, key, host, self.client_address[0])
             found = None if wanted is None else ask(wanted)
             if found is None:
                 self._send(
                     404,
-                    Answer(
+                    Response(
                         "text/plain", b"Nothing is here. The address is the one that the command printed.\n"
                     ),
                 )
             elif found.version and found.version == self.headers.get("If-None-Match"):
-                self._send(304, Answer(found.kind, b"", found.version, found.age))
+                self._send(304, Response(found.kind, b"", found.version, found.age))
             else:
                 self._send(200, found)
 
         do_HEAD = do_GET
 
-        def _send(self, status: int, answer: Answer) -> None:
+        def _send(self, status: int, answer: Response) -> None:
             self.send_response(status)
             for name, value in HEADERS.items():
                 self.send_header(name, value)

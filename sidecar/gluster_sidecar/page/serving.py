@@ -7,15 +7,15 @@ import threading
 from collections.abc import Callable
 from typing import Final
 
-from gluster_sidecar.errors import NONSENSE, SidecarError
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, SidecarError
 from gluster_sidecar.status.overview import happened, status
 from gluster_sidecar.status.reader import Reader
 
-from .document import Shown
-from .history import remembered
+from .document import PageContent
+from .history import history_from_observations
 from .lists import Use
 from .server import server
-from .state import Board
+from .state import PageState
 
 USE_SECONDS: Final = 60.0
 """The interval for reading claims and their pods. Each namespace with a claim costs a request."""
@@ -26,7 +26,7 @@ def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[
 
     Raises OSError if the port is taken, and Unavailable.
     """
-    boards, stop = list[Board](), threading.Event()
+    boards, stop = list[PageState](), threading.Event()
     with (
         server(address, key, lambda path: boards[0].answer(path)) as serves,
         contextlib.closing(reader.follow()) as followed,
@@ -37,7 +37,7 @@ def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[
                 if boards:
                     boards[0].take(view, events)
                     continue
-                boards.append(Board(Shown(view)))
+                boards.append(PageState(PageContent(view)))
                 boards[0].take(view, events)
                 threading.Thread(target=serves.serve_forever, name="page", daemon=True).start()
                 more = (reader, boards[0], stop)
@@ -49,15 +49,15 @@ def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[
                 serves.shutdown()
 
 
-def _read_more(reader: Reader, board: Board, stop: threading.Event) -> None:
+def _read_more(reader: Reader, board: PageState, stop: threading.Event) -> None:
     """Reads the leader's history once, then the claims periodically."""
-    with contextlib.suppress(SidecarError, *NONSENSE):  # the curves begin now instead
+    with contextlib.suppress(SidecarError, *MALFORMED_OBJECT_ERRORS):  # the curves begin now instead
         observations, _ = reader.observed()
-        board.recall(*remembered(observations, board.shown.view))
+        board.recall(*history_from_observations(observations, board.shown.view))
     while not stop.is_set():
         try:
             use = Use(*reader.users(), *reader.provisioned())
-        except (SidecarError, *NONSENSE) as error:
+        except (SidecarError, *MALFORMED_OBJECT_ERRORS) as error:
             use = Use(unknown=str(error))
         board.use(use)
         stop.wait(USE_SECONDS)

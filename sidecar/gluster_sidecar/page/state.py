@@ -15,10 +15,10 @@ from gluster_sidecar.status.clients import by_machine, promised_to
 from gluster_sidecar.status.json_output import document
 from gluster_sidecar.status.view import Clients, Happened, Promised, Set, View
 
-from .document import Shown, page
+from .document import PageContent, page
 from .lists import Use
 from .samples import Sample, kept, sample
-from .server import HEALTH, Answer
+from .server import HEALTH, Response
 from .timeline import changes, changes_of_copies, journal
 
 DEAD_SECONDS: Final = 600
@@ -28,10 +28,10 @@ FILES: Final = {"page.css": "text/css", "page.js": "text/javascript", "icon.svg"
 
 
 @dataclass(slots=True)
-class Board:
+class PageState:
     """The page state of one storage cluster, starting with its first view."""
 
-    shown: Shown
+    shown: PageContent
     clock: Callable[[], float] = time.monotonic
     _sets: tuple[Set, ...] = ()
     """The last known sets. A view has none while Kubernetes is unreachable."""
@@ -70,12 +70,12 @@ class Board:
             self._promised = None if use.unknown else promised_to(use.claims)
             self._change(use=use)
 
-    def answer(self, path: str) -> Answer | None:
+    def answer(self, path: str) -> Response | None:
         """Returns the response for a path; None if it is not found."""
         if path in FILES:
-            return Answer(FILES[path], Path(__file__).with_name(path).read_bytes())
+            return Response(FILES[path], Path(__file__).with_name(path).read_bytes())
         if path == HEALTH and self.clock() - self._read_at < DEAD_SECONDS:
-            return Answer("text/plain", b"ok\n")
+            return Response("text/plain", b"ok\n")
         if path not in ("", "status.json"):
             return None
         with self._lock:
@@ -92,10 +92,10 @@ class Board:
                     ),
                     indent=2,
                 ).encode()
-                return Answer("application/json", body, version, age)
+                return Response("application/json", body, version, age)
             if self._page[0] != self._changes:
                 self._page = (self._changes, page(self.shown).encode())
-            return Answer("text/html", self._page[1], version, age)
+            return Response("text/html", self._page[1], version, age)
 
     def _change(self, **values: Any) -> None:
         self.shown = replace(self.shown, **values)

@@ -10,7 +10,7 @@ from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
 from gluster_sidecar.contract.backup import Outcome, Verb
 from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.parse.backup import BackupState, backup_state
 from gluster_sidecar.kube.parse.jobs import job_troubles
@@ -32,7 +32,7 @@ def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
             case {"metadata": {"name": name}} if name == BACKUP:
                 try:
                     return _of(backup_state(item), job_troubles(maps), now)
-                except NONSENSE as error:
+                except MALFORMED_OBJECT_ERRORS as error:
                     unknown = Runs(
                         None, True, f"ConfigMap {BACKUP} makes no sense ({error!r}): run `pulumi up`"
                     )

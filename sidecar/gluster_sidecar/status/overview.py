@@ -16,7 +16,7 @@ from gluster_sidecar.contract import (
     first_release,
     settled_mark,
 )
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.firewall.rules import UNFILTERED, UNFILTERED_SECONDS, is_kept_out
 from gluster_sidecar.kube.parse.jobs import job_troubles
 from gluster_sidecar.model import TaskState
@@ -179,7 +179,7 @@ def happened(objects: Objects) -> tuple[Happened, ...]:
             at = parse_time(item.get("lastTimestamp") or item["metadata"].get("creationTimestamp"))
             said = short(str(item["message"]), objects.namespace)
             found.append(Happened(at, str(about["name"]), said, kind == "Warning"))
-        except NONSENSE:
+        except MALFORMED_OBJECT_ERRORS:
             continue
     timed = [event for event in found if event.at is not None]
     return tuple(sorted(timed, key=lambda event: event.at or objects.at))

@@ -25,7 +25,7 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.contract.claims import Report
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.errors import NONSENSE, SidecarError
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, SidecarError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims
@@ -142,7 +142,7 @@ class Reader:
         """Returns the report, and its summary or why there is none."""
         try:
             report = self.report()
-        except (SidecarError, *NONSENSE) as error:
+        except (SidecarError, *MALFORMED_OBJECT_ERRORS) as error:
             return None, Provisioned(unknown=str(error))
         return report, provisioned(report, self.clock() - self._ahead) if report else None
 
@@ -229,7 +229,7 @@ def observations(item: Object) -> tuple[tuple[Observation, ...], Settings]:
         found = unpack(packed)
     except KeyError:
         raise Unavailable("the leader has not published yet what it observes") from None
-    except NONSENSE as error:
+    except MALFORMED_OBJECT_ERRORS as error:
         raise Unavailable(f"ConfigMap {OBSERVED_NAME} makes no sense: {error}") from error
     if not found:
         raise Unavailable(f"ConfigMap {OBSERVED_NAME} holds no observation")

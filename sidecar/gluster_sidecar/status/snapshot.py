@@ -14,7 +14,7 @@ from typing import Any, Final, TypeVar
 from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, first_release, parse_brick
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
 from gluster_sidecar.contract.lists import brick_lines
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.kube import Object, parse
 from gluster_sidecar.model import Brick, Cluster, Member, Plan, Pool, Task, TaskState, Volume
 
@@ -136,13 +136,13 @@ def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wr
         return read(item)
     except parse.Unreadable as error:
         wrong.append(str(error))
-    except NONSENSE as error:
+    except MALFORMED_OBJECT_ERRORS as error:
         wrong.append(f"{name} makes no sense: {type(error).__name__} {str(error)[: parse.SHOWN]}")
     return None
 
 
 def _with_shape(said: Mapping[str, str], pods: Mapping[str, Object]) -> Mapping[str, str]:
-    """Completes the status of a leader of the first release. Raises one of `NONSENSE`."""
+    """Completes the status of a leader of the first release. Raises one of `MALFORMED_OBJECT_ERRORS`."""
     if StatusKey.SHAPE in said or not said.get(StatusKey.BRICKS):
         return said
     variables = [one for pod in pods.values() for one in pod["spec"]["containers"][0]["env"]]
@@ -151,7 +151,8 @@ def _with_shape(said: Mapping[str, str], pods: Mapping[str, Object]) -> Mapping[
 
 
 def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Volume | None:
-    """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of `NONSENSE`."""
+    """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of
+    `MALFORMED_OBJECT_ERRORS`."""
     if not (text := said.get(StatusKey.SHAPE)):
         if said.get(StatusKey.BRICKS):
             raise ValueError(f"no {StatusKey.SHAPE}: older sidecars?")
@@ -188,7 +189,7 @@ def _task(word: str) -> Task | None:
 
 
 def _host(pod: Object, machines: Mapping[str, Object], at: datetime) -> Host:
-    """Raises one of `NONSENSE`."""
+    """Raises one of `MALFORMED_OBJECT_ERRORS`."""
     machine = str(pod.get("spec", {}).get("nodeName") or "")
     item = machines.get(machine, {})
     zone = str(((item.get("metadata") or {}).get("labels") or {}).get(ZONE_LABEL, ""))

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.contract.claims import is_provisioned
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims_of
@@ -42,7 +42,7 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
                 if claim.name in named and phase not in ("Succeeded", "Failed"):
                     pod = f"{claim.namespace}/{item['metadata']['name']}"
                     found.append(User(pod, str(spec.get("nodeName") or ""), claim))
-            except NONSENSE:
+            except MALFORMED_OBJECT_ERRORS:
                 continue
     return tuple(found)
 

@@ -26,11 +26,11 @@ POLL_SECONDS: Final = 0.02
 _STAT: Final = ("stat", "-f", "-c", "%S %b %f %a %c %d")
 
 
-class Unavailable(SidecarError):
+class FileSystemError(SidecarError):
     """The file system answers with an error."""
 
 
-class Silent(Unavailable):
+class FileSystemTimeout(FileSystemError):
     """The file system does not answer in time, or an earlier request to it still hangs."""
 
 
@@ -46,15 +46,15 @@ class Usage:
 
 
 def ask(path: str, seconds: float, lock: Path) -> Usage:
-    """Returns the usage of the file system at `path` within `seconds`. Raises Unavailable."""
+    """Returns the usage of the file system at `path` within `seconds`. Raises FileSystemError."""
     end = time.monotonic() + seconds
     with turn(lock, seconds) as held:
         try:
             answer = processes.run([*_STAT, path], end - time.monotonic(), holds=[held])
         except processes.NoAnswer as error:
-            raise Silent(f"no answer within {seconds:.0f} s: {error}") from error
+            raise FileSystemTimeout(f"no answer within {seconds:.0f} s: {error}") from error
     if answer.status != 0:
-        raise Unavailable(answer.errors.strip())
+        raise FileSystemError(answer.errors.strip())
     size, blocks, free, available, inodes, free_inodes = map(int, answer.output.split())
     return Usage(blocks * size, free * size, available * size, inodes, free_inodes)
 
@@ -62,7 +62,8 @@ def ask(path: str, seconds: float, lock: Path) -> Usage:
 @contextmanager
 def turn(lock: Path, seconds: float) -> Iterator[int]:
     """Takes an exclusive lock on `lock` (a folder, or a file that is created if missing). Yields the
-    descriptor that a child must inherit to hold the lock for as long as it lives. Raises Silent."""
+    descriptor that a child must inherit to hold the lock for as long as it lives. Raises
+    FileSystemTimeout."""
     with contextlib.suppress(FileExistsError):
         os.close(os.open(lock, os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600))
     handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)
@@ -70,7 +71,7 @@ def turn(lock: Path, seconds: float) -> Iterator[int]:
         end = time.monotonic() + seconds
         while not _locked(handle):
             if time.monotonic() >= end:
-                raise Silent("a request to it from before has had no answer yet")
+                raise FileSystemTimeout("a request to it from before has had no answer yet")
             time.sleep(POLL_SECONDS)
         yield handle
     finally:

@@ -28,7 +28,7 @@ def configure() -> None:
     )
 
 
-def bound(folder: Path = FOLDER, most: int = MOST_BYTES) -> list[str]:
+def rotate(folder: Path = FOLDER, most: int = MOST_BYTES) -> list[str]:
     """Rotates the logs that exceed `most` bytes, and returns their names.
 
     It truncates them in place, because the programs keep them open for appending. Lines written between the
@@ -59,7 +59,7 @@ def keep_bounded(stop: threading.Event) -> None:
 
     def run() -> None:
         while not stop.wait(EVERY_SECONDS):
-            for name in bound():
+            for name in rotate():
                 log.info("%s was too long: it begins again, and its end is in %s.1", name, name)
 
     threading.Thread(target=run, name="logs", daemon=True).start()

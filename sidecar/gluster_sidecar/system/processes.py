@@ -32,7 +32,7 @@ class NoAnswer(SidecarError):
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class ProcessResult:
     """A program's exit status (0: success; negative: killed by that signal) and its output."""
 
     status: int
@@ -42,7 +42,7 @@ class Answer:
 
 def run(
     command: Sequence[str], seconds: float, most: int = ANSWER_BYTES, *, holds: Sequence[int] = ()
-) -> Answer:
+) -> ProcessResult:
     """Runs a program in its own session, without input, for at most `seconds`. Kills the rest of its process
     group when it exits, times out, or prints more than `most` bytes.
 
@@ -71,7 +71,7 @@ def run(
     if wrong:
         raise NoAnswer(wrong)
     output, errors = (bytes(text).decode(errors="replace") for text in said.values())
-    return Answer(process.returncode, output, errors)
+    return ProcessResult(process.returncode, output, errors)
 
 
 def _listen(pid: int, said: dict[IO[bytes], bytearray], deadline: float, most: int) -> str:

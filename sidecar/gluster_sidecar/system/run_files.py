@@ -16,7 +16,7 @@ START_FILE: Final = f"{_FOLDER}/start.json"
 `MemberKey.OP_VERSION` in it are what a blank disk of a known node gets back, or null."""
 
 LIFE_FILE: Final = f"{_FOLDER}/life"
-"""Private to the daemon: see `daemon.checkpoint.life`."""
+"""Private to the daemon: see `daemon.checkpoint.boot_token`."""
 
 UNCLEAN_FILE: Final = f"{_FOLDER}/unclean.json"
 """From the daemon, whenever it starts: `model.Unclean`, or `null` after a clean stop. Only once this file

@@ -105,15 +105,15 @@ def _in_days(days: int) -> datetime:
     return datetime.now(UTC) + timedelta(days)  # noqa: TID251
 
 
-def lasts(certificate: Path, days: int = RENEWED_DAYS) -> bool:
+def is_valid_for(certificate: Path, days: int = RENEWED_DAYS) -> bool:
     """Whether the certificate exists and stays valid for `days`."""
     try:
-        return ends(certificate) > _in_days(days)
+        return expires_at(certificate) > _in_days(days)
     except ActionError:
         return False
 
 
-def ends(certificate: Path) -> datetime:
+def expires_at(certificate: Path) -> datetime:
     """Returns when the certificate expires. Raises ActionError."""
     if (found := next(_in_file(certificate), None)) is None:
         raise ActionError(f"{certificate} holds no certificate")

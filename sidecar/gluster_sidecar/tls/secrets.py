@@ -51,7 +51,7 @@ class NodeKeys:
         if authority is not None and (not seen.exists() or seen.read_text() != authority.certificate):
             certificates.new_certificate(authority, self.name)  # checks that it can sign
             put_secret(seen, authority.certificate)
-        if authority is None or (self._is_ours and not certificates.lasts(seen, AUTHORITY_LEFT_DAYS)):
+        if authority is None or (self._is_ours and not certificates.is_valid_for(seen, AUTHORITY_LEFT_DAYS)):
             self._begin(secret)
             return self(folder)
         self._renew(secret, authority, folder)
@@ -68,7 +68,7 @@ class NodeKeys:
         if not _is_good(own, signers):
             _put_pair(own, certificates.new_certificate(authority, self.name))
             log.info("this node has a new certificate")
-        put_secret(folder / ENDS, min(map(certificates.ends, (own, seen))).isoformat())
+        put_secret(folder / ENDS, min(map(certificates.expires_at, (own, seen))).isoformat())
         try:
             self._keep_clients(authority, folder, signers, is_alone=age > 2 * TURN_SECONDS)
             if self._is_ours and _text(secret, TRUSTED) != trusted.read_text():
@@ -148,7 +148,7 @@ def bundle(first: str, others: str) -> str:
 
 def _is_good(certificate: Path, signers: Path) -> bool:
     """Whether one of `signers` signed the certificate and it is not due for renewal."""
-    return certificates.lasts(certificate) and certificates.is_signed(certificate, signers)
+    return certificates.is_valid_for(certificate) and certificates.is_signed(certificate, signers)
 
 
 def _path(settings: Settings, name: str) -> str:

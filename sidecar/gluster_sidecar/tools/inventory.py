@@ -5,8 +5,8 @@ can be read:
 
     python3 -m gluster_sidecar.tools.inventory BRICK QUESTION
 
-QUESTION is a `Question` as JSON. It prints a `Part` as JSON. It changes nothing, and it ignores paths that
-lead out of the brick.
+QUESTION is a `InventoryRequest` as JSON. It prints a `InventoryPage` as JSON. It changes nothing, and it
+ignores paths that lead out of the brick.
 """
 
 from __future__ import annotations
@@ -31,9 +31,9 @@ PIECE: Final = 256 << 20
 """Bytes. A larger file is compared in pieces, so that no request takes long."""
 LIST_SECONDS: Final = 15.0
 MOST_ENTRIES: Final = 20_000
-"""A `Part` ends when it reaches either limit."""
+"""A `InventoryPage` ends when it reaches either limit."""
 UNREADABLE: Final = "cannot be read: "
-"""The prefix of `Held.contents` after a read error."""
+"""The prefix of `InventoryEntry.contents` after a read error."""
 _OF_USERS: Final = ("user.", "system.posix_acl_", "security.capability")
 """The extended attributes to compare. Others differ even between identical copies."""
 _READ: Final = 1 << 20
@@ -43,7 +43,7 @@ Place = tuple[str, int]
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class InventoryEntry:
     """A brick's version of one `Place`."""
 
     path: str
@@ -63,7 +63,7 @@ class Held:
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class InventoryRequest:
     path: str = "/"
     below: bool = True
     """Whether to recurse into a folder."""
@@ -79,8 +79,8 @@ class Question:
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
-    held: tuple[Held, ...] = ()
+class InventoryPage:
+    held: tuple[InventoryEntry, ...] = ()
     more: bool = False
     """Whether more entries may follow."""
     error: str = ""
@@ -119,23 +119,23 @@ class Reader:
 @dataclass(slots=True)
 class Inventory:
     brick: str
-    question: Question
+    question: InventoryRequest
     reader: Reader = field(init=False)
 
     def __post_init__(self) -> None:
         self.reader = Reader(self.question.rate)
 
-    def answer(self) -> Part:
+    def answer(self) -> InventoryPage:
         if self.question.places is not None:
-            return Part(tuple(self._again(place) for place in self.question.places))
-        until, found = time.monotonic() + LIST_SECONDS, list[Held]()
+            return InventoryPage(tuple(self._again(place) for place in self.question.places))
+        until, found = time.monotonic() + LIST_SECONDS, list[InventoryEntry]()
         for held in self._all():
             found.append(held)
             if len(found) == MOST_ENTRIES or time.monotonic() > until:
-                return Part(tuple(found), more=True)
-        return Part(tuple(found))
+                return InventoryPage(tuple(found), more=True)
+        return InventoryPage(tuple(found))
 
-    def _all(self) -> Iterator[Held]:
+    def _all(self) -> Iterator[InventoryEntry]:
         after, top = self.question.after, self.question.path
         if not _is_inside(self.brick, top):
             return
@@ -145,14 +145,14 @@ class Inventory:
                 yield held
                 piece += 1
 
-    def _again(self, place: Place) -> Held:
+    def _again(self, place: Place) -> InventoryEntry:
         if not _is_inside(self.brick, place[0]):
-            return Held(*place)
-        found = self._held(place) or Held(*place)
+            return InventoryEntry(*place)
+        found = self._held(place) or InventoryEntry(*place)
         above = os.path.dirname(place[0])
         return replace(found, marked=_is_marked(self.brick + place[0]) or _is_marked(self.brick + above))
 
-    def _held(self, place: Place) -> Held | None:
+    def _held(self, place: Place) -> InventoryEntry | None:
         """Returns None if the brick lacks the place, or has only a link file that points to another set."""
         path, piece = place
         at = self.brick + path
@@ -167,10 +167,12 @@ class Inventory:
         except (FileNotFoundError, NotADirectoryError):
             return None
         except OSError as error:
-            return None if piece else Held(path, piece, "?", contents=UNREADABLE + str(error.strerror))
+            return (
+                None if piece else InventoryEntry(path, piece, "?", contents=UNREADABLE + str(error.strerror))
+            )
         about = (stat.S_IMODE(seen.st_mode), seen.st_uid, seen.st_gid, seen.st_rdev, leads, own)
         attributes = hashlib.sha256(repr(about).encode(errors="surrogatepass")).hexdigest()[:16]
-        return Held(path, piece, entry, attributes, self._contents(at, piece, seen))
+        return InventoryEntry(path, piece, entry, attributes, self._contents(at, piece, seen))
 
     def _reads(self, seen: os.stat_result) -> bool:
         return self.question.contents and not self.question.arbiter and stat.S_ISREG(seen.st_mode)
@@ -217,7 +219,7 @@ def _below(brick: str, folder: str) -> list[str]:
             names = sorted(os.listdir(brick + folder), reverse=True)
             return [path for name in names if not is_internal(path := _join(folder, name))]
     except OSError:
-        pass  # deleted meanwhile, or unreadable, which `Held.contents` reports
+        pass  # deleted meanwhile, or unreadable, which `InventoryEntry.contents` reports
     return []
 
 
@@ -233,12 +235,12 @@ def _is_marked(at: str) -> bool:
         return False  # it is not there
 
 
-def main(words: Sequence[str]) -> Part:
+def main(words: Sequence[str]) -> InventoryPage:
     try:
         brick, question = words
-        return Inventory(os.path.realpath(brick), decode(Question, json.loads(question))).answer()
+        return Inventory(os.path.realpath(brick), decode(InventoryRequest, json.loads(question))).answer()
     except (SidecarError, OSError, ValueError) as error:
-        return Part(error=str(error))
+        return InventoryPage(error=str(error))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,8 @@ its marks:
     python3 -m gluster_sidecar.tools.versions look BRICK SECONDS ENTRY...
     python3 -m gluster_sidecar.tools.versions keep BRICK FOLDER ENTRY
 
-ENTRY is an absolute path in the volume (`/a/b`), or `gfid:` and a GFID. It prints an `Answer` as JSON.
+ENTRY is an absolute path in the volume (`/a/b`), or `gfid:` and a GFID. It prints an `VersionsResponse` as
+JSON.
 """
 
 from __future__ import annotations
@@ -62,7 +63,7 @@ class Version:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class VersionsResponse:
     versions: tuple[Version | None, ...] = ()
     """One version per requested entry; None if the brick does not have it."""
     place: str = ""
@@ -71,7 +72,7 @@ class Answer:
     """The reason for a failure; empty on success."""
 
 
-class NotKept(SidecarError):
+class SaveError(SidecarError):
     """The copy could not be saved. The message gives the reason."""
 
 
@@ -107,11 +108,11 @@ def look(brick: str, entry: str, until: float) -> Version | None:
 
 def keep(brick: str, folder: str, entry: str) -> str:
     """Copies the brick's version of a file into `folder` under `KEPT`, syncs it, and returns its path on the
-    disk. Raises NotKept, OSError."""
+    disk. Raises SaveError, OSError."""
     place, kept = _place(brick, entry), Path(brick).parent / KEPT / folder
     target = kept / (entry.replace(":", "-") if entry.startswith("gfid:") else entry.strip("/"))
     if target.exists():
-        raise NotKept(f"{target} is there already")
+        raise SaveError(f"{target} is there already")
     target.parent.mkdir(parents=True, exist_ok=True)
     draft = target.with_name(".draft")
     _copy(place, draft)
@@ -133,11 +134,11 @@ def _copy(place: str, draft: Path) -> None:
     needed, disk = os.lstat(place).st_blocks * 512, usage(str(draft.parent))
     if disk is None or needed > disk.free - (disk.used + disk.free) // SPARE:
         free = size(disk.free) if disk else "nobody knows how much"
-        raise NotKept(f"its disk has no room for a copy of {size(needed)}: {free} is free")
+        raise SaveError(f"its disk has no room for a copy of {size(needed)}: {free} is free")
     answer = processes.run([*command, "--reflink=never", "--", place, str(draft)], COPY_SECONDS)
     if answer.status != 0:
         draft.unlink(missing_ok=True)
-        raise NotKept(answer.errors.strip())
+        raise SaveError(answer.errors.strip())
 
 
 def _sync(path: Path) -> None:
@@ -175,17 +176,17 @@ def _sum(place: str, until: float) -> str:
     return ""
 
 
-def main(words: Sequence[str]) -> Answer:
+def main(words: Sequence[str]) -> VersionsResponse:
     try:
         match words:
             case ("look", brick, seconds, *entries):
                 until = time.monotonic() + float(seconds)
-                return Answer(versions=tuple(look(brick, entry, until) for entry in entries))
+                return VersionsResponse(versions=tuple(look(brick, entry, until) for entry in entries))
             case ("keep", brick, folder, entry):
-                return Answer(place=keep(brick, folder, entry))
+                return VersionsResponse(place=keep(brick, folder, entry))
     except (SidecarError, OSError, ValueError) as error:
-        return Answer(error=str(error))
-    return Answer(error=f"no such question: {' '.join(words)}")
+        return VersionsResponse(error=str(error))
+    return VersionsResponse(error=f"no such question: {' '.join(words)}")
 
 
 if __name__ == "__main__":

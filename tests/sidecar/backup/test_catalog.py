@@ -73,7 +73,7 @@ HISTORY = [
 
 
 def everything(until):
-    backups, missing = command.everything(catalog.overview(HISTORY, until), until)
+    backups, missing = command.select_all_backups(catalog.overview(HISTORY, until), until)
     return {title: (one.at - START).days for title, one in backups.items()}, missing
 
 

@@ -38,7 +38,7 @@ def test_a_pass_counts_only_if_it_has_the_files_of_the_one_before(tmp_path, move
 
     source = save.Source(Description("a/b"), tmp_path, may_have_moved=lambda: moves)
     saved = save.save(Repository(), source, "storage", now(), None)
-    assert (next(left, None), save.lacks(saved).partition(", so")[0]) == (None, lacks)
+    assert (next(left, None), save.describe_missing(saved).partition(", so")[0]) == (None, lacks)
 
 
 def test_a_restore_moves_a_file_that_one_listing_omits(tmp_path, monkeypatch):

@@ -47,7 +47,7 @@ def test_only_a_file_that_is_gone_may_be_missing(tmp_path, errors, passes, lacks
             parents.append(parent)
             return Saved("id", errors={f"{tmp_path.name}/{name}": why for name, why in errors.items()})
 
-    said = save.lacks(
+    said = save.describe_missing(
         save.save(Repository(), save.Source(Description("a/b"), tmp_path), "storage", now(), None)
     )
     assert (len(parents), bool(said)) == (passes, bool(lacks))

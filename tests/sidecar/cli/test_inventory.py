@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.cli.commands.scrub_differences import aligned, suspects
 from gluster_sidecar.tools import inventory
-from gluster_sidecar.tools.inventory import Inventory, Question
+from gluster_sidecar.tools.inventory import Inventory, InventoryRequest
 
 
 @pytest.fixture(autouse=True)
@@ -20,7 +20,9 @@ def test_an_arbiter_does_not_lack_the_later_pieces_of_a_file(
 ) -> None:
     monkeypatch.setattr(inventory, "PIECE", 4096)
     (tmp_path / "large").write_bytes(bytes(8192))
-    data, arbiter = (Inventory(str(tmp_path), Question(arbiter=it)).answer().held for it in (False, True))
+    data, arbiter = (
+        Inventory(str(tmp_path), InventoryRequest(arbiter=it)).answer().held for it in (False, True)
+    )
     assert not list(suspects(aligned([iter(data), iter(data), iter(arbiter)]), 2))
     assert list(suspects(aligned([iter(data), iter(data[:-1]), iter(arbiter)]), 2)) == [("/large", 1)]
 
@@ -32,11 +34,11 @@ def test_no_query_escapes_the_brick(tmp_path: Path, folder: str) -> None:
     (tmp_path / "brick").mkdir()
     (tmp_path / "brick/link").symlink_to(tmp_path / "brick-out")
     for question in (
-        Question(folder),
-        Question(folder, below=False),
-        Question(after=(f"{folder}/a", 0)),
-        Question(after=(folder, 0)),
-        Question(places=((folder, 0), (f"{folder}/secret", 0))),
+        InventoryRequest(folder),
+        InventoryRequest(folder, below=False),
+        InventoryRequest(after=(f"{folder}/a", 0)),
+        InventoryRequest(after=(folder, 0)),
+        InventoryRequest(places=((folder, 0), (f"{folder}/secret", 0))),
     ):
         found = Inventory(str(tmp_path / "brick"), question).answer().held
         assert {held.path for held in found if held.entry} <= {"/link"}, question

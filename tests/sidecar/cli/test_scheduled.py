@@ -18,21 +18,21 @@ from gluster_sidecar.kube import parse
 from gluster_sidecar.kube.access import InPod
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.report.trouble import Kind, by_kind
-from gluster_sidecar.tools.inventory import Held, Part
+from gluster_sidecar.tools.inventory import InventoryEntry, InventoryPage
 
 from tests.sidecar.cli.test_split_brain import VIEW
 
-GOOD = Held("/f", entry="file", contents="good")
+GOOD = InventoryEntry("/f", entry="file", contents="good")
 
 
-def scrub(on_node_4: Held | None) -> tuple[scheduled.Result, Any]:
+def scrub(on_node_4: InventoryEntry | None) -> tuple[scheduled.Result, Any]:
     """Returns the result and the patch of the status object. None stands for a node that does not answer."""
 
     def execute(pod: str, container: str, command: tuple[str, ...], seconds: float) -> str:
         assert command[:-2] == module_command(INVENTORY, *IDLE), "the policy allows nothing else"
         assert json.loads(command[-1])["rate"] == 7
         if held := on_node_4 if "/gluster-4" in pod else GOOD:
-            return json.dumps(encode(Part((held,))))
+            return json.dumps(encode(InventoryPage((held,))))
         raise ApiError("no answer")
 
     api = Mock(execute=execute)
@@ -41,7 +41,7 @@ def scrub(on_node_4: Held | None) -> tuple[scheduled.Result, Any]:
 
 
 def test_a_difference_needs_an_operator() -> None:
-    result, patch = scrub(Held("/f", entry="file", contents="bad"))
+    result, patch = scrub(InventoryEntry("/f", entry="file", contents="bad"))
     assert result == (1, "scrub_found_differences", "the copies of 1 entry differ")
     notes, _ = parse.notes(patch)
     assert notes.scrubbed is None
@@ -59,8 +59,8 @@ def test_a_difference_needs_an_operator() -> None:
     assert [trouble.kind for trouble in by_kind(cluster)] == [Kind.DIFFERENCES]
 
 
-@pytest.mark.parametrize("held", [GOOD, Held("/f", entry="file", contents="old", marked=True)])
-def test_a_complete_scrub_clears_the_report_but_is_clean_only_without_heals(held: Held) -> None:
+@pytest.mark.parametrize("held", [GOOD, InventoryEntry("/f", entry="file", contents="old", marked=True)])
+def test_a_complete_scrub_clears_the_report_but_is_clean_only_without_heals(held: InventoryEntry) -> None:
     result, patch = scrub(held)
     assert result[:2] == (0, "scrub_completed")
     marks = patch["metadata"]["annotations"]

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.cli.commands.scrub_differences import (
+    DifferenceKind,
     Row,
     State,
-    What,
     aligned,
     confirmed,
     difference,
@@ -26,7 +26,7 @@ from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.report.replicas import CopyState
 from gluster_sidecar.status.view import View
 from gluster_sidecar.tools import inventory
-from gluster_sidecar.tools.inventory import Held, Inventory, Place, Question
+from gluster_sidecar.tools.inventory import Inventory, InventoryEntry, InventoryRequest, Place
 
 from tests.sidecar.cli.test_split_brain import VIEW, Nodes, gfid_of
 
@@ -83,7 +83,7 @@ def copies(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Copies:
 
 def scrub(copies: Copies, path: str = "/", view: View = VIEW, **how: object) -> tuple[int, list[str]]:
     repair = Repair(copies, view, wait=lambda seconds: None, **how)  # type: ignore[arg-type]
-    lines = list(repair.run(Question(path), lambda path: None))
+    lines = list(repair.run(InventoryRequest(path), lambda path: None))
     return repair.code, lines
 
 
@@ -180,8 +180,8 @@ def test_a_paginated_inventory_equals_a_complete_one(
         (folder / "link").symlink_to("/")
     monkeypatch.setattr(inventory, "PIECE", 4096)
     monkeypatch.setattr(inventory, "MOST_ENTRIES", most)
-    found, after = list[Held](), None
-    while (part := Inventory(str(tmp_path), Question(after=after)).answer()).more:
+    found, after = list[InventoryEntry](), None
+    while (part := Inventory(str(tmp_path), InventoryRequest(after=after)).answer()).more:
         after = part.held[-1].place
         found += part.held
     found += part.held
@@ -211,8 +211,8 @@ def test_a_node_of_another_set_has_no_version_to_keep(copies: Copies) -> None:
 
 
 def test_inventories_are_aligned_by_path(tmp_path: Path) -> None:
-    def held(*names: str) -> list[Held]:
-        return [Held(name, entry="file") for name in names]
+    def held(*names: str) -> list[InventoryEntry]:
+        return [InventoryEntry(name, entry="file") for name in names]
 
     rows = list(aligned([iter(held("/", "/a", "/a/b", "/a-b")), iter(held("/", "/a", "/a-b", "/c"))]))
     assert [(row[0].path, *(bool(one.entry) for one in row)) for row in rows] == [
@@ -224,29 +224,29 @@ def test_inventories_are_aligned_by_path(tmp_path: Path) -> None:
     ]
 
 
-def like(entry: str = "file 1", attributes: str = "mode", contents: str = "1 sum") -> Held:
-    return Held("/f", 0, entry, attributes, contents)
+def like(entry: str = "file 1", attributes: str = "mode", contents: str = "1 sum") -> InventoryEntry:
+    return InventoryEntry("/f", 0, entry, attributes, contents)
 
 
 @pytest.mark.parametrize(
     ("row", "arbiter", "what", "right"),
     [
         ((like(), like(), like()), None, None, None),
-        ((like(), like(contents="2"), like()), None, What.CONTENTS, 0),
-        ((like(contents="2"), like(), like()), None, What.CONTENTS, 1),
-        ((like(contents="2"), like(), like(contents="3")), None, What.CONTENTS, None),
-        ((like(), like(contents="2")), None, What.CONTENTS, None),
+        ((like(), like(contents="2"), like()), None, DifferenceKind.CONTENTS, 0),
+        ((like(contents="2"), like(), like()), None, DifferenceKind.CONTENTS, 1),
+        ((like(contents="2"), like(), like(contents="3")), None, DifferenceKind.CONTENTS, None),
+        ((like(), like(contents="2")), None, DifferenceKind.CONTENTS, None),
         ((like(), like(), like(contents="")), 2, None, None),
-        ((like(), like(contents="2"), like(contents="")), 2, What.CONTENTS, None),
-        ((like(attributes="x"), like(), like(contents="")), 2, What.ATTRIBUTES, 1),
-        ((like(), like(), like(contents="", attributes="x")), 2, What.ATTRIBUTES, 0),
-        ((like(), like(entry="file 2"), like()), None, What.ENTRY, None),
-        ((like(), Held("/f"), like()), None, What.NAME, None),
-        ((like(), like(contents="cannot be read: EIO"), like()), None, What.UNREADABLE, None),
+        ((like(), like(contents="2"), like(contents="")), 2, DifferenceKind.CONTENTS, None),
+        ((like(attributes="x"), like(), like(contents="")), 2, DifferenceKind.ATTRIBUTES, 1),
+        ((like(), like(), like(contents="", attributes="x")), 2, DifferenceKind.ATTRIBUTES, 0),
+        ((like(), like(entry="file 2"), like()), None, DifferenceKind.ENTRY, None),
+        ((like(), InventoryEntry("/f"), like()), None, DifferenceKind.NAME, None),
+        ((like(), like(contents="cannot be read: EIO"), like()), None, DifferenceKind.UNREADABLE, None),
     ],
 )
 def test_a_majority_decides_where_there_is_one(
-    row: Row, arbiter: int | None, what: What | None, right: int | None
+    row: Row, arbiter: int | None, what: DifferenceKind | None, right: int | None
 ) -> None:
     assert difference(row, arbiter) == what
     if what:
@@ -256,7 +256,7 @@ def test_a_majority_decides_where_there_is_one(
 
 def test_pending_heals_are_left_to_glusterfs() -> None:
     place: Place = ("/f", 0)
-    row = (like(), Held("/f", marked=True))
+    row = (like(), InventoryEntry("/f", marked=True))
     (found,) = confirmed([place], None, lambda some: {place: row}, lambda: None)
     assert found.state is State.HEALS
 
@@ -270,7 +270,7 @@ def test_the_listing_gets_past_an_entry_that_cannot_be_read(
     (tmp_path / ".glusterfs").mkdir()
     (tmp_path / "file").touch()
     monkeypatch.setattr("os.listxattr", fails)
-    part = inventory.main([str(tmp_path), json.dumps(encode(Question("/")))])
+    part = inventory.main([str(tmp_path), json.dumps(encode(InventoryRequest("/")))])
     assert [held.path for held in part.held[:3]] == ["/", "/file"]
 
 
@@ -284,7 +284,7 @@ def test_only_a_complete_scrub_without_a_difference_is_recorded(copies: Copies) 
     assert scrub(copies, heals=True)[0] == 0
     copies.disks.joinpath("4/brick/other.txt").unlink()
     assert scrub(copies, "/a")[0] == 0
-    list(Repair(copies, VIEW).run(Question(contents=False), print))  # type: ignore[arg-type]
+    list(Repair(copies, VIEW).run(InventoryRequest(contents=False), print))  # type: ignore[arg-type]
     copies.silent = {4}
     assert scrub(copies)[0] == 2
     assert copies.merged == {}

@@ -102,7 +102,7 @@ def nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Nodes:
 
 
 def shown(nodes: Any, what: str) -> str:
-    return "\n".join(split_brain.shown(split_brain.find(nodes, VIEW, what)))
+    return "\n".join(split_brain.format_entry(split_brain.find(nodes, VIEW, what)))
 
 
 def settle(nodes: Any, what: str, node: int) -> list[str]:

@@ -137,7 +137,7 @@ def test_a_copy_that_was_never_complete_restores_nothing() -> None:
         item["metadata"]["resourceVersion"] = "1"
     chosen = take_as_right.choice(objects, 3)
     assert (chosen.copy, chosen.lost) == (COPY, (4,))
-    assert "The copy of node 4 was never complete" in next(take_as_right.price(chosen))
+    assert "The copy of node 4 was never complete" in next(take_as_right.describe_loss(chosen))
 
 
 def test_with_three_copies_no_override_is_allowed_while_a_majority_has_its_disks() -> None:

@@ -77,7 +77,7 @@ def names(_: str) -> str:
     return volfile(1, 2, 3)
 
 
-def test_a_brick_clears_another_by_a_scan_that_began_when_it_was_known_to_run(
+def test_a_scan_from_before_a_brick_started_is_ignored(
     clock: Callable[[float], None],
 ) -> None:
     blames = Blames()

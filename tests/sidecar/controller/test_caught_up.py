@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.controller.observe import observer
 from gluster_sidecar.controller.observe.local import OwnNode
-from gluster_sidecar.daemon.liveness import parts, running_bricks
+from gluster_sidecar.daemon.liveness import find_processes, running_bricks
 from gluster_sidecar.model import Blame, Cluster, Notes
 from gluster_sidecar.system import disk
 
@@ -65,9 +65,9 @@ def test_each_start_of_a_brick_is_another_process(tmp_path: Path) -> None:
         "glusterfsd\0-s\0me\0-S\0/run/x.socket\0--brick-name\0/data/a brick\0-l\0log\0"
     )
     (proc / "71/stat").write_text(f"71 (gluster (fsd) S {' '.join(map(str, range(4, 22)))} 4711 23 24\n")
-    assert running_bricks(parts(run, proc)) == ["71.4711.d903fc9e /data/a brick"]
+    assert running_bricks(find_processes(run, proc)) == ["71.4711.d903fc9e /data/a brick"]
     (proc / "71/cmdline").write_text("another program that has its number now\0")
-    assert running_bricks(parts(run, proc)) == []
+    assert running_bricks(find_processes(run, proc)) == []
 
 
 @pytest.mark.parametrize(("there", "lost"), [(False, True), (True, False), (None, False)])

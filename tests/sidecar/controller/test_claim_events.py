@@ -18,7 +18,7 @@ from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.report.data import data_state
 
 from tests.sidecar.planner.test_failures import formed, lose_disk
@@ -97,7 +97,7 @@ class Leader:
 
     def __init__(self, server: Server, world: World) -> None:
         self.server, self.world, self.now = server, world, 0.0
-        self.box = Outbox(server, "pod", 600, clock=lambda: self.now)
+        self.box = EventRecorder(server, "pod", 600, clock=lambda: self.now)
         self.users = Users(server, Settings(), self.box)
 
     def leads(self, seconds: float = 2 * LASTS_SECONDS, *, posts: bool = True) -> list[str]:
@@ -166,7 +166,7 @@ def test_a_large_cluster_gets_events_on_claims_only() -> None:
     assert few.server.annotation == "degraded"
 
 
-class Box(Outbox):
+class Box(EventRecorder):
     def __init__(self) -> None:
         self.events: list[Event] = []
 

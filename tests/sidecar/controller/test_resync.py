@@ -22,7 +22,7 @@ from gluster_sidecar.controller.publish.writer import Writer
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import parse
 from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS, Lease
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.model import Blame, Cluster, Service
 from gluster_sidecar.model.disk_usage import Usage, is_full
@@ -169,7 +169,7 @@ def site(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Callable[[int], Sit
         observer: Any = values
         executor: Any = SimpleNamespace(gluster=None)  # there is nothing to do
         nothing: Any = NoObjects()
-        events, writer = Events(Outbox(nothing, "pod"), "default"), Writer(Settings(), observer)
+        events, writer = Events(EventRecorder(nothing, "pod"), "default"), Writer(Settings(), observer)
         loop = Loop(Settings(), observer, executor, writer, lease, Health(), Announcer(events), started)
         loop.clock = lambda: made.now
         loop._node.caught_up = PROCESS

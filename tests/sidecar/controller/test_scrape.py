@@ -12,7 +12,7 @@ from gluster_sidecar.contract import SCRUBBED_ANNOTATION
 from gluster_sidecar.controller import probes
 from gluster_sidecar.controller.metrics import scrape
 from gluster_sidecar.daemon.disk_probe import DiskProbe
-from gluster_sidecar.daemon.liveness import Said
+from gluster_sidecar.daemon.liveness import ProbeResult
 from gluster_sidecar.daemon.profile import Profile
 from gluster_sidecar.kube import parse
 from gluster_sidecar.system import clock, latency
@@ -51,11 +51,11 @@ def test_only_a_write_that_succeeds_is_timed(tmp_path: Path, file: str, expected
     assert took == expected
 
 
-@pytest.mark.parametrize("said", Said)
-def test_only_the_answer_of_a_brick_is_timed(tmp_path: Path, said: Said) -> None:
+@pytest.mark.parametrize("said", ProbeResult)
+def test_only_the_answer_of_a_brick_is_timed(tmp_path: Path, said: ProbeResult) -> None:
     took = list[float]()
     replace(Machine(tmp_path, says={BRICK.socket: said}).watcher(), brick_took=took.append).turn()
-    assert took == ([0] if said is Said.ANSWERS else [])
+    assert took == ([0] if said is ProbeResult.ANSWERS else [])
 
 
 @pytest.mark.parametrize(("text", "expected"), [("1700000000", 1700000000), ("today", None), ("", None)])

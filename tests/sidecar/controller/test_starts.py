@@ -27,7 +27,7 @@ from gluster_sidecar.daemon import glusterd
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import Outbox
+from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.model import Cluster, Peer
 from gluster_sidecar.planner import actions as do
@@ -269,7 +269,10 @@ def test_restarting_its_own_glusterd_ends_the_leaders_cycle(
     nothing: Any = NoObjects()
     lease = Lease(OneLease(), "default", "pod-1")  # type: ignore[arg-type]
     assert lease.contend(0)
-    writer, announcer = Writer(Settings(), nothing), Announcer(Events(Outbox(nothing, "pod"), "default"))
+    writer, announcer = (
+        Writer(Settings(), nothing),
+        Announcer(Events(EventRecorder(nothing, "pod"), "default")),
+    )
     loop = Loop(Settings(), nothing, deeds, writer, lease, Health(), announcer, started, clock=lambda: 0)
     cluster = stuck()
     starting = granted(cluster, 1, start_asked(cluster))
@@ -314,7 +317,7 @@ def test_the_daemon_confirms_a_restart_after_the_old_glusterd_exits(
     stop, done = threading.Event(), asked.with_suffix(".done")
     thread = threading.Thread(
         target=glusterd.supervise,
-        args=(stop, asked, tmp_path / "problem", lambda _: None, glusterd.Running(), lambda: None),
+        args=(stop, asked, tmp_path / "problem", lambda _: None, glusterd.GlusterdHandle(), lambda: None),
     )
     thread.start()
     try:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.daemon import change_log, checkpoint, crash_cleanup, dirty_marking
-from gluster_sidecar.daemon.checkpoint import Durable
+from gluster_sidecar.daemon.checkpoint import Checkpointer
 from gluster_sidecar.gluster.gfid import handle_of
 
 NOW = 30_000_000
@@ -199,7 +199,7 @@ def test_the_note_of_an_earlier_release_does_not_vouch_for_the_record(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(checkpoint, "sync", lambda disk: None)
-    daemon = Durable(tmp_path, "life")
+    daemon = Checkpointer(tmp_path, "life")
     (tmp_path / checkpoint.NOTE).write_text(json.dumps({"life": "life", "until": 1, "clean": False}))
     assert not daemon.kept_a_record()
     daemon.note()

@@ -11,7 +11,7 @@ import pytest
 from gluster_sidecar.daemon import glusterd, identity, own_disk
 from gluster_sidecar.daemon.own_disk import DiskError
 from gluster_sidecar.system import processes
-from gluster_sidecar.system.processes import Answer
+from gluster_sidecar.system.processes import ProcessResult
 
 from lab.waiting import wait_for
 
@@ -91,10 +91,10 @@ def test_what_is_copied_to_a_new_disk_is_synced_before_it_counts(
     monkeypatch.setattr(own_disk, "STATE", tmp_path / "lib")
     seen = []
 
-    def note(command: list[str], seconds: float) -> Answer:
+    def note(command: list[str], seconds: float) -> ProcessResult:
         assert command == ["sync", "--file-system", str(disk)]
         seen.append(sorted(entry.name for entry in disk.iterdir()))
-        return Answer(0, "", "")
+        return ProcessResult(0, "", "")
 
     monkeypatch.setattr(processes, "run", note)
     own_disk.check_disk(disk, OWNER, mounted(disk))
@@ -106,7 +106,7 @@ def test_what_is_copied_to_a_new_disk_is_synced_before_it_counts(
 def test_a_disk_that_does_not_keep_what_is_written_is_refused(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(processes, "run", lambda *_: Answer(1, "", "sync: Input/output error"))
+    monkeypatch.setattr(processes, "run", lambda *_: ProcessResult(1, "", "sync: Input/output error"))
     with pytest.raises(DiskError, match="Input/output error"):
         own_disk.check_disk(tmp_path, OWNER, mounted(tmp_path))
 
@@ -139,7 +139,7 @@ def glusterd_that(does: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
     monkeypatch.setenv("PATH", str(folder), prepend=":")
     monkeypatch.setattr(glusterd, "RESTART_SECONDS", 0)
     # Outside of a container, `supervise` would kill the heal daemons of every lab on this machine.
-    monkeypatch.setattr("gluster_sidecar.daemon.shd_watchdog.unknown", list)
+    monkeypatch.setattr("gluster_sidecar.daemon.shd_watchdog.find_orphans", list)
 
 
 def supervised(
@@ -148,7 +148,7 @@ def supervised(
     stop = threading.Event()
     thread = threading.Thread(
         target=glusterd.supervise,
-        args=(stop, note.with_name("restart"), note, mend, glusterd.Running(), lambda: None),
+        args=(stop, note.with_name("restart"), note, mend, glusterd.GlusterdHandle(), lambda: None),
     )
     thread.start()
     try:

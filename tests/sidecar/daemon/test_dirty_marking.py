@@ -15,7 +15,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import Marked
 from gluster_sidecar.daemon import checkpoint, crash_cleanup, dirty_marking
 from gluster_sidecar.daemon.blame import as_doubt
-from gluster_sidecar.daemon.checkpoint import Durable, life
+from gluster_sidecar.daemon.checkpoint import Checkpointer, boot_token
 from gluster_sidecar.daemon.glusterd_files import is_arbiter
 from gluster_sidecar.gluster.gfid import handle_of
 from gluster_sidecar.model import Marking, Standing, Unclean
@@ -32,11 +32,11 @@ def disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_startup_detects_a_power_cut(disk: Path) -> None:
-    before = Durable(disk, "life1")
+    before = Checkpointer(disk, "life1")
     assert before.unclean() is None, "a new disk lacks nothing"
     before.note()
-    assert Durable(disk, "life1").unclean() is None, "only its containers were restarted"
-    after = Durable(disk, "life2").unclean()
+    assert Checkpointer(disk, "life1").unclean() is None, "only its containers were restarted"
+    after = Checkpointer(disk, "life2").unclean()
     assert after
     assert after.life == "life2"
     until = json.loads((disk / checkpoint.NOTE).read_text())["until"]
@@ -44,40 +44,40 @@ def test_startup_detects_a_power_cut(disk: Path) -> None:
 
 
 def test_a_cleanly_stopped_disk_lacks_nothing(disk: Path) -> None:
-    before = Durable(disk, "life1")
+    before = Checkpointer(disk, "life1")
     before.end()
     assert not (disk / checkpoint.NOTE).exists(), "its glusterd never started: what was noted before stands"
     stop = threading.Event()
     stop.set()
     before.run(stop)
     before.end()
-    assert Durable(disk, "life2").unclean() is None
+    assert Checkpointer(disk, "life2").unclean() is None
 
 
 @pytest.mark.parametrize("clean", [True, False], ids=["pod restart", "second cut"])
 def test_the_record_of_a_power_cut_stays_until_the_copies_are_ranked(disk: Path, clean: bool) -> None:
     (disk / checkpoint.NOTE).write_text('{"life": "life1", "until": 100, "clean": false}')
     ranked = disk / "ranked"
-    running = Durable(disk, "life2", ranked)
+    running = Checkpointer(disk, "life2", ranked)
     running.note(clean=clean)
-    assert Durable(disk, "life3").unclean() == Unclean("life3", 100)
+    assert Checkpointer(disk, "life3").unclean() == Unclean("life3", 100)
     ranked.touch()
     running.note(clean=clean)
-    assert Durable(disk, "life3").unclean() != Unclean("life3", 100)
+    assert Checkpointer(disk, "life3").unclean() != Unclean("life3", 100)
 
 
 @pytest.mark.parametrize("text", ["", "{}", "[1]", '{"life": "x", "until": null, "clean": false}'])
 def test_a_note_destroyed_by_a_power_cut_means_anything_may_be_missing(disk: Path, text: str) -> None:
     (disk / checkpoint.NOTE).write_text(text)
-    assert Durable(disk, "life2").unclean() == Unclean("life2", 0)
+    assert Checkpointer(disk, "life2").unclean() == Unclean("life2", 0)
 
 
 def test_the_life_id_changes_when_its_file_is_lost(tmp_path: Path) -> None:
     file = tmp_path / "run/life"
-    first = life(file)
-    assert life(file) == first
+    first = boot_token(file)
+    assert boot_token(file) == first
     file.unlink()
-    assert life(file) != first
+    assert boot_token(file) != first
 
 
 def test_only_recent_changes_are_marked(disk: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -99,7 +99,7 @@ def test_only_recent_changes_are_marked(disk: Path, monkeypatch: pytest.MonkeyPa
     ]
 
 
-def await_marked(marker: dirty_marking.Marker) -> None:
+def await_marked(marker: dirty_marking.DirtyMarker) -> None:
     """Runs the marker until it reports that it has marked something."""
     stop = threading.Event()
     thread = threading.Thread(target=marker.run, args=(stop,))
@@ -152,7 +152,7 @@ def test_the_daemon_marks_by_its_standing_and_answers(
     )
     asked, done = disk / "mark.json", disk / "marked"
     asked.write_text(order(f"host:{disk}/brick", names, contents))
-    await_marked(dirty_marking.Marker(disk, "data", asked, done))
+    await_marked(dirty_marking.DirtyMarker(disk, "data", asked, done))
     assert done.read_text() == ("x1 others" if kind == "arbiter" else "x1 right")
     assert marks == MARKS[case]
 
@@ -175,7 +175,7 @@ def test_a_replaced_copy_lacks_nothing(disk: Path) -> None:
     (bricks / "gluster-3").write_text("hostname=gluster-3\npath=/data/brick\nbrick-id=data-client-2\n")
     asked, done = disk / "mark.json", disk / "marked"
     asked.write_text(order("gluster-3:/data/brick"))
-    await_marked(dirty_marking.Marker(disk, "data", asked, done, disk / "glusterd"))
+    await_marked(dirty_marking.DirtyMarker(disk, "data", asked, done, disk / "glusterd"))
 
 
 def test_entries_half_created_at_a_power_cut_are_removed(
@@ -232,5 +232,5 @@ def test_a_survivor_marks_a_file_that_is_renamed_during_the_walk(
     monkeypatch.setattr(dirty_marking, "gfid_at", lambda place: gfid)
     asked = disk / "mark.json"
     asked.write_text(order(f"host:{root}"))
-    await_marked(dirty_marking.Marker(disk, "data", asked, disk / "marked", brick_may_run=True))
+    await_marked(dirty_marking.DirtyMarker(disk, "data", asked, disk / "marked", brick_may_run=True))
     assert handle.stat().st_ino in inodes

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.daemon import blame, checkpoint, dirty_marking
-from gluster_sidecar.daemon.checkpoint import Durable
+from gluster_sidecar.daemon.checkpoint import Checkpointer
 from gluster_sidecar.gluster.gfid import handle_of
 from gluster_sidecar.gluster.pending_index import INDEX
 
@@ -38,14 +38,14 @@ def test_folders_that_are_nested_too_deeply_hide_no_others(tmp_path: Path) -> No
 
 def test_its_own_marks_do_not_make_a_copy_the_newest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checkpoint, "sync", lambda disk: None)
-    Durable(tmp_path, "first").note()
-    assert Durable(tmp_path, "second").latest_before_cut(5) == 5
-    again = Durable(tmp_path, "third", tmp_path / "ranked")
+    Checkpointer(tmp_path, "first").note()
+    assert Checkpointer(tmp_path, "second").latest_before_cut(5) == 5
+    again = Checkpointer(tmp_path, "third", tmp_path / "ranked")
     assert again.unclean()
     assert again.latest_before_cut(9) == 5
     again.ranked_file.touch()
     again.note()
-    assert Durable(tmp_path, "fourth").latest_before_cut(12) == 12
+    assert Checkpointer(tmp_path, "fourth").latest_before_cut(12) == 12
 
 
 def test_the_folder_where_a_heal_sets_entries_aside_is_not_marked(

@@ -8,7 +8,12 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract import host_name
-from gluster_sidecar.daemon.glusterd_files import ASIDE, mend_state, renew_volume_files, set_aside_unreadable
+from gluster_sidecar.daemon.glusterd_files import (
+    ASIDE,
+    renew_volume_files,
+    repair_state,
+    set_aside_unreadable,
+)
 
 OWN = host_name(1, "default")
 INFO = "vols/data/info"
@@ -55,7 +60,7 @@ def test_two_nodes_that_probed_each_other_become_peers(tmp_path: Path) -> None:
     for node, state in ((2, 5), (3, 4)):
         file = tmp_path / peer(node)
         file.write_text(file.read_text().replace("state=3", f"state={state}"))
-    mend_state(tmp_path, OWN, in_vain=False)
+    repair_state(tmp_path, OWN, in_vain=False)
     assert files(tmp_path) == before | {peer(3): before[peer(3)].replace("state=3", "state=4")}
 
 

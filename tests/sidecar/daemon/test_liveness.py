@@ -16,15 +16,15 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.daemon import disk_probe, glusterd, liveness
 from gluster_sidecar.daemon.disk_probe import DiskProbe
-from gluster_sidecar.daemon.liveness import Kind, Part, Said, Watcher
+from gluster_sidecar.daemon.liveness import GlusterProcess, Kind, ProbeResult, Watcher
 from gluster_sidecar.model import Service
 from gluster_sidecar.model.own import parse_service
 from gluster_sidecar.system import threads
 
 from lab.waiting import wait_for
 
-BRICK = Part(Kind.BRICK, 71, "71.4711.boot", "/b.socket", "/data/brick")
-GLUSTERD = Part(Kind.GLUSTERD, 72, "72.4712.boot", "/g.socket")
+BRICK = GlusterProcess(Kind.BRICK, 71, "71.4711.boot", "/b.socket", "/data/brick")
+GLUSTERD = GlusterProcess(Kind.GLUSTERD, 72, "72.4712.boot", "/g.socket")
 
 
 @contextmanager
@@ -50,12 +50,12 @@ def listening(folder: Path, answer: bytes) -> Iterator[str]:
 
 def test_a_probe_distinguishes_answering_silent_and_absent_sockets(tmp_path: Path) -> None:
     with listening(tmp_path, b"x") as path:
-        assert liveness.ask(path) is Said.ANSWERS
+        assert liveness.probe(path) is ProbeResult.ANSWERS
     (tmp_path / "s").unlink()
     with listening(tmp_path, b"") as path:
-        assert liveness.ask(path, 0.1) is Said.SILENT
-    assert liveness.ask(path, 0.1) is Said.ABSENT
-    assert liveness.ask(str(tmp_path / "none"), 0.1) is Said.ABSENT
+        assert liveness.probe(path, 0.1) is ProbeResult.SILENT
+    assert liveness.probe(path, 0.1) is ProbeResult.ABSENT
+    assert liveness.probe(str(tmp_path / "none"), 0.1) is ProbeResult.ABSENT
 
 
 @dataclass
@@ -63,8 +63,8 @@ class Machine:
     """A fake machine: its processes, their answers, and its clock."""
 
     folder: Path
-    parts: list[Part] = field(default_factory=lambda: [BRICK, GLUSTERD])
-    says: dict[str, Said] = field(default_factory=dict)
+    parts: list[GlusterProcess] = field(default_factory=lambda: [BRICK, GLUSTERD])
+    says: dict[str, ProbeResult] = field(default_factory=dict)
     disk: str = ""
     now: float = 1000.0
     asking: float = liveness.ASK_SECONDS
@@ -74,9 +74,9 @@ class Machine:
     """Share of a core that each part uses."""
     pid_files: set[int] = field(default_factory=lambda: {BRICK.pid})
 
-    def ask(self, path: str) -> Said:
-        said = self.says.get(path, Said.ANSWERS)
-        self.now += self.asking if said is Said.SILENT else 0
+    def ask(self, path: str) -> ProbeResult:
+        said = self.says.get(path, ProbeResult.ANSWERS)
+        self.now += self.asking if said is ProbeResult.SILENT else 0
         return said
 
     def wrong(self) -> str:
@@ -126,10 +126,10 @@ def test_a_brick_that_answers_serves(machine: Machine) -> None:
 @pytest.mark.parametrize(
     ("said", "pid_files", "crashed"),
     [
-        (Said.ANSWERS, {71}, True),
-        (Said.ANSWERS, set(), False),
-        (Said.ANSWERS, {99}, False),
-        (Said.ABSENT, {71}, False),
+        (ProbeResult.ANSWERS, {71}, True),
+        (ProbeResult.ANSWERS, set(), False),
+        (ProbeResult.ANSWERS, {99}, False),
+        (ProbeResult.ABSENT, {71}, False),
     ],
     ids=["killed", "stopped by glusterd", "being started again", "it never served"],
 )
@@ -146,7 +146,7 @@ def test_a_brick_has_crashed_if_it_served_and_its_pid_file_is_left(machine, said
 def test_an_unresponsive_brick_is_not_serving_and_is_killed(machine: Machine) -> None:
     watcher = machine.watcher()
     turns(machine, watcher, 10)
-    machine.says["/b.socket"] = Said.SILENT
+    machine.says["/b.socket"] = ProbeResult.SILENT
     watcher.turn()
     machine.now += liveness.AGAIN_SECONDS
     watcher.turn()
@@ -162,7 +162,7 @@ def test_an_unresponsive_brick_is_not_serving_and_is_killed(machine: Machine) ->
 def test_a_silent_but_busy_process_gets_a_longer_timeout(machine: Machine) -> None:
     watcher = machine.watcher()
     turns(machine, watcher, 10)
-    machine.says["/g.socket"], machine.work = Said.SILENT, 0.02
+    machine.says["/g.socket"], machine.work = ProbeResult.SILENT, 0.02
     turns(machine, watcher, liveness.WORKING_SECONDS - 60)
     assert not machine.killed
     turns(machine, watcher, 120)
@@ -171,7 +171,7 @@ def test_a_silent_but_busy_process_gets_a_longer_timeout(machine: Machine) -> No
 
 def test_one_response_resets_the_hang_timer(machine: Machine) -> None:
     watcher = machine.watcher()
-    for said in (Said.SILENT, Said.ANSWERS) * 6:
+    for said in (ProbeResult.SILENT, ProbeResult.ANSWERS) * 6:
         machine.says["/b.socket"] = said
         machine.now += liveness.AGAIN_SECONDS
         watcher.turn()
@@ -181,16 +181,16 @@ def test_one_response_resets_the_hang_timer(machine: Machine) -> None:
 def test_a_probe_is_repeated_after_the_machine_was_paused(machine: Machine) -> None:
     """All its processes were paused with it."""
     watcher = machine.watcher()
-    machine.says["/b.socket"], machine.asking = Said.SILENT, 1000
+    machine.says["/b.socket"], machine.asking = ProbeResult.SILENT, 1000
     watcher.turn()
     assert not machine.killed
-    machine.says["/b.socket"] = Said.ANSWERS
+    machine.says["/b.socket"] = ProbeResult.ANSWERS
     watcher.turn()
     assert not machine.killed
 
 
 def test_a_brick_that_has_just_been_started_is_waited_for(machine: Machine) -> None:
-    machine.says["/b.socket"] = Said.ABSENT
+    machine.says["/b.socket"] = ProbeResult.ABSENT
     turns(machine, machine.watcher(), 500)
     assert machine.told() == ("", Service(healer=False))
     assert not machine.killed
@@ -200,7 +200,7 @@ def test_nothing_is_killed_on_a_hung_disk_without_the_sidecars_request(machine: 
     watcher = machine.watcher()
     watcher.turn()
     machine.disk = "the disk hangs"
-    machine.says = {"/b.socket": Said.SILENT, "/g.socket": Said.SILENT}
+    machine.says = {"/b.socket": ProbeResult.SILENT, "/g.socket": ProbeResult.SILENT}
     turns(machine, watcher, 500)
     assert not machine.killed
     assert machine.told()[1] == Service(frozenset({"/data/brick"}), True, "the disk hangs", False)
@@ -241,7 +241,7 @@ def test_a_brick_whose_disk_has_come_back_is_not_ended(machine: Machine) -> None
 
 def test_a_process_that_never_responded_gets_a_long_startup_timeout(machine: Machine) -> None:
     """If name resolution fails, a starting glusterd waits for each lookup in turn."""
-    machine.says["/g.socket"] = Said.SILENT
+    machine.says["/g.socket"] = ProbeResult.SILENT
     watcher = machine.watcher()
     turns(machine, watcher, 2 * liveness.HUNG_SECONDS[Kind.GLUSTERD])
     assert not machine.killed
@@ -251,7 +251,7 @@ def test_a_process_that_never_responded_gets_a_long_startup_timeout(machine: Mac
 
 def test_a_process_with_a_reused_pid_is_not_killed(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(liveness, "process_of", lambda pid, boot: f"{pid}.9999.{boot}")
-    machine.says["/b.socket"] = Said.SILENT
+    machine.says["/b.socket"] = ProbeResult.SILENT
     turns(machine, machine.watcher(), 100)
     assert not machine.killed
 

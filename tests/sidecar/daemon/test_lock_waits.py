@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from gluster_sidecar import report
 from gluster_sidecar.contract import MemberKey
-from gluster_sidecar.daemon.liveness import Kind, Part
+from gluster_sidecar.daemon.liveness import GlusterProcess, Kind
 from gluster_sidecar.daemon.lock_waits import LockWaits
 from gluster_sidecar.kube import parse
 from gluster_sidecar.report import trouble
@@ -22,7 +22,9 @@ def wait(name):
 
 
 def test_only_the_reports_of_running_bricks_count(tmp_path):
-    waits = LockWaits(lambda: [Part(Kind.BRICK, 7, "", "", str(tmp_path))], tmp_path / "lock-waits.json")
+    waits = LockWaits(
+        lambda: [GlusterProcess(Kind.BRICK, 7, "", "", str(tmp_path))], tmp_path / "lock-waits.json"
+    )
     for suffix, name in (("7", "a\tb"), ("7~", "draft"), ("8", "dead")):
         (tmp_path / f"lock-waits.{suffix}").write_text(wait(name))
     waits.tell()

@@ -13,7 +13,7 @@ from pathlib import Path
 from gluster_sidecar import planner, report
 from gluster_sidecar.contract import MemberKey
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.daemon.rebalance_failures import Unmoved, unmoved
+from gluster_sidecar.daemon.rebalance_failures import RebalanceFailureReporter, unmoved
 from gluster_sidecar.kube import parse
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner import actions as do
@@ -56,7 +56,7 @@ def test_all_reasons_are_found_for_the_last_run_only() -> None:
 
 
 def test_reasons_are_reported_when_the_log_grows(tmp_path: Path) -> None:
-    teller = Unmoved(tmp_path / "data-rebalance.log", tmp_path / "run" / "unmoved.json")
+    teller = RebalanceFailureReporter(tmp_path / "data-rebalance.log", tmp_path / "run" / "unmoved.json")
     teller.tell()
     assert json.loads(teller.file.read_text()) == []
     teller.log.write_text(

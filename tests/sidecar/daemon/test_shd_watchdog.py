@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.daemon import shd_watchdog
-from gluster_sidecar.daemon.liveness import TICKS, Kind, Part
-from gluster_sidecar.daemon.shd_watchdog import STUCK_SECONDS, WINDOW_SECONDS, Progress
+from gluster_sidecar.daemon.liveness import TICKS, GlusterProcess, Kind
+from gluster_sidecar.daemon.shd_watchdog import STUCK_SECONDS, WINDOW_SECONDS, HealWatchdog
 from gluster_sidecar.model import Cluster, Service
 from gluster_sidecar.planner import local_rules
 from gluster_sidecar.planner.actions import RestartGlusterd
@@ -17,8 +17,8 @@ from gluster_sidecar.planner.actions import RestartGlusterd
 from tests.sidecar.planner.test_hung_parts import NODE, seen, steps
 
 STARTED = 1000
-HEALER = Part(Kind.HEALER, 11, f"11.{STARTED * TICKS}.boot", "")
-BRICK = Part(Kind.BRICK, 12, "12.1.boot", "", "/data/brick")
+HEALER = GlusterProcess(Kind.HEALER, 11, f"11.{STARTED * TICKS}.boot", "")
+BRICK = GlusterProcess(Kind.BRICK, 12, "12.1.boot", "", "/data/brick")
 
 
 def test_an_orphaned_heal_daemon_is_identified(tmp_path: Path) -> None:
@@ -36,7 +36,7 @@ def test_an_orphaned_heal_daemon_is_identified(tmp_path: Path) -> None:
     runs(14, None, "rebalance/data")
     (tmp_path / "15").mkdir()
     (tmp_path / "15/cmdline").write_text("python3\0-m\0gluster_sidecar.daemon\0")
-    assert sorted(shd_watchdog.unknown(tmp_path)) == [11, 13]
+    assert sorted(shd_watchdog.find_orphans(tmp_path)) == [11, 13]
 
 
 @dataclass
@@ -45,7 +45,7 @@ class Machine:
     spent: float = 0.0
     oldest: float | None = None
 
-    def passes(self, progress: Progress, seconds: float, work: float = 0.0) -> frozenset[int]:
+    def passes(self, progress: HealWatchdog, seconds: float, work: float = 0.0) -> frozenset[int]:
         """`work`: share of a core that the heal daemon uses."""
         end = self.now + seconds
         while self.now < end:
@@ -61,11 +61,11 @@ def machine() -> Machine:
 
 
 @pytest.fixture
-def progress(machine: Machine) -> Progress:
-    return Progress(lambda: machine.oldest, lambda: machine.now, lambda _: machine.spent)
+def progress(machine: Machine) -> HealWatchdog:
+    return HealWatchdog(lambda: machine.oldest, lambda: machine.now, lambda _: machine.spent)
 
 
-def test_an_idle_heal_daemon_with_pending_entries_is_stuck(machine: Machine, progress: Progress) -> None:
+def test_an_idle_heal_daemon_with_pending_entries_is_stuck(machine: Machine, progress: HealWatchdog) -> None:
     assert not machine.passes(progress, 2 * STUCK_SECONDS), "nothing waits"
     machine.oldest = machine.now
     assert not machine.passes(progress, STUCK_SECONDS - 20)
@@ -73,13 +73,13 @@ def test_an_idle_heal_daemon_with_pending_entries_is_stuck(machine: Machine, pro
     assert not machine.passes(progress, 2 * WINDOW_SECONDS, work=0.2), "it goes on"
 
 
-def test_a_heal_daemon_busy_with_a_large_file_is_not_stuck(machine: Machine, progress: Progress) -> None:
+def test_a_heal_daemon_busy_with_a_large_file_is_not_stuck(machine: Machine, progress: HealWatchdog) -> None:
     machine.oldest = machine.now
     assert not machine.passes(progress, 4 * STUCK_SECONDS, work=0.05)
 
 
 def test_an_entry_that_the_previous_daemon_could_not_heal_causes_no_restart(
-    machine: Machine, progress: Progress
+    machine: Machine, progress: HealWatchdog
 ) -> None:
     machine.oldest = STARTED - 1
     assert not machine.passes(progress, 2 * STUCK_SECONDS)

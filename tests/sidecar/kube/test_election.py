@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from gluster_sidecar.errors import ApiError, Conflict
-from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS, Keeper, Lease
+from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS, Lease, LeaseRenewer
 
 from lab.waiting import wait_for
 
@@ -115,7 +115,7 @@ def test_the_lease_is_kept_during_a_slow_step() -> None:
     now, may, api, stop = [0.0], [True], OneLease(), threading.Event()
     a, b = pair(api)
     assert a.contend(0)
-    keeper = Keeper(a, lambda: now[0], lambda: may[0], 0.01)
+    keeper = LeaseRenewer(a, lambda: now[0], lambda: may[0], 0.01)
     keeper.start(stop)
     for now[0] in range(RENEW_SECONDS, 120, RENEW_SECONDS):
         version = now[0] // RENEW_SECONDS + 1
@@ -149,7 +149,7 @@ def test_a_dead_renewal_thread_is_detected() -> None:
     def fails() -> bool:
         raise ValueError("nobody thought of that")
 
-    keeper = Keeper(pair(OneLease())[0], lambda: 0, fails, 0.01)
+    keeper = LeaseRenewer(pair(OneLease())[0], lambda: 0, fails, 0.01)
     keeper.start(threading.Event())
 
     def noticed() -> bool:

@@ -8,7 +8,7 @@ import pytest
 from gluster_sidecar.errors import ApiError, Conflict
 from gluster_sidecar.kube import Object, event_recorder
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 
 QUIET = 600.0
 
@@ -36,7 +36,7 @@ class Bench:
     def __init__(self, quiet: float = QUIET) -> None:
         self.now = 0.0
         self.server = Server()
-        self.box = Outbox(self.server, "kn1", quiet, clock=lambda: self.now)
+        self.box = EventRecorder(self.server, "kn1", quiet, clock=lambda: self.now)
 
     def run(self, seconds: float) -> list[Object]:
         """Advances the clock and returns the Events posted in that time."""

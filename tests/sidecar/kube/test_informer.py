@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping
 import pytest
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api, Silence
-from gluster_sidecar.kube.informer import PAGE, Mirror
+from gluster_sidecar.kube.client import Api, WatchTimeout
+from gluster_sidecar.kube.informer import PAGE, Informer
 
 from lab.waiting import wait_for
 
@@ -49,8 +49,8 @@ def script() -> Script:
 
 
 @pytest.fixture
-def mirror(script: Script) -> Iterator[Mirror]:
-    mirror = Mirror(script, "/things", {}, lambda: None, retry_seconds=0.01)
+def mirror(script: Script) -> Iterator[Informer]:
+    mirror = Informer(script, "/things", {}, lambda: None, retry_seconds=0.01)
     mirror.start()
     yield mirror
     mirror.stop()
@@ -58,12 +58,14 @@ def mirror(script: Script) -> Iterator[Mirror]:
     script.events.put(None)
 
 
-def names(mirror: Mirror) -> list[str] | None:
+def names(mirror: Informer) -> list[str] | None:
     known = mirror.known()
     return None if known is None else sorted(item["metadata"]["name"] for item in known)
 
 
-def test_the_watch_follows_changes_and_resumes_from_its_last_version(script: Script, mirror: Mirror) -> None:
+def test_the_watch_follows_changes_and_resumes_from_its_last_version(
+    script: Script, mirror: Informer
+) -> None:
     assert names(mirror) is None, "not listed yet"
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
@@ -101,7 +103,7 @@ class Long(Api):
 def test_a_long_list_is_paginated_and_objects_are_trimmed() -> None:
     """A sidecar that lists 1,000 Nodes at once keeps the memory for all of them."""
     api = Long([thing(str(number), 1, status="long") for number in range(2 * PAGE + 1)])
-    mirror = Mirror(
+    mirror = Informer(
         api, "/many", {"labelSelector": "x"}, lambda: None, keep=lambda item: {"metadata": item["metadata"]}
     )
     wait_for("listed and followed", lambda: len(mirror.known() or ()) == 2 * PAGE, 30)
@@ -111,7 +113,7 @@ def test_a_long_list_is_paginated_and_objects_are_trimmed() -> None:
     api.over.set()
 
 
-def test_an_expired_resource_version_causes_a_relist(script: Script, mirror: Mirror) -> None:
+def test_an_expired_resource_version_causes_a_relist(script: Script, mirror: Informer) -> None:
     script.lists.put([thing("a", 1)])
     script.events.put({"type": "ERROR", "object": {"code": 410}})
     script.lists.put([thing("c", 2)])
@@ -129,7 +131,7 @@ def test_an_expired_resource_version_causes_a_relist(script: Script, mirror: Mir
     ids=["stream", "odd object", "no handles", "no memory"],
 )
 def test_a_broken_mirror_is_distrusted_until_it_is_listed_again(
-    script: Script, mirror: Mirror, broken: Object | BaseException
+    script: Script, mirror: Informer, broken: Object | BaseException
 ) -> None:
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
@@ -139,22 +141,22 @@ def test_a_broken_mirror_is_distrusted_until_it_is_listed_again(
     wait_for("trusted again", lambda: names(mirror) == ["b"], 30)
 
 
-def test_a_quiet_mirror_is_relisted_and_stays_trusted(script: Script, mirror: Mirror) -> None:
+def test_a_quiet_mirror_is_relisted_and_stays_trusted(script: Script, mirror: Informer) -> None:
     """Otherwise cycles fail briefly each time a watch on a quiet cluster is closed for its silence."""
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
-    script.events.put(Silence("nothing for so long"))
+    script.events.put(WatchTimeout("nothing for so long"))
     wait_for("taken", script.events.empty, 30)
     assert names(mirror) == ["a"]
     script.lists.put([thing("b", 2)])
     wait_for("listed again", lambda: names(mirror) == ["b"], 30)
-    script.events.put(Silence("nothing for so long"))
+    script.events.put(WatchTimeout("nothing for so long"))
     script.lists.put(ApiError("the connection has died"))
     wait_for("distrusted", lambda: names(mirror) is None, 30)
 
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
-def test_a_mirror_with_a_dead_thread_is_distrusted(script: Script, mirror: Mirror) -> None:
+def test_a_mirror_with_a_dead_thread_is_distrusted(script: Script, mirror: Informer) -> None:
     script.lists.put([thing("a", 1)])
     wait_for("listed", lambda: names(mirror) == ["a"], 30)
     thread = next(t for t in threading.enumerate() if t.name == "watch /things")
@@ -166,7 +168,7 @@ def test_a_mirror_with_a_dead_thread_is_distrusted(script: Script, mirror: Mirro
 
 def test_retries_after_an_error_event_have_jitter(script: Script, monkeypatch: pytest.MonkeyPatch) -> None:
     """All sidecars get the error at the same moment."""
-    mirror, pauses = Mirror(script, "/things", {}, lambda: None, retry_seconds=2), list[float]()
+    mirror, pauses = Informer(script, "/things", {}, lambda: None, retry_seconds=2), list[float]()
     monkeypatch.setattr(mirror._stop, "wait", pauses.append)
     monkeypatch.setattr(mirror._stop, "is_set", lambda: len(pauses) == 3)
     for _ in range(3):

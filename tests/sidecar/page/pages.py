@@ -1,4 +1,4 @@
-"""Builds a `Board` for each cluster state, for the tests of the page."""
+"""Builds a `PageState` for each cluster state, for the tests of the page."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from datetime import UTC, timedelta
 
-from gluster_sidecar.page.document import Shown
+from gluster_sidecar.page.document import PageContent
 from gluster_sidecar.page.lists import Use
 from gluster_sidecar.page.samples import Sample
-from gluster_sidecar.page.state import Board
+from gluster_sidecar.page.state import PageState
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.view import Room, View
 
@@ -17,12 +17,12 @@ from tests.sidecar.status import test_screens as states
 from tests.sidecar.status.test_users import KNOWN, USING
 
 
-def board(state: Callable[[], Objects]) -> Board:
+def board(state: Callable[[], Objects]) -> PageState:
     return of_view(states.view(state))
 
 
-def of_view(view: View) -> Board:
-    found = Board(Shown(view, zone=UTC))
+def of_view(view: View) -> PageState:
+    found = PageState(PageContent(view, zone=UTC))
     found.take(view, view.events)
     found.recall(hours(view), ())
     found.use(Use(KNOWN, USING))

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.page.server import server
-from gluster_sidecar.page.state import Board
+from gluster_sidecar.page.state import PageState
 from gluster_sidecar.status.objects import Objects
 
 from lab.waiting import wait_for
@@ -36,7 +36,7 @@ def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chromium]:
 
 
 @contextmanager
-def served(board: Board) -> Iterator[str]:
+def served(board: PageState) -> Iterator[str]:
     with server(("127.0.0.1", 0), "key", board.answer) as serves:
         threading.Thread(target=serves.serve_forever, args=(0.05,), daemon=True).start()
         yield f"http://127.0.0.1:{serves.server_port}/key/"

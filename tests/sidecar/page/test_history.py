@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 from gluster_sidecar.page.charts import curves
-from gluster_sidecar.page.history import remembered
+from gluster_sidecar.page.history import history_from_observations
 from gluster_sidecar.page.html import html
 from gluster_sidecar.page.samples import MINUTE, Sample, columns, kept, sample
 from gluster_sidecar.report.observed import Observation
@@ -64,7 +64,7 @@ def figures(samples: Sequence[Sample]) -> list[tuple[int | None, int | None]]:
 def test_the_history_starts_with_the_leaders_observations() -> None:
     observations, view = observed(0, 30)
     view = replace(view, leader=view.leader and replace(view.leader, renewed_seconds=3))
-    samples, events = remembered(observations, view)
+    samples, events = history_from_observations(observations, view)
     assert [event.message for event in events] == ["node 4 is in sync, before it down"]
     assert figures(samples) == [(17, 1)] * 30 + [(0, 0)] * 30
 
@@ -72,13 +72,13 @@ def test_the_history_starts_with_the_leaders_observations() -> None:
 def test_another_leaders_observations_cover_only_its_own_term() -> None:
     observations, view = observed(0, 30)
     view = replace(view, leader=view.leader and replace(view.leader, node=2, renewed_seconds=3))
-    samples, _ = remembered(observations, view)
+    samples, _ = history_from_observations(observations, view)
     assert kept(samples)[-1].at == START + timedelta(minutes=30)
 
 
 def test_clock_skew_does_not_stretch_the_history() -> None:
     observations, view = observed(-60 * 24 * 400, 100)
-    samples, _ = remembered(observations, view)
+    samples, _ = history_from_observations(observations, view)
     assert len(samples) <= 24 * 60
     assert all(view.at - one.at <= timedelta(days=1) + MINUTE for one in samples)
     assert all(one.at <= view.at for one in samples)

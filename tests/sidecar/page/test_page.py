@@ -14,10 +14,10 @@ from typing import Any
 import pytest
 from gluster_sidecar import page
 from gluster_sidecar.kube.parse.claims import Claim
-from gluster_sidecar.page.document import Shown
+from gluster_sidecar.page.document import PageContent
 from gluster_sidecar.page.drawing import MOST_CARDS
 from gluster_sidecar.page.lists import Use
-from gluster_sidecar.page.state import Board
+from gluster_sidecar.page.state import PageState
 from gluster_sidecar.status.json_output import document
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.overview import happened, status
@@ -57,7 +57,7 @@ class Read(HTMLParser):
         return sum(one == tag and class_ in (None, attrs.get("class")) for one, attrs in self.tags)
 
 
-def read(board: Board) -> Read:
+def read(board: PageState) -> Read:
     answer = board.answer("")
     assert answer
     return Read(answer.body.decode())
@@ -108,7 +108,7 @@ def test_names_cannot_become_markup() -> None:
         unknown=(HOSTILE,),
         sets=(replace(view.sets[0], copies=copies),) * 20,
     )
-    board = Board(Shown(hostile))
+    board = PageState(PageContent(hostile))
     board.take(hostile, [Happened(view.at, HOSTILE, HOSTILE, True)])
     board.use(Use((claim,), (User(HOSTILE, HOSTILE, claim),)))
     found, plain = read(board), read(pages.board(states.sixty_nodes))
@@ -128,13 +128,13 @@ def test_malformed_input_causes_no_traceback(data: st.DataObject) -> None:
         found = (found,)
     objects = replace(HEALTHY, **{field: found})
     view = status(objects)
-    board = Board(Shown(view))
+    board = PageState(PageContent(view))
     board.take(view, happened(objects))
     assert WORDS[view.level] in read(board).text
 
 
 def test_an_event_of_the_year_one_is_shown() -> None:
-    found = Board(Shown(states.view(states.healthy)))
+    found = PageState(PageContent(states.view(states.healthy)))
     found.take(found.shown.view, [Happened(datetime(1, 1, 1, tzinfo=UTC), "gluster-plan", "odd", False)] * 2)
     found.shown = replace(found.shown, zone=timezone(timedelta(hours=-5)))
     assert "odd" in read(found).text
@@ -165,7 +165,7 @@ def test_unknown_values_have_no_number() -> None:
 
 def test_changes_are_listed_once_and_an_api_outage_hides_none() -> None:
     healthy, away, behind = (states.view(s) for s in (states.healthy, states.api_away, states.catching_up))
-    board = Board(Shown(healthy))
+    board = PageState(PageContent(healthy))
     for minutes, view in enumerate((healthy, healthy, away, away, behind, behind)):
         board.take(replace(view, at=view.at + timedelta(minutes=minutes)), [])
     assert [event.message.split(":")[0] for event in board.shown.journal] == [
@@ -215,7 +215,7 @@ def test_text_has_contrast_in_light_and_dark_mode() -> None:
 
 def test_an_empty_view_renders() -> None:
     nothing = status(Objects(states.healthy().at, "web"))
-    assert "There is no storage cluster in namespace web." in read(Board(Shown(nothing))).text
+    assert "There is no storage cluster in namespace web." in read(PageState(PageContent(nothing))).text
 
 
 def test_a_command_at_the_end_of_advice_is_shown_as_code() -> None:

@@ -15,7 +15,7 @@ from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.page.server import asked, server
+from gluster_sidecar.page.server import requested_path, server
 from gluster_sidecar.status.view import Level
 
 from lab.waiting import wait_for
@@ -69,7 +69,7 @@ def test_reading_the_page_requires_the_key(port: int) -> None:
 def test_without_a_key_only_local_clients_can_read(
     path: str, host: str, client: str, wanted: str | None
 ) -> None:
-    assert asked(path, "", host, client) == wanted
+    assert requested_path(path, "", host, client) == wanted
 
 
 def test_the_health_check_fails_when_reading_stops() -> None:

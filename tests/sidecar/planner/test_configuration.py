@@ -15,7 +15,7 @@ from gluster_sidecar import planner, report
 from gluster_sidecar.contract import MemberState
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.controller.memory import Memory
-from gluster_sidecar.daemon.glusterd_files import mend_state
+from gluster_sidecar.daemon.glusterd_files import repair_state
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner import actions as do
 from gluster_sidecar.planner.configuration import TIE_AFTER
@@ -115,7 +115,7 @@ def test_yielding_only_lowers_the_volume_version_by_one(tmp_path: Path) -> None:
     for before, after in (("10", "9"), ("", "")):
         text = file.read_text() + (f"version={before}\nuser.version=10\n" if before else "")
         file.write_text(text)
-        mend_state(tmp_path, OWN, in_vain=False, yields="data")
+        repair_state(tmp_path, OWN, in_vain=False, yields="data")
         assert file.read_text() == text.replace(f"\nversion={before}\n", f"\nversion={after}\n")
         file.write_text(text.partition("version=")[0])
     assert not list(tmp_path.glob("*.new"))

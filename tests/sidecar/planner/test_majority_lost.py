@@ -37,7 +37,7 @@ def test_the_last_of_three_copies_is_trusted_only_after_an_override() -> None:
     for item in objects.maps:
         item["metadata"]["resourceVersion"] = "1"
     assert "the copies of nodes 2, 3 are recreated" in next(
-        take_as_right.price(take_as_right.choice(objects, 1))
+        take_as_right.describe_loss(take_as_right.choice(objects, 1))
     )
     assert taken(world, 1) == [brick(2)]
 

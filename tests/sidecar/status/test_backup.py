@@ -10,7 +10,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import BACKUP, BACKUP_SETTINGS_ANNOTATION, KIND_LABEL
 from gluster_sidecar.contract.backup import Outcome, Report, Running, Verb
 from gluster_sidecar.contract.backup_settings import BackupSettings
-from gluster_sidecar.page.document import Shown, page
+from gluster_sidecar.page.document import PageContent, page
 from gluster_sidecar.status import backup
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.render import screen
@@ -48,7 +48,9 @@ def test_both_ages_and_a_failure_are_shown_and_change_no_level(objects):
     lines = screen(view, 200)
     assert "Backup: OVERDUE: last good 38 h ago; the last one FAILED: it lacks /<b>bold" in lines
     assert "Restore rehearsal: last good 5 h ago" in lines
-    assert "OVERDUE: last good 38 h ago; the last one FAILED: it lacks /&lt;b&gt;bold" in page(Shown(view))
+    assert "OVERDUE: last good 38 h ago; the last one FAILED: it lacks /&lt;b&gt;bold" in page(
+        PageContent(view)
+    )
     assert {name: value for (name,), value in backup.samples(view.backups).items()} == {
         "gluster_backup_age_seconds": 38 * 3600,
         "gluster_backup_overdue": 1,

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar import sample_app
 from gluster_sidecar.system import filesystem, processes
-from gluster_sidecar.system.filesystem import Silent, Unavailable
+from gluster_sidecar.system.filesystem import FileSystemError, FileSystemTimeout
 
 from lab.waiting import wait_for
 
@@ -53,7 +53,7 @@ def has_asked(hung: Hung, lock: Path) -> None:
     """Queries until the hanging process has started."""
 
     def asked() -> bool:
-        with pytest.raises(Silent):
+        with pytest.raises(FileSystemTimeout):
             filesystem.ask("/", 0.1, lock)
         return hung.askers() != []
 
@@ -69,9 +69,9 @@ def test_usage_matches_the_operating_systems_figures(tmp_path: Path) -> None:
 
 
 def test_an_error_is_reported(tmp_path: Path) -> None:
-    with pytest.raises(Unavailable, match="No such file") as caught:
+    with pytest.raises(FileSystemError, match="No such file") as caught:
         filesystem.ask(str(tmp_path / "nowhere"), 30, tmp_path / "lock")
-    assert not isinstance(caught.value, Silent)
+    assert not isinstance(caught.value, FileSystemTimeout)
     filesystem.ask(str(tmp_path), 30, tmp_path / "lock")
 
 
@@ -80,7 +80,7 @@ def test_a_hung_file_system_is_probed_by_one_process_only(tmp_path: Path, hung: 
     lock = tmp_path / "lock"
     has_asked(hung, lock)
     for _ in range(3):
-        with pytest.raises(Silent, match="from before has had no answer yet"):
+        with pytest.raises(FileSystemTimeout, match="from before has had no answer yet"):
             filesystem.ask("/", 0.1, lock)
     assert len(hung.askers()) == 1
     (tmp_path / "stat").unlink()

@@ -27,7 +27,7 @@ def await_end(pid: int) -> None:
 
 def test_run_returns_output_and_exit_status() -> None:
     answer = run(["sh", "-c", "echo said; echo wrong >&2; exit 3"], 30)
-    assert answer == processes.Answer(3, "said\n", "wrong\n")
+    assert answer == processes.ProcessResult(3, "said\n", "wrong\n")
     assert run(["cat"], 30).output == "", "there is no input"
     assert len(run(["head", "-c", "3000000", "/dev/zero"], 30).output) == 3_000_000
 

@@ -46,10 +46,10 @@ def test_an_authority_with_a_wrong_key_is_refused(key):
 
 def test_a_certificate_is_renewed_in_time_or_if_it_cannot_be_read(tmp_path):
     file = tmp_path / "own"
-    assert not certificates.lasts(file)
+    assert not certificates.is_valid_for(file)
     file.write_text("".join(new_certificate(new_authority("ours"), "node-1")))
-    assert certificates.lasts(file)
-    assert not certificates.lasts(file, certificates.CERTIFICATE_DAYS)
+    assert certificates.is_valid_for(file)
+    assert not certificates.is_valid_for(file, certificates.CERTIFICATE_DAYS)
 
 
 def test_a_damaged_certificate_hides_no_other():

@@ -130,7 +130,7 @@ class Commands:
         when, where = [f"--until={until.isoformat()}"] if until else [], quote(path, errors="surrogateescape")
         if options.all:
             found = self._listed(*when)
-            backups, missing = everything(found, until)
+            backups, missing = select_all_backups(found, until)
             if gone := [one.backup.claim.title for one in found if not one.is_current]:
                 tell(
                     f"Skipping deleted or left-out claims, which you can name: {first_few(gone, MOST_NAMED)}"
@@ -200,7 +200,9 @@ def origin_of(text: str) -> tuple[str, datetime | None]:
     return "", start.replace(tzinfo=start.tzinfo or UTC) + length - timedelta.resolution
 
 
-def everything(listed: Sequence[Listed], until: datetime | None) -> tuple[dict[str, Backup], tuple[str, ...]]:
+def select_all_backups(
+    listed: Sequence[Listed], until: datetime | None
+) -> tuple[dict[str, Backup], tuple[str, ...]]:
     """Returns the backups by title, and the claims without one. Leaves out those that were deleted."""
     current = {one.backup.claim.title: one.backup for one in listed if one.is_current}
     found = {title: backup for title, backup in current.items() if backup.fits(until)}

@@ -61,18 +61,18 @@ def execute(options: argparse.Namespace) -> int:
         print_lines(*overview(reader, as_json=bool(options.output)))
         return 0
     if (report := reader.report()) is None:
-        raise not_here(reader)
+        raise wrong_namespace_error(reader)
     if not options.what:
         print_lines(*leftovers(report, options.verb, as_json=bool(options.output)))
         return 0
-    entry = chosen(report, options.what)
+    entry = select_entry(report, options.what)
     if options.verb == "restore":
         title = restore(reader.source, entry, options.name)
         print_lines(f"Restored {entry.id} as claim {title}, which Kubernetes binds in a moment")
     elif entry.state is State.READY:
         raise Unavailable(f"{entry.title} is not deleted: delete it, and wait until `claims trash` lists it")
     elif options.yes or confirm(shown(f"Discard the files of {entry.title or entry.id}?")):
-        ask(reader.source, "discard", identity=entry.id)
+        call_controller(reader.source, "discard", identity=entry.id)
         print_lines(f"Discarded {entry.title or entry.id}")
     else:
         return 1
@@ -84,13 +84,13 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     (report, sums), (known, using, hidden) = reader.provisioned(), reader.users()
     rows = listed(report, known, using)
     if not rows and not sums:
-        raise not_here(reader)
+        raise wrong_namespace_error(reader)
     if as_json:
         yield from json.dumps(
             {"claims": plain(tuple(rows)), "provisioned": plain(sums)}, indent=2
         ).splitlines()
         return
-    yield from of_claims(rows) if rows else ["There are no claims"]
+    yield from format_claims(rows) if rows else ["There are no claims"]
     if report and (alone := without_source(report)):
         yield f"Snapshots of deleted claims: {', '.join(one.title or one.id for one in alone)}"
     if sums:
@@ -98,7 +98,7 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     yield from (f"The pods of namespace {space} are not known: {why}" for space, why in hidden.items())
 
 
-def not_here(reader: Reader) -> Unavailable:
+def wrong_namespace_error(reader: Reader) -> Unavailable:
     here = reader.source.namespace
     others = " or ".join(f"-n {name}" for name in reader.elsewhere() if name != here)
     return Unavailable(
@@ -114,7 +114,9 @@ def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
     if as_json:
         return json.dumps(plain(found), indent=2).splitlines()
     return (
-        of_entries(found) if found else ["The trash is empty" if kind == "trash" else "There are no orphans"]
+        format_entries(found)
+        if found
+        else ["The trash is empty" if kind == "trash" else "There are no orphans"]
     )
 
 
@@ -124,7 +126,7 @@ def table(rows: Sequence[Sequence[str]]) -> Iterator[str]:
         yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
 
 
-def of_claims(rows: Iterable[Listed]) -> Iterator[str]:
+def format_claims(rows: Iterable[Listed]) -> Iterator[str]:
     cells = [
         (
             row.claim,
@@ -143,7 +145,7 @@ def _some(names: Sequence[str]) -> str:
     return first_few(names, MOST_NAMED) or "-"
 
 
-def of_entries(entries: Iterable[Entry]) -> Iterator[str]:
+def format_entries(entries: Iterable[Entry]) -> Iterator[str]:
     cells = [
         (one.id, one.title or "?", "?" if one.used is None else size(one.used), f"{one.state} {one.note}")
         for one in entries
@@ -151,7 +153,7 @@ def of_entries(entries: Iterable[Entry]) -> Iterator[str]:
     return table([("ID", "CLAIM", "USED", "STATE"), *cells])
 
 
-def chosen(report: Report, what: str) -> Entry:
+def select_entry(report: Report, what: str) -> Entry:
     """Finds a claim in the trash, or an orphan, by its ID or name. Raises Unavailable."""
     found = [
         one
@@ -191,7 +193,7 @@ def restore(source: Source, entry: Entry, name: str) -> str:
         raise Unavailable(
             f"PersistentVolume {entry.id} still exists: `kubectl describe pv {entry.id}` says why"
         )
-    restored = decode(Restored, ask(source, "restore", identity=entry.id, title=title))
+    restored = decode(Restored, call_controller(source, "restore", identity=entry.id, title=title))
     shared = {"accessModes": [*restored.modes], "storageClassName": restored.storage_class}
     if volume is None:
         source.create(VOLUMES, _volume(entry.id, title, restored, shared, driver_name(source.namespace)))
@@ -264,7 +266,7 @@ def _quantity(number: int) -> str:
     return str(number) if number % (1 << 20) else f"{number >> 20}Mi"
 
 
-def ask(source: Source, method: str, **words: str) -> Any:
+def call_controller(source: Source, method: str, **words: str) -> Any:
     """Calls the controller in its pod. Raises Unavailable."""
     query = {"labelSelector": f"name={CONTROLLER}", "fieldSelector": "status.phase=Running"}
     pods = source.get(f"/api/v1/namespaces/{source.namespace}/pods", query)["items"]

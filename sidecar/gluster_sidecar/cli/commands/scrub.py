@@ -12,7 +12,7 @@ from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.report import shown
 from gluster_sidecar.status import what_if
 from gluster_sidecar.status.overview import status
-from gluster_sidecar.tools.inventory import Question
+from gluster_sidecar.tools.inventory import InventoryRequest
 
 from .locate import path_of
 from .scrub_repair import Repair
@@ -48,7 +48,7 @@ def register(commands: Subparsers) -> None:
 def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     view = status(reader.read())
-    question = Question(
+    question = InventoryRequest(
         f"/{path_of(options.what)}", not options.keep, contents=not options.quick, rate=options.rate
     )
     kept = what_if.named(view, options.keep) if options.keep else None

@@ -14,7 +14,7 @@ from datetime import datetime
 from itertools import islice
 from typing import Final
 
-from gluster_sidecar.cli.remote import ask, path_on_disk
+from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.scrub import IDLE
@@ -23,7 +23,14 @@ from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.report.replicas import SERVES
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, Set
-from gluster_sidecar.tools.inventory import LIST_SECONDS, PIECE, Held, Part, Place, Question
+from gluster_sidecar.tools.inventory import (
+    LIST_SECONDS,
+    PIECE,
+    InventoryEntry,
+    InventoryPage,
+    InventoryRequest,
+    Place,
+)
 
 from .scrub_differences import Difference, Row, aligned, confirmed, suspects
 
@@ -31,13 +38,13 @@ AT_ONCE: Final = 50
 """The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""
 
 
-def record_clean(source: Source, question: Question, began: datetime | None) -> Iterator[str]:
+def record_clean(source: Source, question: InventoryRequest, began: datetime | None) -> Iterator[str]:
     """Records a scrub that found no difference, if it read the whole volume. Yields a line if that fails.
 
     `began` is None if GlusterFS was still healing. Such a scrub only clears the differences of an earlier
     one.
     """
-    if question != Question(rate=question.rate):
+    if question != InventoryRequest(rate=question.rate):
         return
     marks: dict[str, str | None] = {DIFFERENCES_ANNOTATION: None}
     if began:
@@ -54,7 +61,7 @@ class Scrub:
 
     source: Source
     one: Set
-    question: Question
+    question: InventoryRequest
     wait: Callable[[], None]
     """Waits until a write in flight has reached all copies."""
     tell: Callable[[str], None]
@@ -84,7 +91,7 @@ class Scrub:
             self.entries += not row[0].piece
             yield row
 
-    def _list(self, pool: ThreadPoolExecutor, copy: Copy) -> Iterator[Held]:
+    def _list(self, pool: ThreadPoolExecutor, copy: Copy) -> Iterator[InventoryEntry]:
         """Yields the inventory of a copy. Fetches the next part while the current one is compared."""
         coming = pool.submit(self._ask, copy, self.question)
         while True:
@@ -102,12 +109,12 @@ class Scrub:
         parts = pool.map(lambda copy: self._ask(copy, question).held, self.copies)
         return dict(zip(places, zip(*parts, strict=True), strict=True))
 
-    def _ask(self, copy: Copy, question: Question) -> Part:
+    def _ask(self, copy: Copy, question: InventoryRequest) -> InventoryPage:
         words = json.dumps(encode(replace(question, arbiter=copy.arbiter)))
         pieces = len(question.places or "1") if question.contents else 0
         seconds = LIST_SECONDS + pieces * PIECE / (question.rate * 1e6) * 2
         try:
             program = (INVENTORY, path_on_disk(copy), words)
-            return ask(self.source, copy, Part, program, seconds, *IDLE)
+            return run_tool(self.source, copy, InventoryPage, program, seconds, *IDLE)
         except Unavailable as error:
             raise Unavailable(f"{place(copy)}: {error}") from error

@@ -7,14 +7,14 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
-from gluster_sidecar.tools.inventory import UNREADABLE, Held, Place
+from gluster_sidecar.tools.inventory import UNREADABLE, InventoryEntry, Place
 
-Row = tuple[Held, ...]
+Row = tuple[InventoryEntry, ...]
 """What each copy has at one place, in the order of the set."""
 LOOKS: Final = 4
 
 
-class What(StrEnum):
+class DifferenceKind(StrEnum):
     """How copies can differ, the worst first."""
 
     NAME = "some copies do not have it"
@@ -36,42 +36,44 @@ class State(StrEnum):
 @dataclass(frozen=True, slots=True)
 class Difference:
     path: str
-    what: What
+    what: DifferenceKind
     state: State
     row: Row
 
 
-def aligned(copies: Sequence[Iterator[Held]]) -> Iterator[Row]:
+def aligned(copies: Sequence[Iterator[InventoryEntry]]) -> Iterator[Row]:
     """Merges sorted inventories into one row per place."""
     heads = [next(copy, None) for copy in copies]
     while found := [head for head in heads if head]:
         place = min(found, key=_order).place
         here = [head is not None and head.place == place for head in heads]
-        yield tuple(head if head and at else Held(*place) for head, at in zip(heads, here, strict=True))
+        yield tuple(
+            head if head and at else InventoryEntry(*place) for head, at in zip(heads, here, strict=True)
+        )
         heads = [next(copy, None) if at else head for copy, head, at in zip(copies, heads, here, strict=True)]
 
 
-def _order(held: Held) -> tuple[list[str], int]:
+def _order(held: InventoryEntry) -> tuple[list[str], int]:
     return held.path.split("/")[1:], held.piece
 
 
-def difference(row: Row, arbiter: int | None = None) -> What | None:
+def difference(row: Row, arbiter: int | None = None) -> DifferenceKind | None:
     """Returns how the copies differ, or None. `arbiter` is the index of the copy without contents."""
     data = [held for number, held in enumerate(row) if number != arbiter]
     if row[0].piece:
         row = tuple(data)  # an arbiter lists only the first piece of a file
     if any(held.contents.startswith(UNREADABLE) for held in row):
-        return What.UNREADABLE
+        return DifferenceKind.UNREADABLE
     if not all(held.entry for held in row) and any(held.entry for held in row):
-        return What.CONTENTS if row[0].piece else What.NAME
+        return DifferenceKind.CONTENTS if row[0].piece else DifferenceKind.NAME
     if len({held.entry for held in row}) > 1:
-        return What.ENTRY
+        return DifferenceKind.ENTRY
     if len({held.contents for held in data}) > 1:
-        return What.CONTENTS
-    return What.ATTRIBUTES if len({held.attributes for held in row}) > 1 else None
+        return DifferenceKind.CONTENTS
+    return DifferenceKind.ATTRIBUTES if len({held.attributes for held in row}) > 1 else None
 
 
-def alike(one: Held, other: Held) -> bool:
+def alike(one: InventoryEntry, other: InventoryEntry) -> bool:
     """Whether two entries match. An arbiter has no contents, so it matches any contents."""
     contents = not one.contents or not other.contents or one.contents == other.contents
     return one.entry == other.entry and one.attributes == other.attributes and contents
@@ -88,7 +90,7 @@ def suspects(rows: Iterable[Row], arbiter: int | None) -> Iterator[Place]:
         if what := difference(row, arbiter):
             known = path
             yield row[0].place
-            if what in (What.NAME, What.ENTRY):
+            if what in (DifferenceKind.NAME, DifferenceKind.ENTRY):
                 folder = f"{path}/"
 
 
@@ -126,10 +128,10 @@ def confirmed(
 
 def majority(found: Difference, arbiter: int | None) -> int | None:
     """Returns the index of a data copy that matches more than half of the set, or None."""
-    if found.what not in (What.CONTENTS, What.ATTRIBUTES):
+    if found.what not in (DifferenceKind.CONTENTS, DifferenceKind.ATTRIBUTES):
         return None
     data = [number for number in range(len(found.row)) if number != arbiter]
-    voters = range(len(found.row)) if found.what is What.ATTRIBUTES else data
+    voters = range(len(found.row)) if found.what is DifferenceKind.ATTRIBUTES else data
     for number in data:
         votes = sum(alike(found.row[number], found.row[other]) for other in voters)
         if 2 * votes > len(found.row):

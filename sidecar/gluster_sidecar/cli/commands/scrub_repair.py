@@ -13,17 +13,17 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
-from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
+from gluster_sidecar.cli.remote import any_pod, gluster, path_on_disk, run_tool
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.tools import BLAME, Done
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, View
-from gluster_sidecar.tools.inventory import Question
+from gluster_sidecar.tools.inventory import InventoryRequest
 
 from .scrub_comparison import Scrub, record_clean
-from .scrub_differences import Difference, State, What, alike, majority
+from .scrub_differences import Difference, DifferenceKind, State, alike, majority
 from .split_brain import entries, put_aside, versions
 
 MARK_SECONDS: Final = 40
@@ -52,7 +52,7 @@ class Repair:
     code: int = field(default=0, init=False)
     """The exit code: 0 if the copies match or are being healed, 1 if some differ, 2 if unknown."""
 
-    def run(self, question: Question, tell: Callable[[str], None]) -> Iterator[str]:
+    def run(self, question: InventoryRequest, tell: Callable[[str], None]) -> Iterator[str]:
         """Yields the lines of the report, and passes the progress to `tell`. Raises Unavailable."""
         if self.view.volume is None:
             raise Unavailable(unknown_volume(self.view.unknown))
@@ -76,7 +76,9 @@ class Repair:
                     marked += bool(done)
                     self.code = self.code or (0 if done else 1)
                     if states[State.STAYS] <= MOST:
-                        yield from done or shown(scrub, self.view, difference, details=self.details)
+                        yield from done or format_difference(
+                            scrub, self.view, difference, details=self.details
+                        )
             except Unavailable as error:
                 self.code = 2
                 yield f"Set {one.number} is not compared to the end: {error}"
@@ -96,7 +98,7 @@ class Repair:
         """Marks the bad copies. Yields nothing if they are not known. Raises Unavailable."""
         if self.keeps is not None:
             yield from self._keep(scrub, found, _chosen(scrub, found, self.keeps))
-        elif self.heals and found.what is What.NAME:
+        elif self.heals and found.what is DifferenceKind.NAME:
             # When all copies blame each other, GlusterFS merges the folder and deletes nothing.
             for copy in scrub.copies:
                 others = [other for other in scrub.copies if other is not copy]
@@ -108,11 +110,11 @@ class Repair:
     def _keep(self, scrub: Scrub, found: Difference, right: Copy) -> Iterator[str]:
         held = found.row[scrub.copies.index(right)]
         wrong = [copy for copy, its in zip(scrub.copies, found.row, strict=True) if not alike(held, its)]
-        if found.what is What.CONTENTS:
+        if found.what is DifferenceKind.CONTENTS:
             (entry,) = entries(self.source, [(scrub.one, found.path)])
             sides = [side for side in entry.sides if side.copy in wrong]
             yield from put_aside(self.source, self.view, found.path, sides)
-        operation = "contents" if found.what is What.CONTENTS else "attributes"
+        operation = "contents" if found.what is DifferenceKind.CONTENTS else "attributes"
         self._mark(right, found.path, operation, wrong)
         yield f"{found.path}: the other copies become as {place(right)} has it, within minutes."
 
@@ -120,12 +122,12 @@ class Repair:
         assert self.view.volume  # `run` has checked this
         bricks = [copy.brick for copy in wrong]
         words = (BLAME, self.view.volume.name, path_on_disk(right), path, operation, *bricks)
-        ask(self.source, right, Done, words, MARK_SECONDS)
+        run_tool(self.source, right, Done, words, MARK_SECONDS)
 
 
 def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
     """Returns the copy that the operator chose. Raises Unavailable if it cannot be the heal source."""
-    if found.what not in (What.CONTENTS, What.ATTRIBUTES):
+    if found.what not in (DifferenceKind.CONTENTS, DifferenceKind.ATTRIBUTES):
         raise Unavailable(f"{found.path}: {found.what}, and --keep is for contents and attributes")
     for copy in scrub.copies:
         if copy.node in nodes and not copy.arbiter:
@@ -134,7 +136,7 @@ def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
     raise Unavailable(f"{found.path}: --keep takes one node that has a version of it: {holders}")
 
 
-def shown(scrub: Scrub, view: View, found: Difference, *, details: bool) -> Iterator[str]:
+def format_difference(scrub: Scrub, view: View, found: Difference, *, details: bool) -> Iterator[str]:
     """Describes the version on each copy, and the remedy."""
     yield f"{found.path} in set {scrub.one.number}: {found.what}"
     if details:
@@ -146,12 +148,12 @@ def shown(scrub: Scrub, view: View, found: Difference, *, details: bool) -> Iter
 def _way_out(scrub: Scrub, view: View, found: Difference) -> str:
     command = f"kubectl gluster scrub -n {view.namespace} {found.path}"
     match found.what:
-        case What.UNREADABLE:
+        case DifferenceKind.UNREADABLE:
             return "A disk is failing: replace it soon, see docs/how-to/replace-disk.md"
-        case What.ENTRY:
+        case DifferenceKind.ENTRY:
             other = f"kubectl gluster split-brain -n {view.namespace} {found.path}"
             return f"To keep one of them: {other} --keep NODE"
-        case What.NAME:
+        case DifferenceKind.NAME:
             return f"To give it to all copies: {command} --heal"
     if (right := majority(found, scrub.arbiter)) is not None:
         return f"Most copies are as {place(scrub.copies[right])} has it. To heal the others: {command} --heal"

@@ -16,7 +16,7 @@ from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
-from gluster_sidecar.cli.remote import any_pod, ask, gluster, path_on_disk
+from gluster_sidecar.cli.remote import any_pod, gluster, path_on_disk, run_tool
 from gluster_sidecar.contract import DATA_CONTAINER
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.tools import VERSIONS
@@ -27,7 +27,7 @@ from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, Set, View
-from gluster_sidecar.tools.versions import COPY_SECONDS, Answer, Version
+from gluster_sidecar.tools.versions import COPY_SECONDS, Version, VersionsResponse
 
 from .locate import path_of
 
@@ -62,16 +62,16 @@ def execute(options: argparse.Namespace) -> int:
     if options.what:
         entry = find(reader.source, view, options.what)
         if not options.keep:
-            print_lines(*shown(entry), how)
+            print_lines(*format_entry(entry), how)
             return 1
         for line in settle(reader.source, view, entry, what_if.named(view, options.keep)):
             print_lines(line)  # print at once: copying a large file takes long
         return 0
     if options.keep:
         raise UsageError("--keep needs the path of an entry")
-    some, silent = listed(reader.source, view)
+    some, silent = list_split_brain(reader.source, view)
     for entry in entries(reader.source, some[:MOST]):
-        print_lines(*shown(entry))
+        print_lines(*format_entry(entry))
     if more := some[MOST:]:
         print_lines(f"{len(more)} more are not shown")
     if silent:
@@ -111,7 +111,7 @@ class Entry:
         return frozenset(version.kind for version in self.versions)
 
 
-def listed(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tuple[Copy, ...]]:
+def list_split_brain(source: Source, view: View) -> tuple[tuple[tuple[Set, str], ...], tuple[Copy, ...]]:
     """Returns the set and name of each entry that GlusterFS reports in split-brain, and the copies that it
     could not query. Raises Unavailable."""
     if view.volume is None:
@@ -142,7 +142,7 @@ def find(source: Source, view: View, what: str) -> Entry:
     an unlisted path on all copies.
     """
     name = what if what.startswith("gfid:") else f"/{path_of(what)}"
-    known = [one for one, other in listed(source, view)[0] if other == name]
+    known = [one for one, other in list_split_brain(source, view)[0] if other == name]
     found = entries(source, [(one, name) for one in known or view.sets])
     if differ := [entry for entry in found if known or entry.is_another]:
         return differ[0]
@@ -173,7 +173,7 @@ def entries(source: Source, some: Sequence[tuple[Set, str]]) -> list[Entry]:
     return [Entry(name, one, tuple(said[copy.brick][name] for copy in one.copies)) for one, name in some]
 
 
-def shown(entry: Entry) -> Iterator[str]:
+def format_entry(entry: Entry) -> Iterator[str]:
     yield f"{entry.name} in set {entry.one.number}"
     yield from versions(entry)
     yield f"  {_advice(entry)}"
@@ -239,7 +239,7 @@ def settle(source: Source, view: View, entry: Entry, nodes: frozenset[int]) -> I
     """Keeps the version of one node, and reports each step. Raises Unavailable."""
     kept, others = _chosen(entry, nodes)
     yield from put_aside(source, view, entry.name, others)
-    assert view.volume  # `listed` has checked this
+    assert view.volume  # `list_split_brain` has checked this
     words = ("volume", "heal", view.volume.name, "split-brain", "source-brick", kept.copy.brick, entry.name)
     said = gluster(source, kept.copy.pod, words, COPY_SECONDS)
     if not _DONE.search(said):
@@ -280,7 +280,7 @@ def _chosen(entry: Entry, nodes: frozenset[int]) -> tuple[Side, list[Side]]:
     return kept[0], others
 
 
-def _ask(source: Source, copy: Copy, seconds: int, question: str, *words: str) -> Answer:
+def _ask(source: Source, copy: Copy, seconds: int, question: str, *words: str) -> VersionsResponse:
     """Runs `tools.versions` on the node of a copy. Raises Unavailable."""
     program = (VERSIONS, question, path_on_disk(copy), *words)
-    return ask(source, copy, Answer, program, seconds)
+    return run_tool(source, copy, VersionsResponse, program, seconds)

@@ -46,7 +46,7 @@ def execute(options: argparse.Namespace) -> int:
     if len(nodes) != 1:
         raise UsageError("name one node")
     chosen = choice(objects, *nodes)
-    print_lines(*price(chosen))
+    print_lines(*describe_loss(chosen))
     if not (options.yes or confirm(f"Take the copy of node {chosen.node} as right?")):
         return 1
     declare(reader, chosen)
@@ -125,7 +125,7 @@ def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
     return ""
 
 
-def price(chosen: Choice) -> Iterator[str]:
+def describe_loss(chosen: Choice) -> Iterator[str]:
     """Describes which data the override loses."""
     lost = the_nodes(chosen.lost)
     what = " ".join(

@@ -26,7 +26,7 @@ from gluster_sidecar.errors import ActionError, ObservationError
 from gluster_sidecar.gluster import pending_index, xml
 from gluster_sidecar.gluster.cli import Gluster
 from gluster_sidecar.kube import Object, parse
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.model import Cluster, Guarded, Own, Pool, Service, Unclean, Volume
 from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.model.own import parse_service
@@ -86,8 +86,8 @@ class Observer:
     documents: Callable[[], list[Object]]
     run_directory: Path = Path(RUN_DIRECTORY)
     mountinfo: Path = Path("/proc/self/mountinfo")
-    controllers: Mirror | None = None
-    claims: Mirror | None = None
+    controllers: Informer | None = None
+    claims: Informer | None = None
     """The nodes' controllers and claims. Only the leader reads them, so the watches start when this sidecar
     first leads."""
 
@@ -285,7 +285,7 @@ def daemon_note(run_directory: Path, name: str) -> str | None:
 
 
 def _guarded(
-    mirror: Mirror | None, read: Each[Object, tuple[int, Guarded] | None]
+    mirror: Informer | None, read: Each[Object, tuple[int, Guarded] | None]
 ) -> dict[int, Guarded] | None:
     items = mirror.known() if mirror else None
     return None if items is None else dict(filter(None, read.of(items)))

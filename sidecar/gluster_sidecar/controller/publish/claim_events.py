@@ -15,7 +15,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.controller.observe.observer import Seen
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.kube.informer import PAGE
 from gluster_sidecar.kube.parse.claims import Claim, claims
 from gluster_sidecar.report.data import data_state
@@ -35,7 +35,7 @@ class Users:
 
     api: Api
     settings: Settings
-    outbox: Outbox
+    outbox: EventRecorder
     all_told: bool = True
     """Whether nothing remains to be announced or recorded."""
     _state: DataState | None = None

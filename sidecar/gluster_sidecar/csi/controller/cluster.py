@@ -9,7 +9,7 @@ from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.informer import Informer
 
 CRD_SECONDS: Final = 20.0
 """How often a cluster without the snapshot controller's CRDs is asked again."""
@@ -30,11 +30,11 @@ class Cluster:
 
     def __init__(self, api: Api, namespace: str) -> None:
         self._api, self._driver = api, driver_name(namespace)
-        self._volumes = Mirror(api, "/api/v1/persistentvolumes", {}, _unheeded, keep=self._volume)
+        self._volumes = Informer(api, "/api/v1/persistentvolumes", {}, _unheeded, keep=self._volume)
         contents = f"{SNAPSHOTS_API}/volumesnapshotcontents"
-        self._contents = Mirror(api, contents, {}, _unheeded, CRD_SECONDS, self._content)
+        self._contents = Informer(api, contents, {}, _unheeded, CRD_SECONDS, self._content)
         pods, clients = f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"name={CLIENT}"}
-        self._clients = Mirror(api, pods, clients, _unheeded, keep=_client)
+        self._clients = Informer(api, pods, clients, _unheeded, keep=_client)
 
     def volumes(self) -> dict[str, User] | None:
         """By volume handle."""
@@ -94,7 +94,7 @@ def _reduced(item: Object, handle: str | None, owner: Object | None) -> Object:
     return {"metadata": {"name": name}, "handle": handle, "title": title}
 
 
-def _users(mirror: Mirror) -> dict[str, User] | None:
+def _users(mirror: Informer) -> dict[str, User] | None:
     if (found := mirror.known()) is None:
         return None
     provisioned = ("pvc-", "snapshot-")

@@ -13,11 +13,11 @@ from typing import Final
 from urllib.parse import quote
 
 from gluster_sidecar.contract import FIELD_MANAGER, REMOUNTED_REASON
-from gluster_sidecar.errors import NONSENSE, ApiError
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, Outbox
-from gluster_sidecar.kube.informer import Mirror
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.kube.parse.claims import claims_of
 
 log = logging.getLogger(__name__)
@@ -36,7 +36,8 @@ Pod = tuple[str, str, str]
 def dead_claim(pod: Object, ours: Collection[str], remounted: str) -> str:
     """Returns a claim of `ours` whose mount is dead in a running container; empty if there is none.
 
-    `remounted` and the containers' times are from the same machine's clock. Raises one of `NONSENSE`.
+    `remounted` and the containers' times are from the same machine's clock. Raises one of
+    `MALFORMED_OBJECT_ERRORS`.
     """
     meta, spec, status = pod["metadata"], pod["spec"], pod.get("status") or {}
     claims = {
@@ -62,10 +63,10 @@ def dead_claim(pod: Object, ours: Collection[str], remounted: str) -> str:
 class Evictions:
     """One thread calls `round`."""
 
-    def __init__(self, api: Api, outbox: Outbox) -> None:
+    def __init__(self, api: Api, outbox: EventRecorder) -> None:
         self._api, self._outbox = api, outbox
         query = {"fieldSelector": f"reason={REMOUNTED_REASON},source={FIELD_MANAGER}"}
-        self._events = Mirror(api, "/api/v1/events", query, lambda: None, keep=_remount)
+        self._events = Informer(api, "/api/v1/events", query, lambda: None, keep=_remount)
         self._seen: set[str] = set()
         self._pending: dict[Pod, str] = {}
         """When each pod's volume was mounted again. A budget may block for longer than an Event lives."""
@@ -85,7 +86,7 @@ class Evictions:
                 if error.status not in (404, 409):  # gone, or replaced under its name
                     log.warning("pod %s/%s is not evicted yet: %s", *pod[:2], error)
                     continue
-            except NONSENSE as error:
+            except MALFORMED_OBJECT_ERRORS as error:
                 log.warning("pod %s/%s makes no sense: %r", *pod[:2], error)
             del self._pending[pod]
 

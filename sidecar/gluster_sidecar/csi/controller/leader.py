@@ -22,7 +22,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.errors import ApiError, SidecarError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.election import RENEW_SECONDS, Lease
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Outbox
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
 from gluster_sidecar.system import clock
 from gluster_sidecar.system.threads import keep_on
 
@@ -64,7 +64,7 @@ class Leader:
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
         self._recount = recount.Recount(store)
         self._cluster = Cluster(api, namespace)
-        self._outbox = Outbox(api, pod, USERS_SECONDS)
+        self._outbox = EventRecorder(api, pod, USERS_SECONDS)
         self._evictions = Evictions(api, self._outbox)
         self._publisher = Publisher(api, namespace)
         self.report: Report | None = None
@@ -78,14 +78,20 @@ class Leader:
         self._outbox.start()
         self._every(stop, "records", 0.5, self._load, always=True)
         self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.round)
-        self._every(stop, "trash", 2.0, lambda: housekeeping.tidy(self.provisioner, self._options.trash_days))
+        self._every(
+            stop,
+            "trash",
+            2.0,
+            lambda: housekeeping.remove_expired(self.provisioner, self._options.trash_days),
+        )
         self._every(stop, "guard", 0.5, self._guard, always=True)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
             self._every(stop, "evictions", 3.0, self._evict)
         while not stop.is_set():
-            self._term += not self._lease.held(clock.now())
+            if not self._lease.held(clock.now()):
+                self._term += 1
             try:
                 self._lease.contend(clock.now())
             except ApiError as error:

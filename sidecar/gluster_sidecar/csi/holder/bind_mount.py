@@ -38,7 +38,7 @@ class Shown:
 def ask(
     place: Path, uses: Mapping[str, Use], without_floor: Sequence[str], seconds: float, lock: Path
 ) -> dict[str, Shown]:
-    """Mounts `uses`, keyed by target, from the client's mount at `place`. Raises filesystem.Silent."""
+    """Mounts `uses`, keyed by target, from the client's mount at `place`. Raises FileSystemTimeout."""
     end = time.monotonic() + seconds
     shown: dict[str, Shown] = {}
     for first in range(0, len(uses), AT_ONCE):
@@ -53,7 +53,7 @@ def ask(
             try:
                 answer = processes.run(command, end - time.monotonic(), holds=[held])
             except processes.NoAnswer as error:
-                raise filesystem.Silent(f"no answer within {seconds:.0f} s: {error}") from error
+                raise filesystem.FileSystemTimeout(f"no answer within {seconds:.0f} s: {error}") from error
         if answer.status != 0:
             raise Refusal(Code.INTERNAL, f"cannot show {place}: {answer.errors.strip()[-1000:]}")
         found = json.loads(answer.output)

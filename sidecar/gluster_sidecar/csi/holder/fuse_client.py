@@ -133,7 +133,7 @@ class Client:
                 mounts.harden(str(self.place))
                 try:
                     filesystem.ask(str(self.place), max(0.1, end - time.monotonic()), self.turn)
-                except filesystem.Unavailable as error:
+                except filesystem.FileSystemError as error:
                     wrong = str(error)
                 else:
                     return

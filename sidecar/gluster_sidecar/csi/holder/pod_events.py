@@ -10,7 +10,7 @@ from gluster_sidecar.contract.data_state import WORDS, DataState
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 
 FEW_PODS: Final = 10
 """If more pods than this use the volume on a machine, only their claims get Events about its state."""
@@ -24,7 +24,7 @@ class Told:
     """`slices` returns the clients' last seen EndpointSlice, or raises ApiError while it is not known."""
 
     def __init__(
-        self, record: Record, outbox: Outbox, slices: Callable[[], Iterable[dict[str, Any]]]
+        self, record: Record, outbox: EventRecorder, slices: Callable[[], Iterable[dict[str, Any]]]
     ) -> None:
         self._record, self._outbox, self._slices = record, outbox, slices
         self._state: str | None = None

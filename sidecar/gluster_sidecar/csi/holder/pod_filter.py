@@ -13,7 +13,7 @@ from gluster_sidecar.errors import ApiError
 from gluster_sidecar.firewall import rules
 from gluster_sidecar.firewall.nftables import NO_MACHINES, TURN_SECONDS, PacketFilter
 from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, Outbox
+from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.system.threads import keep_on
 
 from .stale_tables import StaleTables
@@ -43,7 +43,7 @@ def start(
         remove()
         return remove
     machine = os.uname().nodename
-    outbox = Outbox(api, machine, rules.UNFILTERED_SECONDS)
+    outbox = EventRecorder(api, machine, rules.UNFILTERED_SECONDS)
 
     def run(stop: threading.Event) -> None:
         while not stop.wait(TURN_SECONDS):

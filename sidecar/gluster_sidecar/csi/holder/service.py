@@ -16,7 +16,7 @@ from typing import Any, Final
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc
-from gluster_sidecar.csi.call_limits import SHORT_SECONDS, Patience
+from gluster_sidecar.csi.call_limits import SHORT_SECONDS, CallLimiter
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.system import filesystem
 
@@ -49,7 +49,7 @@ class Holder:
         self._record = record
         self._targets = Targets(record, folder, remounted)
         self._clients = Clients(place, logs, self._targets, servers)
-        self._patience = Patience()
+        self._patience = CallLimiter()
         self._strange = place / "strange.turn"
 
     def start(self) -> None:
@@ -105,7 +105,7 @@ class Holder:
             client = self._clients.of(use)
             self._answers_again(client)
             with (
-                self._patience.lend(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,
+                self._patience.timeout(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,
                 self._clients.serving(client, time.monotonic() + seconds) as left,
             ):
                 self._record.put(target, use)
@@ -129,9 +129,9 @@ class Holder:
         if client.is_silent() and client.device() is not None:
             try:
                 self._usage(str(client.place), client)
-            except filesystem.Silent as error:
+            except filesystem.FileSystemTimeout as error:
                 raise client.went_silent() from error
-            except filesystem.Unavailable:
+            except filesystem.FileSystemError:
                 client.answered()
 
     def unpublish(self, target: str) -> None:
@@ -157,9 +157,9 @@ class Holder:
         client = self._clients.with_device(there[-1].device) if use is None else self._clients.of(use)
         try:
             usage = self._usage(path, client)
-        except filesystem.Silent as error:
+        except filesystem.FileSystemTimeout as error:
             return {"wrong": str(client.went_silent() if client is not None else error)}
-        except filesystem.Unavailable as error:
+        except filesystem.FileSystemError as error:
             return {"wrong": str(error)}
         return {
             "wrong": None,
@@ -179,7 +179,7 @@ class Holder:
         """`client` is None for a dead mount whose record was lost."""
         hangs = client is not None and client.is_silent()
         turn = self._strange if client is None else client.turn
-        with self._patience.lend(LOOK_SECONDS, hangs=hangs) as seconds:
+        with self._patience.timeout(LOOK_SECONDS, hangs=hangs) as seconds:
             usage = filesystem.ask(path, seconds, turn)
         if client is not None:
             client.answered()

@@ -91,7 +91,7 @@ class Targets:
         mount_stack.lower(wanted, client.place.with_name(f"{client.key}.layers"))
         try:
             shown = bind_mount.ask(client.place, wanted, bare, seconds, client.turn)
-        except filesystem.Silent as error:
+        except filesystem.FileSystemTimeout as error:
             raise client.went_silent() from error
         client.answered()
         refused = dict[str, Refusal]()

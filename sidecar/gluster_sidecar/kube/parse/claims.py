@@ -9,7 +9,7 @@ from typing import Any
 from gluster_sidecar.contract import BACKUP, driver_name
 from gluster_sidecar.contract.claims import FOLDER, is_provisioned
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,13 +49,14 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
                 named = str(owner["namespace"]), str(owner["name"])
                 if folder != FOLDER and named != (namespace, BACKUP):
                     found.append(Claim(*named, str(folder), uid, capacity, identity))
-        except NONSENSE:
+        except MALFORMED_OBJECT_ERRORS:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
 
 
 def claims_of(pod: dict[str, Any]) -> dict[str, str]:
-    """Returns the name of the claim behind each volume of the pod that has one. Raises one of `NONSENSE`."""
+    """Returns the name of the claim behind each volume of the pod that has one. Raises one of
+    `MALFORMED_OBJECT_ERRORS`."""
     found = {}
     for volume in pod["spec"].get("volumes") or ():
         if "ephemeral" in volume:

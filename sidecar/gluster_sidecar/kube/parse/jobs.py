@@ -17,7 +17,7 @@ from gluster_sidecar.contract import (
     STATUS_NAME,
 )
 from gluster_sidecar.contract.jobs import START_SECONDS, JobTrouble
-from gluster_sidecar.errors import NONSENSE
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.kube import Object
 from gluster_sidecar.model.jobs import Job
 
@@ -25,7 +25,7 @@ LONGEST_CAUSE: Final = 300
 
 
 def job(item: Object, pods: Iterable[Object]) -> Job:
-    """Raises one of `NONSENSE`."""
+    """Raises one of `MALFORMED_OBJECT_ERRORS`."""
     meta, status = item["metadata"], item.get("status") or {}
     annotations = meta.get("annotations") or {}
     conditions = {
@@ -55,7 +55,7 @@ def job(item: Object, pods: Iterable[Object]) -> Job:
 def job_troubles(maps: Iterable[Object]) -> tuple[JobTrouble, ...]:
     """Returns none for a report that is missing or damaged. The leader then writes what there is."""
     for item in maps:
-        with contextlib.suppress(*NONSENSE):
+        with contextlib.suppress(*MALFORMED_OBJECT_ERRORS):
             if item["metadata"]["name"] == STATUS_NAME:
                 stored = json.loads(item["metadata"]["annotations"][JOBS_ANNOTATION])
                 troubles = (decode(JobTrouble, entry) for entry in stored)
