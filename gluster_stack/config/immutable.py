@@ -28,7 +28,7 @@ KEPT: Final[Mapping[str, str]] = {
     "zones": "disks would be replaced by empty ones",
     "replication": "a volume keeps the number of its copies",
     "arbiter": "a volume keeps its kind",
-    "environment": "the pods would be lost to their controllers",
+    "environment": "the controllers' selectors would no longer match their pods",
     "namespace": "all nodes would be recreated",
     "create_namespace": "a namespace is deleted with all that is in it",
     "cluster_name": "it is written on every disk",

@@ -61,17 +61,17 @@ def _zones(value: Any) -> str | None:
     if len(set(value)) < len(value):
         return "names a zone twice"
     regions = sorted({layout.region(zone) for zone in value})
-    return f"are of the regions {' and '.join(regions)}, and a cluster is of one" if regions[1:] else None
+    return f"are of the regions {' and '.join(regions)}, but must be in one region" if regions[1:] else None
 
 
 def _labels(value: Any) -> str | None:
     for key, label in value.items():
         if not (isinstance(key, str) and _LABEL_KEY.fullmatch(key)):
-            return f"has {shown(key)}, which is no label's key at Google"
+            return f"has {shown(key)}, which is not a valid label key at Google"
         if key in (CLUSTER_LABEL, NODE_LABEL):
             return f"has {key}, which the stack sets itself"
         if not (isinstance(label, str) and _LABEL_VALUE.fullmatch(label)):
-            return f"has {shown(label)}, which is no label's value at Google"
+            return f"has {shown(label)}, which is not a valid label value at Google"
     return None
 
 

@@ -64,7 +64,7 @@ def each(pattern: str, what: str) -> Check:
     def check(value: Any) -> str | None:
         for item in value:
             if not (isinstance(item, str) and re.fullmatch(pattern, item)):
-                return f"has {shown(item)}, which is no {what}"
+                return f"has {shown(item)}, which is not a valid {what}"
         return None
 
     return check
@@ -80,15 +80,15 @@ def cluster_name(value: Any) -> str | None:
 
 def brick_name(value: Any) -> str | None:
     taken = _SYSTEM_FOLDER.fullmatch(value)
-    return f"cannot be: the disk would be mounted over the image's own /{value}" if taken else None
+    return f"is reserved: the disk would be mounted over the image's own /{value}" if taken else None
 
 
 def volume_options(value: Any) -> str | None:
     for key, option in value.items():
         if not (isinstance(key, str) and _OPTION.fullmatch(key)):
-            return f"has {shown(key)}, which is no volume option such as network.ping-timeout"
+            return f"has {shown(key)}, which is not a volume option such as network.ping-timeout"
         if not (isinstance(option, str | int | float) and _OPTION_VALUE.fullmatch(str(option))):
-            return f"has {shown(option)}, which is no value of an option"
+            return f"has {shown(option)}, which is not a valid option value"
     return None
 
 
@@ -106,16 +106,16 @@ def claim_parameters(value: Any) -> str | None:
 def selector(value: Any) -> str | None:
     for key, label in value.items():
         if not (isinstance(key, str) and _LABEL_KEY.fullmatch(key)):
-            return f"has {shown(key)}, which is no label's key"
+            return f"has {shown(key)}, which is not a valid label key"
         if not (isinstance(label, str) and LABEL_VALUE.fullmatch(label)):
-            return f"has {shown(label)}, which is no label's value"
+            return f"has {shown(label)}, which is not a valid label value"
     return None
 
 
 def tolerations(value: Any) -> str | None:
     for item in value:
         if not isinstance(item, Mapping) or not item.keys() <= _TOLERATION.keys():
-            return f"has {shown(item)}: a toleration is of {', '.join(_TOLERATION)}"
+            return f"has {shown(item)}: a toleration has only the keys {', '.join(_TOLERATION)}"
         for key, given in item.items():
             allowed = _TOLERATION[key]
             if isinstance(allowed, tuple) and given not in allowed:
@@ -135,9 +135,9 @@ def _toleration(item: Mapping[str, Any]) -> str | None:
     if not exists and not key:
         return "without a key the operator must be Exists"
     if key and not _LABEL_KEY.fullmatch(key):
-        return f"{shown(key)} is no taint's key"
+        return f"{shown(key)} is not a valid taint key"
     if not LABEL_VALUE.fullmatch(item.get("value", "")):
-        return f"{shown(item['value'])} is no taint's value"
+        return f"{shown(item['value'])} is not a valid taint value"
     if "tolerationSeconds" in item and item.get("effect") != "NoExecute":
         return "tolerationSeconds goes with the effect NoExecute"
     return None
@@ -149,7 +149,7 @@ def amounts(value: Any) -> str | None:
             return f"has {shown(key)}, which is none of {', '.join(_RESOURCES)}"
         number = quantity(str(amount)) if isinstance(amount, str | int | float) else None
         if number is None or isinstance(amount, bool) or number < 0:
-            return f"has {shown(amount)}, which is no quantity such as 500m or 1Gi"
+            return f"has {shown(amount)}, which is not a quantity such as 500m or 1Gi"
         if not spelling.is_plausible(key, number):
             unit = "processors" if key == "cpu" else "bytes"
             return f"has the {key} {shown(amount)}, which means {number.normalize():,f} {unit}"

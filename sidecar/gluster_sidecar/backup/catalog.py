@@ -99,7 +99,7 @@ def tags(claim: Description, storage: str, read_at: datetime) -> list[str]:
 
 
 def backup_of(snapshot: Mapping[str, Any]) -> Backup:
-    """Reads an item of `restic snapshots --json`. Raises one of `NONSENSE`."""
+    """Reads an item of `restic snapshots --json`. Raises one of `MALFORMED_OBJECT_ERRORS`."""
     pairs = [(key, unquote(value)) for key, _, value in (tag.partition("=") for tag in snapshot["tags"])]
     last, summary = dict(pairs), snapshot.get("summary") or {}
 

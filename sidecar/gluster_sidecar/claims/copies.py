@@ -70,7 +70,7 @@ class Job:
 
     def progress(self) -> str:
         if self.trouble or (found := self._instant.latest) is None:
-            return self.trouble or "it waits for its turn, or lists the files"
+            return self.trouble or "the copy is queued, or is listing the files"
         files, left = (
             sum(len(one.files) for one in found.folders.values()),
             sum(1 for _ in self._copier.behind(found)),

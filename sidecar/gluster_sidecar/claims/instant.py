@@ -96,7 +96,7 @@ class PointInTimeCopy:
         instant, self.latest = self.clock(), survey(self.copier.source)
         if not self.latest.is_sure:
             raise SourceChangedError(
-                "the volume is being healed or upgraded, so changes may go unseen; it waits"
+                "the volume is being healed or upgraded, so changes may be missed; waiting"
             )
         time.sleep(TICK_SECONDS)
         return instant, self.latest

@@ -133,7 +133,7 @@ class Recount:
             if error.errno != errno.EIO:
                 raise
         # With two copies, writers of different files can split it, and no heal can choose.
-        log.warning("the meter of %s cannot be read, and is recreated", record.id)
+        log.warning("recreating the unreadable usage counter of %s", record.id)
         terms = QuotaSettings(record.size, self.used.get(record.id, 0))
         meter.recreate(terms)
         self._counts.pop(record.id, None)

@@ -69,7 +69,7 @@ def has_repository(given: Mapping[str, Any]) -> bool:
 
 def _unknown(key: str, known: Mapping[str, str]) -> str:
     if re.search("(?i)password|key|token|credential", key):
-        return "is no setting: credentials belong in the Secret that `secret` names"
+        return "is not a setting: credentials belong in the Secret that `secret` names"
     near = [camel_case(known[fold]) for fold in difflib.get_close_matches(folded(key), known, 1)]
     if near:
         return f"is not known, {near[0]} may be meant"

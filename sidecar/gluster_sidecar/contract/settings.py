@@ -76,7 +76,7 @@ def _labels(text: str) -> Mapping[str, str]:
     for pair in text.split(","):
         key, equals, value = pair.strip().partition("=")
         if not equals or not _LABEL_KEY.fullmatch(key) or not _LABEL_VALUE.fullmatch(value):
-            raise ValueError(f"{pair.strip()!r} is no label; write key=value,key=value")
+            raise ValueError(f"{pair.strip()!r} is not a valid label; write key=value,key=value")
         labels[key] = value
     return MappingProxyType(labels)
 

@@ -99,7 +99,7 @@ class Use:
             raise invalid(f"options: {flags!r}")
         use = cls(**{**words, "options": mount_options.normal(flags)[0]})
         if not _VOLUME.fullmatch(use.volume):
-            raise invalid(f"volume: {use.volume!r} is no name of a GlusterFS volume")
+            raise invalid(f"volume: {use.volume!r} is not a valid GlusterFS volume name")
         _directory(use.directory)
         return use, sorted(found.keys() - known)
 
@@ -129,12 +129,12 @@ def read(
         raise invalid(f"volumeAttributes: {key} is not known; known are {', '.join(ATTRIBUTES)}")
     volume = own.get(VOLUME) or default_volume
     if not _VOLUME.fullmatch(volume):
-        raise invalid(f"volumeAttributes: {VOLUME}={volume!r} is no name of a GlusterFS volume")
+        raise invalid(f"volumeAttributes: {VOLUME}={volume!r} is not a valid GlusterFS volume name")
     make = own.get(MAKE_DIRECTORY) or "false"
     if make not in ("true", "false"):
         raise invalid(f"volumeAttributes: {MAKE_DIRECTORY}={make!r} must be true or false")
     if group and not _GROUP.fullmatch(group):
-        raise invalid(f"volume_mount_group: {group!r} is no number of a group")
+        raise invalid(f"volume_mount_group: {group!r} is not a numeric group ID")
     asked = mount_options.split(flags)
     chosen, says_read_only = mount_options.normal(asked)
     return Use(

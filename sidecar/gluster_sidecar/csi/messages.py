@@ -53,9 +53,9 @@ def given(**fields: object) -> None:
 def access_mode(capability: csi.VolumeCapability) -> csi.VolumeCapability.AccessMode.Mode:
     """Raises Refusal for a capability that the driver lacks."""
     if capability.WhichOneof("access_type") != "mount":
-        raise invalid("volume_capability: only file systems can be had, no block devices")
+        raise invalid("volume_capability: only file systems are supported, no block devices")
     if capability.access_mode.mode == csi.VolumeCapability.AccessMode.UNKNOWN:
         raise invalid("volume_capability: access_mode is missing")
     if capability.mount.fs_type not in FILE_SYSTEMS:
-        raise invalid(f"volume_capability: fs_type {capability.mount.fs_type} cannot be had; leave it out")
+        raise invalid(f"volume_capability: fs_type {capability.mount.fs_type} is not supported; leave it out")
     return capability.access_mode.mode

@@ -33,11 +33,13 @@ class Record:
             try:
                 self._uses[target], unknown = Use.recorded(found)
             except Refusal as refusal:
-                log.error("%s: the entry of %s is set aside: %s", file, target, refusal)
+                log.error("%s: ignoring the invalid entry of %s: %s", file, target, refusal)
                 self._aside[target] = found
                 continue
             if unknown:
-                log.warning("%s is of a newer version; not known of %s: %s", file, target, ", ".join(unknown))
+                log.warning(
+                    "%s is from a newer version; unknown fields of %s: %s", file, target, ", ".join(unknown)
+                )
 
     def get(self, target: str) -> Use | None:
         with self._lock:
@@ -85,5 +87,5 @@ def _read(file: Path) -> dict[str, Any]:
         wrong = str(error)
     aside = file.with_suffix(".unreadable")  # one at most: the next replaces it
     file.replace(aside)
-    log.error("%s cannot be read, is kept as %s and begun empty: %s", file, aside.name, wrong)
+    log.error("cannot read %s; moved it to %s and started empty: %s", file, aside.name, wrong)
     return {}

@@ -97,7 +97,7 @@ def main() -> int:
         Path(START_FILE).unlink(missing_ok=True)
     marker = DirtyMarker(disk, settings.volume_name)
     # Start before glusterd, because copies that lost power together wait for each other's marks.
-    keep_on("what other copies may lack", marker.run, stop, lambda: None)
+    keep_on("dirty marker", marker.run, stop, lambda: None)
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     marker.brick_may_run = True
     table = rules.table_name(settings.namespace)
@@ -106,13 +106,13 @@ def main() -> int:
     exposure = ExposureListener(networks)
     if settings.access == MACHINES:
         firewall.close(stop)
-        keep_on("who may connect", firewall.run, stop, firewall.distrust)
-        keep_on("whether pods get through", exposure.run, stop, lambda: None)
+        keep_on("firewall", firewall.run, stop, firewall.distrust)
+        keep_on("exposure listener", exposure.run, stop, lambda: None)
     else:
         firewall.open()
     tls_marker = TlsRequiredMarker(disk)
     tls_marker.restore()
-    keep_on("whether plain connections are refused", tls_marker.run, stop, lambda: None)
+    keep_on("TLS marker", tls_marker.run, stop, lambda: None)
     restart = Path(RESTART_FILE)
 
     def mend(in_vain: bool) -> None:
@@ -131,20 +131,20 @@ def main() -> int:
         brick_took=partial(latency.record, Path(BRICK_LATENCY_FILE)),
     )
     # Each runs in its own thread, so that a hung disk does not block the supervision of glusterd.
-    keep_on("what serves", watcher.run, stop, watcher.take_back)
-    keep_on("the disk", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
-    keep_on("what the bricks blame", reporter.run, stop, lambda: reporter.file.unlink(missing_ok=True))
+    keep_on("liveness probe", watcher.run, stop, watcher.take_back)
+    keep_on("disk probe", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
+    keep_on("pending heal reporter", reporter.run, stop, lambda: reporter.file.unlink(missing_ok=True))
     if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
         own_name = partial(client_name, state, settings.volume_name, own_host)
         stranded = StrandedFileReporter(settings.disk, reporter.bricks, own_name)
-        keep_on("what only old bricks have", stranded.run, stop, lambda: None)
+        keep_on("stranded file reporter", stranded.run, stop, lambda: None)
     failures = RebalanceFailureReporter(log_of(settings.volume_name))
-    keep_on("what did not move", failures.run, stop, lambda: None)
+    keep_on("rebalance failure reporter", failures.run, stop, lambda: None)
     waits = LockWaits(liveness.find_processes)
-    keep_on("what waits for a lock", waits.run, stop, lambda: None)
-    keep_on("what a power cut cannot undo", checkpointer.run, stop, lambda: None)
-    keep_on("the record of changes", partial(change_log.keep_trimmed, disk), stop, lambda: None)
-    keep_on("the brick's profile", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
+    keep_on("lock wait reporter", waits.run, stop, lambda: None)
+    keep_on("checkpointer", checkpointer.run, stop, lambda: None)
+    keep_on("change log trimmer", partial(change_log.keep_trimmed, disk), stop, lambda: None)
+    keep_on("latency reporter", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
     logs.keep_bounded(stop)
     supervise(
         stop,

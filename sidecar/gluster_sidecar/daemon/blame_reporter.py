@@ -47,7 +47,7 @@ class BlameReporter:
             try:
                 self.tell()
             except OSError as error:
-                log.error("what the bricks blame cannot be told: %s", error)
+                log.error("cannot report pending heals: %s", error)
             stop.wait(min(max(LEAST_REST, REST * (time.thread_time() - began)), MOST_REST))
 
     def tell(self) -> None:

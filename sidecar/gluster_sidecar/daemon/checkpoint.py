@@ -119,7 +119,7 @@ class Checkpointer:
             try:
                 self.note(clean=True)
             except (SidecarError, OSError) as error:
-                log.warning("the stop counts as a power cut: %s", error)
+                log.warning("cannot record a clean shutdown; the next start runs crash recovery: %s", error)
 
     def _write(self, record: object) -> None:
         with atomic_write(self.disk / NOTE, fsync=True) as stream:

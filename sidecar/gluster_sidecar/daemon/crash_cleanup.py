@@ -35,7 +35,7 @@ def remove_half_made(disk: Path, since: float) -> int:
                 with contextlib.suppress(FileNotFoundError):
                     latest = max(latest, changed_at(os.lstat(place)))
                     if path and not gfid_at(place) and _remove(place):
-                        log.warning("%s was being created when power went, and is removed", place)
+                        log.warning("removing %s, which the power cut left half created", place)
     return int(1000 * latest)
 
 
@@ -45,7 +45,7 @@ def _as_far_as_it_goes(disk: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        log.error("%s is not put in order after the power cut: %s", disk, error)
+        log.error("cannot clean up %s after the power cut: %s", disk, error)
 
 
 def _remove(place: str) -> bool:

@@ -69,7 +69,7 @@ class DirtyMarker:
                     try:
                         self._carry_out(marking)
                     except (SidecarError, OSError) as error:
-                        log.warning("the changes around a power cut are not marked yet: %s", error)
+                        log.warning("cannot yet mark the changes before the power cut for healing: %s", error)
                         stop.wait(AGAIN_SECONDS)
 
     def _asked(self) -> tuple[Marking, ...]:

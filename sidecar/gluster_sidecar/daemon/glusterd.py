@@ -89,7 +89,7 @@ def end(child: subprocess.Popen[bytes]) -> None:
     try:
         child.wait(END_SECONDS)
     except subprocess.TimeoutExpired:
-        log.error("glusterd did not end within %d s of being asked: it is killed", END_SECONDS)
+        log.error("glusterd did not stop within %d s: killing it", END_SECONDS)
         child.kill()
         child.wait()
 
@@ -141,10 +141,10 @@ def supervise(
                 note.unlink(missing_ok=True)
         if child.poll() is None:
             end(child)
-            log.info("glusterd ended as %s", "the sidecar asked: starts it again" if asked else "asked")
+            log.info("glusterd ended as %s", "the sidecar asked: restarting it" if asked else "asked")
         elif not stop.is_set():
             in_vain = in_vain + 1 if time.monotonic() - began <= IN_VAIN_SECONDS else 0
-            log.error("glusterd ended with %s; starts it again", child.returncode)
+            log.error("glusterd ended with %s; restarting it", child.returncode)
             if in_vain >= IN_VAIN_STARTS:
                 note.write_text(
                     f"glusterd ends as soon as it is started (exit code {child.returncode}): the reason is in"

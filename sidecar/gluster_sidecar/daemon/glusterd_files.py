@@ -124,7 +124,9 @@ def settle_requests(state: Path) -> None:
         text = file.read_text(errors="replace")
         for line in BOTH_ASKED.intersection(text.splitlines()):
             _rewrite(state, file, text.replace(line, IN_CLUSTER))
-            log.warning("both this glusterd and %s had asked to be let in: they are peers", _peer_host(file))
+            log.warning(
+                "this glusterd and %s probed each other at once: marking them as peers", _peer_host(file)
+            )
 
 
 def yield_to_peers(state: Path, volume: str) -> None:
@@ -137,7 +139,7 @@ def yield_to_peers(state: Path, volume: str) -> None:
     if (number := _read(file).get("version", "")).isdecimal():
         text = file.read_text(errors="replace")
         _rewrite(state, file, text.replace(f"\nversion={number}\n", f"\nversion={int(number) - 1}\n"))
-        log.warning("the configuration of volume %s gives way to that of the peers", volume)
+        log.warning("replacing the configuration of volume %s with that of the peers", volume)
 
 
 def repair_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "") -> None:
@@ -148,6 +150,8 @@ def repair_state(state: Path, own_host: str, *, in_vain: bool, yields: str = "")
         if yields:
             yield_to_peers(state, yields)
         for name in set_aside_unreadable(state, own_host) if in_vain else ():
-            log.warning("glusterd cannot start with its %s: it is set aside, and a peer tells it again", name)
+            log.warning(
+                "glusterd cannot start with its %s: it is set aside, and will be synced from a peer", name
+            )
     except OSError as error:
         log.error("glusterd's state could not be repaired: %s", error)

@@ -32,7 +32,7 @@ def await_start(state: Path, start_file: Path, stop: threading.Event, seconds: f
     waited = 0.0
     while not start_file.exists() and not stop.is_set():
         if has_identity(state) and waited >= seconds:
-            log.warning("no word from the sidecar for %d s: starts with the names it can resolve", seconds)
+            log.warning("no response from the sidecar for %d s: starting without its host names", seconds)
             return
         stop.wait(0.2)
         waited += 0.2

@@ -67,7 +67,7 @@ def sync(disk: Path) -> None:
     """
     answer = processes.run(["sync", "--file-system", str(disk)], SYNC_SECONDS)
     if answer.status != 0:
-        raise DiskError(f"{disk} does not keep what is written: {answer.errors.strip()}")
+        raise DiskError(f"{disk} cannot be synced: {answer.errors.strip()}")
 
 
 def place_state(disk: Path) -> Path:

@@ -39,7 +39,7 @@ def knock(service: str, machine: str, port: int = KNOCK_PORT) -> None:
     try:
         found = socket.getaddrinfo(service, port, socket.AF_INET, socket.SOCK_STREAM)
     except OSError as error:
-        log.info("whether pods reach the storage is not tried: %s: %s", service, error)
+        log.info("cannot test whether pods reach the storage: %s: %s", service, error)
         return
     for address in sorted({str(where[0]) for *_, where in found})[:NODES]:
         with contextlib.suppress(OSError), socket.create_connection((address, port), ANSWER_SECONDS) as line:

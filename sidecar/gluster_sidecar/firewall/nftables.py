@@ -53,7 +53,7 @@ def machines_rules(table: str, clients: list[Network], file: Path = Path(MACHINE
     except FileNotFoundError:
         return ""
     except ValueError as error:
-        log.warning("%s is set aside: %s", file, error)
+        log.warning("ignoring %s: %s", file, error)
         return ""
     return for_machines(table, (*known, *clients)) if known else ""
 
@@ -81,7 +81,7 @@ class PacketFilter:
             with self._busy:
                 self._load(removal(self.table))
         except (FilterError, OSError) as error:
-            log.info("no table of ours is taken away: %s", error)
+            log.info("cannot delete our nftables table: %s", error)
 
     def close(self, stop: threading.Event) -> None:
         """Installs the table. Call it before any process listens on the ports."""
@@ -109,7 +109,7 @@ class PacketFilter:
 
     def distrust(self) -> None:
         """Records that the thread that maintains the table has failed."""
-        self.wrong = "nobody keeps the table of nftables: see the log of this node's pod"
+        self.wrong = "the nftables table is no longer maintained: see the log of this node's pod"
 
     def _keep(self, wanted: str) -> None:
         fresh = wanted == self._rules and self.clock() - self._made_at < RENEW_SECONDS

@@ -50,7 +50,7 @@ def op_version(root: ET.Element) -> str:
     """`volume get all cluster.op-version --xml`: the operating version of the local glusterd."""
     options = {_text(one, "Option"): _text(one, "Value") for one in root.iterfind("volGetopts/Opt")}
     if not options.get("cluster.op-version", "").isdecimal():
-        raise ObservationError(f"gluster tells no operating version: {options}")
+        raise ObservationError(f"gluster reports no operating version: {options}")
     return options["cluster.op-version"]
 
 
@@ -90,7 +90,7 @@ def own_uuid(root: ET.Element) -> str:
     for peer in root.iterfind("peerStatus/peer"):
         if _text(peer, "hostname") == _SELF:
             return _text(peer, "uuid")
-    raise ObservationError("gluster's list of the pool lacks the one that was asked")
+    raise ObservationError("gluster's pool list lacks the local node")
 
 
 def volume(root: ET.Element, name: str) -> Volume | None:

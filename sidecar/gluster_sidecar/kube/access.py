@@ -89,7 +89,7 @@ class Kubectl:
         except ValueError as error:
             raise Unavailable(f"{path}: incomplete answer: {error}") from error
         if not isinstance(found, dict):
-            raise Unavailable(f"{path}: the answer is no object")
+            raise Unavailable(f"{path}: the response is not a JSON object")
         return found
 
     def text(self, path: str, query: Mapping[str, str]) -> str:

@@ -89,7 +89,7 @@ class Lease:
         """Releases the lease at once, so that the next leader need not wait for it to expire."""
         with self._one_writer:
             if self.held(now):
-                log.info("hands the lease over")
+                log.info("releasing the lease")
                 self._write(now, "")
             self._renewed_at = float("-inf")
 

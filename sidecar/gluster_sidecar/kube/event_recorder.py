@@ -110,7 +110,7 @@ class EventRecorder:
         if oldest is None:
             oldest = next(iter(self._entries))
             log.warning(
-                "an event is lost, too many wait: %s/%s: %s", oldest.kind, oldest.name, oldest.message
+                "dropped an Event, the queue is full: %s/%s: %s", oldest.kind, oldest.name, oldest.message
             )
         del self._entries[oldest]
 
@@ -165,14 +165,14 @@ class EventRecorder:
             return True  # the attempt before had reached the API
         except ApiError as error:
             if error.status not in REFUSED:
-                log.warning("an event waits (%s): %s", event.message, error)
+                log.warning("will retry an Event (%s): %s", event.message, error)
                 if error.status:  # the cause, such as a webhook, may affect only this namespace
                     self._put_last(event)
                 return False
-            log.warning("an event is lost (%s): %s", event.message, error)
+            log.warning("dropped an Event (%s): %s", event.message, error)
         except Exception:
             # Keep the thread alive to post the other events.
-            log.exception("an event is lost (%s)", event.message)
+            log.exception("dropped an Event (%s)", event.message)
         return True
 
     def _put_last(self, event: Event) -> None:

@@ -63,7 +63,7 @@ class Informer:
             if self._error is not None:
                 raise ApiError(f"{self._path}: {self._error}")
             if self._thread is None or not self._thread.is_alive():
-                raise ApiError(f"{self._path}: nobody follows it any more")
+                raise ApiError(f"{self._path}: the watch has stopped")
             return list(self._objects.values())
 
     def known(self) -> list[Object] | None:

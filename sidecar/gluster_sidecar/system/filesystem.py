@@ -71,7 +71,7 @@ def turn(lock: Path, seconds: float) -> Iterator[int]:
         end = time.monotonic() + seconds
         while not _locked(handle):
             if time.monotonic() >= end:
-                raise FileSystemTimeout("a request to it from before has had no answer yet")
+                raise FileSystemTimeout("an earlier request to it has had no answer yet")
             time.sleep(POLL_SECONDS)
         yield handle
     finally:

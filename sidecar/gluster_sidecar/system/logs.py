@@ -44,7 +44,7 @@ def rotate(folder: Path = FOLDER, most: int = MOST_BYTES) -> list[str]:
                 os.truncate(file, 0)
                 found.append(file.name)
         except OSError as error:
-            log.warning("log %s is not bounded: %s", file, error)
+            log.warning("cannot rotate %s: %s", file, error)
     return found
 
 
@@ -60,6 +60,6 @@ def keep_bounded(stop: threading.Event) -> None:
     def run() -> None:
         while not stop.wait(EVERY_SECONDS):
             for name in rotate():
-                log.info("%s was too long: it begins again, and its end is in %s.1", name, name)
+                log.info("rotated %s to %s.1", name, name)
 
     threading.Thread(target=run, name="logs", daemon=True).start()

@@ -92,7 +92,7 @@ def _listen(pid: int, said: dict[IO[bytes], bytearray], deadline: float, most: i
                 if not _take(said, key.data):
                     open_.unregister(key.fileobj)
             if any(len(text) > most for text in said.values()):
-                return f"it said more than {most} bytes"
+                return f"it printed more than {most} bytes"
     return ""
 
 

@@ -24,7 +24,7 @@ def keep_on(
             try:
                 run(stop)
             except Exception:
-                log.exception("%s: begins again", name)
+                log.exception("restarting failed thread %s", name)
                 forget()
                 stop.wait(RESTART_SECONDS)
 

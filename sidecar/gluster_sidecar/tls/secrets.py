@@ -74,7 +74,7 @@ class NodeKeys:
             if self._is_ours and _text(secret, TRUSTED) != trusted.read_text():
                 self._write(secret, authority, trusted.read_text())
         except Conflict:
-            log.info("another node has just written the same")
+            log.info("another node has just updated the Secret")
 
     @property
     def _is_ours(self) -> bool:
@@ -90,7 +90,7 @@ class NodeKeys:
             self._write(secret, made, bundle(made.certificate, _text(secret, TRUSTED)), {SINCE: since})
             log.info("a new authority signs the certificates of this cluster")
         except Conflict:
-            log.info("another node has just made the authority")
+            log.info("another node has just created the CA")
 
     def _keep_clients(self, authority: Pair, folder: Path, signers: Path, *, is_alone: bool) -> None:
         secret = self.api.get(_path(self.settings, CLIENT_CERTIFICATE))

@@ -88,7 +88,7 @@ class Encryption:
                 if late:
                     self.came()
             except SidecarError as error:
-                log.warning("the keys for encrypted connections: %s", error)
+                log.warning("cannot update the keys for encrypted connections: %s", error)
                 seconds = CHECK_SECONDS if self.has_keys else RETRY_SECONDS
             except Exception:
                 # Keep the thread alive, or the certificates would expire.

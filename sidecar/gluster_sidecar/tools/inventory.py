@@ -5,7 +5,7 @@ can be read:
 
     python3 -m gluster_sidecar.tools.inventory BRICK QUESTION
 
-QUESTION is a `InventoryRequest` as JSON. It prints a `InventoryPage` as JSON. It changes nothing, and it
+QUESTION is an `InventoryRequest` as JSON. It prints an `InventoryPage` as JSON. It changes nothing, and it
 ignores paths that lead out of the brick.
 """
 

@@ -6,7 +6,7 @@ its marks:
     python3 -m gluster_sidecar.tools.versions look BRICK SECONDS ENTRY...
     python3 -m gluster_sidecar.tools.versions keep BRICK FOLDER ENTRY
 
-ENTRY is an absolute path in the volume (`/a/b`), or `gfid:` and a GFID. It prints an `VersionsResponse` as
+ENTRY is an absolute path in the volume (`/a/b`), or `gfid:` and a GFID. It prints a `VersionsResponse` as
 JSON.
 """
 
@@ -133,7 +133,7 @@ def _copy(place: str, draft: Path) -> None:
         return  # xfs: the copy uses no space until one of the two files is written
     needed, disk = os.lstat(place).st_blocks * 512, usage(str(draft.parent))
     if disk is None or needed > disk.free - (disk.used + disk.free) // SPARE:
-        free = size(disk.free) if disk else "nobody knows how much"
+        free = size(disk.free) if disk else "an unknown amount"
         raise SaveError(f"its disk has no room for a copy of {size(needed)}: {free} is free")
     answer = processes.run([*command, "--reflink=never", "--", place, str(draft)], COPY_SECONDS)
     if answer.status != 0:

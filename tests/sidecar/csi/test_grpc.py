@@ -216,7 +216,7 @@ def test_publish_without_a_field_is_refused_before_the_holder_is_called(
         (csi.VolumeCapability(access_mode=MODE(mode=MODE.SINGLE_NODE_WRITER)), "no block devices"),
         (capability(fs_type="ext4"), "fs_type ext4"),
         (capability(mount_flags=["nobarrier"]), "nobarrier is not known"),
-        (capability(volume_mount_group="staff"), "volume_mount_group: 'staff' is no number"),
+        (capability(volume_mount_group="staff"), "volume_mount_group: 'staff' is not a numeric"),
     ],
 )
 def test_publish_with_an_invalid_capability_is_refused(

@@ -43,7 +43,7 @@ def test_no_file_is_an_empty_record(file: Path) -> None:
 def test_a_field_of_a_newer_version_is_ignored(file: Path, caplog: pytest.LogCaptureFixture) -> None:
     file.write_text(json.dumps({"/a": {**USE.to_json(), "color": "green"}, "/b": PLAIN}))
     assert Record(file).all() == {"/a": USE, "/b": Use("v", "data")}
-    assert "not known of /a: color" in caplog.text
+    assert "unknown fields of /a: color" in caplog.text
 
 
 @pytest.mark.parametrize(

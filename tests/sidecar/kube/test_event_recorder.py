@@ -138,7 +138,7 @@ def test_a_full_outbox_drops_posted_events_first(
         bench.box.put(event(f"web-{number}"))
     assert "lost" not in caplog.text
     bench.box.put(event("web-3"))
-    assert "an event is lost, too many wait: Pod/web-0" in caplog.text
+    assert "dropped an Event, the queue is full: Pod/web-0" in caplog.text
     assert [one["involvedObject"]["name"] for one in bench.run(5)] == ["web-1", "web-2", "web-3"]
 
 

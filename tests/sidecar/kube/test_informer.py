@@ -162,7 +162,7 @@ def test_a_mirror_with_a_dead_thread_is_distrusted(script: Script, mirror: Infor
     thread = next(t for t in threading.enumerate() if t.name == "watch /things")
     script.events.put(SystemExit())
     thread.join(30)
-    with pytest.raises(ApiError, match="nobody follows it"):
+    with pytest.raises(ApiError, match="the watch has stopped"):
         mirror.objects()
 
 

@@ -80,7 +80,7 @@ def test_a_hung_file_system_is_probed_by_one_process_only(tmp_path: Path, hung: 
     lock = tmp_path / "lock"
     has_asked(hung, lock)
     for _ in range(3):
-        with pytest.raises(FileSystemTimeout, match="from before has had no answer yet"):
+        with pytest.raises(FileSystemTimeout, match="earlier request to it has had no answer yet"):
             filesystem.ask("/", 0.1, lock)
     assert len(hung.askers()) == 1
     (tmp_path / "stat").unlink()

@@ -92,9 +92,12 @@ def test_pods_and_the_plan_wait_for_a_new_image() -> None:
         ({"disk_key": "mine"}, 'disk_key="mine": must be a key of Cloud KMS'),
         (
             {"node_selector": {"pool": "a b"}},
-            'node_selector={"pool": "a b"}: has "a b", which is no label\'s value',
+            'node_selector={"pool": "a b"}: has "a b", which is not a valid label value',
         ),
-        ({"image_pull_secrets": ("A",)}, 'image_pull_secrets=["A"]: has "A", which is no name of a Secret'),
+        (
+            {"image_pull_secrets": ("A",)},
+            'image_pull_secrets=["A"]: has "A", which is not a valid name of a Secret',
+        ),
     ],
 )
 def test_a_late_value_is_refused_once_it_is_known(values: dict[str, Any], line: str) -> None:
@@ -107,12 +110,12 @@ def test_a_late_value_is_refused_once_it_is_known(values: dict[str, Any], line: 
 @pytest.mark.parametrize(
     ("field", "value", "line"),
     [
-        ("node_selector", lambda one: {"pool": one, "a b": "c"}, 'has "a b", which is no label\'s key'),
+        ("node_selector", lambda one: {"pool": one, "a b": "c"}, 'has "a b", which is not a valid label key'),
         ("node_selector", lambda one: one, "node_selector=an Output: must be an object of texts"),
         ("node_count", lambda one: one, "node_count=an Output: must be a whole number"),
         ("namespace", lambda one: one, "namespace=an Output: must be a text"),
         ("tolerations", lambda one: [{"key": one}], "tolerations=an Output: has the key an Output"),
-        ("glusterd_limits", lambda one: {"cpu": one}, "has an Output, which is no quantity"),
+        ("glusterd_limits", lambda one: {"cpu": one}, "has an Output, which is not a quantity"),
     ],
 )
 def test_plain_values_are_validated_before_anything_is_declared(

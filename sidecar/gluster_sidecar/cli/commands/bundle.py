@@ -175,4 +175,4 @@ def observed(path: Path) -> Any:
             entry = archive.extractfile(f"gluster-bundle/{OBSERVED}")
             return json.loads(entry.read(1 << 20) if entry else b"")
     except (tarfile.TarError, KeyError, EOFError) as error:
-        raise ValueError(f"it is no bundle with observations: {error}") from error
+        raise ValueError(f"not a support bundle with observations: {error}") from error

@@ -17,7 +17,7 @@ from .who import read_users
 
 def register(commands: Subparsers) -> None:
     parser = commands.add_parser(
-        "explain", parents=[common.connection_flags()], help="explain a state by the planner's rules"
+        "explain", parents=[common.connection_flags()], help="explain what the leader is doing or waiting for"
     )
     parser.add_argument(
         "what", nargs="*", metavar="NODE|SET|CLAIM", help="`3`, a machine's name, `set 2`, or a claim's name"

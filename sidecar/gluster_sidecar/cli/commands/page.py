@@ -37,7 +37,7 @@ def execute(options: argparse.Namespace) -> int:
 
 def _port(text: str) -> int:
     if not 0 <= int(text) < 1 << 16:
-        raise argparse.ArgumentTypeError(f"{text} is no port")
+        raise argparse.ArgumentTypeError(f"{text} is not a port from 0 to 65535")
     return int(text)
 
 
@@ -48,7 +48,7 @@ def run(reader: Reader, port: int, *, browser: bool) -> None:
     key = secrets.token_urlsafe(16)
 
     def opened(port: int) -> None:
-        _tell(f"http://127.0.0.1:{port}/{key}/", "Who knows this address can", browser=browser)
+        _tell(f"http://127.0.0.1:{port}/{key}/", "Anyone with this address can", browser=browser)
 
     with contextlib.suppress(KeyboardInterrupt):
         if _is_deployed(reader.source):

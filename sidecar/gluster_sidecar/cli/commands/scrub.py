@@ -38,7 +38,7 @@ def register(commands: Subparsers) -> None:
     )
     repair = parser.add_mutually_exclusive_group()
     repair.add_argument(
-        "--heal", action="store_true", help="heal where most copies agree, and names that some lack"
+        "--heal", action="store_true", help="repair from the majority, and restore missing files"
     )
     repair.add_argument(
         "--keep", metavar="NODE", help="keep this node's version of /PATH; the others are copied aside first"
@@ -67,5 +67,5 @@ def _show_progress(path: str) -> None:
 
 def _rate(text: str) -> int:
     if int(text) < 1:
-        raise argparse.ArgumentTypeError("it takes one MB a second at least")
+        raise argparse.ArgumentTypeError("must be at least 1 MB a second")
     return int(text)

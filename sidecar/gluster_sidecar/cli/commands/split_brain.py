@@ -150,7 +150,7 @@ def find(source: Source, view: View, what: str) -> Entry:
         raise Unavailable(f"{name} is not in split-brain")
     if why := next((side.why for entry in found for side in entry.sides if side.why), ""):
         raise Unavailable(f"whether there is a {name} is not known: {why}")
-    raise Unavailable(f"no copy has {name}: it takes a path from the root of the volume on")
+    raise Unavailable(f"no copy has {name}: give a path from the volume's root")
 
 
 def entries(source: Source, some: Sequence[tuple[Set, str]]) -> list[Entry]:

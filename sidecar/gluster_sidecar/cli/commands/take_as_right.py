@@ -33,7 +33,7 @@ def register(commands: Subparsers) -> None:
     parser = commands.add_parser(
         "take-as-right",
         parents=[common.connection_flags()],
-        help="rely on the only copy that is left, whatever it may lack",
+        help="rebuild a replica set from its last copy, and accept that writes may be lost",
     )
     parser.add_argument("node", metavar="NODE", help="the node that has that copy")
     common.add_yes_flag(parser)

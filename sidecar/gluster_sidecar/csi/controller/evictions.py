@@ -87,7 +87,7 @@ class Evictions:
                     log.warning("pod %s/%s is not evicted yet: %s", *pod[:2], error)
                     continue
             except MALFORMED_OBJECT_ERRORS as error:
-                log.warning("pod %s/%s makes no sense: %r", *pod[:2], error)
+                log.warning("skipping malformed pod %s/%s: %r", *pod[:2], error)
             del self._pending[pod]
 
     def _settle(self, pod: Pod, ours: Collection[str], remounted: str) -> bool:

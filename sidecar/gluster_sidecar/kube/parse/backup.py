@@ -22,8 +22,8 @@ class BackupState:
 
 
 def backup_state(item: dict[str, Any]) -> BackupState:
-    """Raises one of `NONSENSE` for the settings. A report that is damaged, or about another repository, shows
-    no good run."""
+    """Raises one of `MALFORMED_OBJECT_ERRORS` for the settings. A report that is damaged, or about another
+    repository, shows no good run."""
     meta = item["metadata"]
     settings = decode(BackupSettings, json.loads(meta["annotations"][BACKUP_SETTINGS_ANNOTATION]))
     try:
