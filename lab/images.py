@@ -45,7 +45,6 @@ class Images:
     """A containerd root folder that no running containerd uses; see `clone`."""
     archive: Path
     """The product's image as a docker archive, as `ctr images import` takes it."""
-    pause_archive: Path
     product_image: str = PRODUCT
     pause_image: str = PAUSE
 
@@ -80,7 +79,7 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         version,
     )
     folder = cache.obtain(target, lambda draft: _make(draft, pause, package, sidecars, say), keep_seconds=600)
-    return Images(folder / "template", folder / "gluster-stack.tar", folder / "pause.tar")
+    return Images(folder / "template", folder / "gluster-stack.tar")
 
 
 def _other_build() -> Path | None:

@@ -95,7 +95,7 @@ def keep_trimmed(disk: Path, stop: threading.Event) -> None:
                 with suppress(FileNotFoundError):  # the brick has not run yet
                     trim(brick)
         except OSError as error:
-            log.warning("cannot trim the change log: %s", error)
+            log.warning("cannot trim the record of changes: %s", error)
 
 
 def distrust(disk: Path) -> None:

@@ -37,10 +37,10 @@ class Words:
         self.made += 1
         return Pair(f"{name} by {authority.certificate}", f"key {self.made} of {name}")
 
-    def lasts(self, certificate: Path, days: int = 60) -> bool:
+    def is_valid_for(self, certificate: Path, days: int = 60) -> bool:
         return certificate.exists() and certificate.read_text() not in self.ending
 
-    def ends(self, certificate: Path) -> datetime:
+    def expires_at(self, certificate: Path) -> datetime:
         return datetime(2030, 1, 1, tzinfo=UTC)
 
     def each(self, text: str) -> list[str]:
