@@ -76,7 +76,7 @@ ALLOWED = {
         ("ENOTSUP",),
         lambda step: not step.has_acls and "system.posix_acl" in str(step.arguments),
     ),
-    "sticky files": Allowed("a file that is sticky and setgid", ("ENOTSUP",), _may_need_a_reserved_mode),
+    "sticky files": Allowed("a file that is sticky and setgid", ("EPERM",), _may_need_a_reserved_mode),
     "removed folder": Allowed(
         "a folder that was removed", ("ESTALE", "ENOENT"), lambda step: step.uses_removed_folder
     ),
