@@ -79,9 +79,10 @@ class Sequence(RuleBasedStateMachine):
         family=draw.LOCK_FAMILIES,
         umask=draw.any_of(0, 0o002, 0o027),
         flags=draw.any_of(0, 0, 0, os.O_DIRECT, os.O_APPEND),
+        is_extended=st.booleans(),
     )
     @until_it_differs
-    def begin(self, has_acls, family, umask, flags):
+    def begin(self, has_acls, family, umask, flags, is_extended):
         self.both, self.family = self.run.begin(has_acls, umask), family
         for folder in ("./a", "./a/b"):
             self.make([draw.ALICE, draw.TEAM], ("mkdir", folder, 0o777))
@@ -94,12 +95,21 @@ class Sequence(RuleBasedStateMachine):
                 self.make(ROOT, ("write", self.slots[-1], 0, length, "t", 0))
             self.leave("fsync")
             self.catch_up()
+        if is_extended:
+            self.extend(self.slots[0], 512)
+            self.leave("fsync")
+            self.extend(self.slots[0], 512)
+            self.leave("fsync")
+            self.make(ROOT, ("open_slot", "./b", draw.NEW_SLOT, os.O_RDONLY, 0))
+            self.make(ROOT, ("sendfile", self.slots[-1]))
+            self.catch_up()
 
     opens = calls("opens", draw.OPENS)
     adds_name = calls("adds_name", draw.NEW_NAMES)
     removes_name = calls("removes_name", draw.LOST_NAMES)
     changes_attributes = calls("changes_attributes", draw.ATTRIBUTES)
     writes = calls("writes", draw.writes(draw.OPEN_FILE))
+    allocates = calls("allocates", draw.allocates(draw.OPEN_FILE))
     changes_contents = calls("changes_contents", draw.CONTENTS)
     asks = calls("asks", draw.QUESTIONS)
     uses_descriptor = calls("uses_descriptor", draw.DESCRIPTORS)
@@ -115,11 +125,24 @@ class Sequence(RuleBasedStateMachine):
     def other_machine_uses_path(self, user, call):
         self.make_first(user, call)
 
+    @hand_over(draw.FOLDER_RENAMES, call=draw.FIRST_BY_PATH)
+    def other_machine_uses_old_folder(self, user, call):
+        self.make_first(ROOT, call)
+
+    @hand_over(draw.writes(draw.OPEN_FILE), slot=draw.pick("changed slot"), length=draw.LENGTHS)
+    def other_machine_extends(self, user, slot, length):
+        if (slot := self.resolve(slot)) is not None:
+            self.extend(slot, length)
+
     @hand_over(draw.LAST_CHANGES, slot=draw.pick("changed slot"), use=draw.FIRST_USES)
     def other_machine_locks(self, user, slot, use):
         slot = self.resolve(slot)
         if self.make(user, ("lock", slot, self.family, fcntl.F_RDLCK, 0, 0)):
             self.use_checked(slot, user, use)
+
+    def extend(self, slot, length):
+        """Needs no open and no lock, as for the writers of one large file."""
+        self.make(ROOT, ("write", slot, self.both.state[str(slot)]["size"], length, "s", 0))
 
     def leave(self, departure):
         for slot in self.choices("open file"):

@@ -100,8 +100,12 @@ def writes(slot):
     return call("write", slot, OFFSETS, LENGTHS, LETTERS, any_of(0, 0, 0, os.RWF_DSYNC, os.RWF_APPEND))
 
 
+def allocates(slot):
+    return call("fallocate", slot, ALLOCATIONS, OFFSETS, LENGTHS)
+
+
 def resizes(slot):
-    return call("truncate", slot, OFFSETS) | call("fallocate", slot, ALLOCATIONS, OFFSETS, LENGTHS)
+    return call("truncate", slot, OFFSETS) | allocates(slot)
 
 
 def locks(name, *kinds):
@@ -124,8 +128,9 @@ NEW_NAMES = st.one_of(
         "mknod", NAME, st.builds(or_, MODES, any_of(stat.S_IFREG, stat.S_IFIFO, stat.S_IFSOCK, stat.S_IFCHR))
     ),
 )
+FOLDER_RENAMES = call("rename", pick("folder"), pick("name"), 0)
 LOST_NAMES = st.one_of(
-    call("rename", pick("folder"), pick("name"), 0),
+    FOLDER_RENAMES,
     call("rename", pick("file"), pick("file"), 0),
     call("rename", OLD_NAME, NAME, any_of(0, 0, 1, 1, 2, 4)),
     call("unlink", OLD_NAME),
