@@ -58,6 +58,13 @@ def stops(process: Sequence[str]) -> MachineDeed:
 
 
 @contextmanager
+def handed_over(lab: Lab, machine: int) -> Iterator[None]:
+    here = ("-l", "name=gluster-client", "--field-selector", f"spec.nodeName=kn{machine}")
+    lab.kubectl("delete", "pod", *here, "--timeout=180s")
+    yield
+
+
+@contextmanager
 def without_power(lab: Lab, machines: Sequence[int], *, soft: bool = False) -> Iterator[None]:
     try:
         # Disconnect all machines first, so that no copy accepts a write after the others lost power.
@@ -181,6 +188,7 @@ OF_SET: dict[str, Deed] = {
 OF_MACHINE: dict[str, MachineDeed] = {
     "client killed": kills(CLIENT),
     "client stopped": stops(CLIENT),
+    "client handed over": handed_over,
     "plugin killed": kills(PLUGIN),
     "plugin stopped": stops(PLUGIN),
     "power of a client": lambda lab, machine: without_power(lab, [machine]),

@@ -13,6 +13,7 @@ from chaos.check import Checked
 from chaos.journal import Event, pauses, succeeded
 from chaos.lanes import CLUSTER, Happened
 from chaos.linearizability import Judgement
+from chaos.locker import overlaps
 from chaos.loss_windows import Durability
 from chaos.scan import TWICE
 from chaos.states import State
@@ -76,6 +77,8 @@ class Report:
     """The names that the volume's top folder lists twice."""
     logs: Mapping[str, str] = field(default_factory=dict)
     """The log of each client, by its name."""
+    lock_tenures: list[tuple[float, float]] = field(default_factory=list)
+    """See `locker.tenures`."""
 
     @property
     def unfinished(self) -> tuple[str, ...]:
@@ -94,6 +97,7 @@ class Report:
             ),
             *(f"not linearizable: {line}" for line in self.shared.broken),
             *(f"/{name} is {TWICE}" for name in self.doubled),
+            *(f"{at - self.began:.0f} s: two machines hold the lock" for at in overlaps(self.lock_tenures)),
         )
 
     @property
@@ -114,7 +118,8 @@ class Report:
         return (
             f"{injected} faults, {count} acknowledged operations, {self.shared.rounds} rounds of"
             f" contenders, {len(self.broken)} broken promises; {copies}; {healed} the last fault;"
-            f" seed {self.seed}, durability {self.durability}; {len(self.pending)} steps in the preview"
+            f" seed {self.seed}, durability {self.durability}; {len(self.pending)} steps in the preview;"
+            f" {len(self.lock_tenures)} grants of the lock"
         )
 
 

@@ -12,7 +12,7 @@ from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
-from chaos import history, journal, lanes, schedule, whole_cluster, workload
+from chaos import history, journal, lanes, locker, schedule, whole_cluster, workload
 from chaos.check import check
 from chaos.faults import ENDS, OF_MACHINE, OF_SET, end_all
 from chaos.lanes import Happened, Runner
@@ -144,6 +144,7 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
         differences=differences,
         states=states(samples, until),
         doubled=found.doubled,
+        lock_tenures=locker.tenures(client.log() for client in clients.lockers),
         logs=logs,
     )
 

@@ -38,7 +38,14 @@ KINDS = {
         "machine drained",
         "packets delayed",
     ),
-    Lane.CLIENT: ("client killed", "client stopped", "plugin killed", "plugin stopped", "power of a client"),
+    Lane.CLIENT: (
+        "client killed",
+        "client stopped",
+        "plugin killed",
+        "plugin stopped",
+        "power of a client",
+        "client handed over",
+    ),
     Lane.CONTROL: (
         "API silent",
         "DNS silent",

@@ -21,7 +21,18 @@ from lab.errors import LabError
 from lab.images import PRODUCT
 from lab.waiting import wait_for
 
-PROGRAM = ("__init__", "choose", "cleanup", "contender", "contents", "files", "scan", "sequences", "writer")
+PROGRAM = (
+    "__init__",
+    "choose",
+    "cleanup",
+    "contender",
+    "contents",
+    "files",
+    "locker",
+    "scan",
+    "sequences",
+    "writer",
+)
 """The modules that run in the pods."""
 CLAIM = "glusterfs-cluster"
 VOLUME = "/mnt/volume"
@@ -46,6 +57,7 @@ class Kind(StrEnum):
     WRITER = "writer"
     CONTENDER = "contender"
     CLEANUP = "cleanup"
+    LOCKER = "locker"
 
 
 @dataclass(frozen=True)
@@ -125,6 +137,7 @@ class Workload:
     writers: tuple[Client, ...]
     contenders: tuple[Client, ...]
     cleanup: Client
+    lockers: tuple[Client, ...] = ()
 
     @property
     def all(self) -> tuple[Client, ...]:
@@ -143,7 +156,7 @@ class Workload:
 
     def stop(self) -> None:
         """Stops the clients. Each finishes its current operation first."""
-        names = [client.name for client in (*self.all, self.cleanup)]
+        names = [client.name for client in (*self.all, self.cleanup, *self.lockers)]
         self.lab.kubectl("delete", "pod", *names, "--ignore-not-found", "--timeout=120s")
 
     def found(self) -> Found:
@@ -168,13 +181,15 @@ def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
     def clients(kind: Kind) -> tuple[Client, ...]:
         return tuple(Client(lab, machine, run, kind) for machine in machines)
 
-    workload = Workload(lab, clients(Kind.WRITER), clients(Kind.CONTENDER), clients(Kind.CLEANUP)[0])
+    workload = Workload(
+        lab, clients(Kind.WRITER), clients(Kind.CONTENDER), clients(Kind.CLEANUP)[0], clients(Kind.LOCKER)
+    )
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
     try:
         for machine in machines:
             install(lab.paths.node(machine) / HOME)
-        for client in (*workload.all, workload.cleanup):
+        for client in (*workload.all, workload.cleanup, *workload.lockers):
             client.start(f"{run}-{client.machine}")
         wait_for("all clients are at work", lambda: all(client.answered() for client in workload.all), 120)
         yield workload

@@ -81,6 +81,7 @@ PARTS = {
         [file for file in files("engine/test_*.py") if file not in STORM + REFUSALS + CHANGES], SIDE_BY_SIDE
     ),
     "life": Part(e2e("life", "random_faults")),
+    "maintenance": Part(e2e("maintenance"), ("-rP",)),
     "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions", "neighbours", "offers", "pods")]),
     "claims-volume": Part(CLAIMS, SIDE_BY_SIDE, {"THOROUGH": "1"}),
     "claims-cluster": Part(e2e("claims", "claim_users", "claim_faults")),

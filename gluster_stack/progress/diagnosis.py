@@ -8,7 +8,14 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
-from gluster_sidecar.contract import PLAN_NAME, TEMPLATE_ANNOTATION, MemberKey, PlanKey, controller_name
+from gluster_sidecar.contract import (
+    CLIENT,
+    PLAN_NAME,
+    TEMPLATE_ANNOTATION,
+    MemberKey,
+    PlanKey,
+    controller_name,
+)
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
 
 from gluster_stack.connection import Object
@@ -212,6 +219,8 @@ def _causes(pod: Object, status: Object, said: _Events) -> Iterator[tuple[Cause,
             yield Cause.MACHINE, f"{_machine(pod)} does not start its pod"
     elif all(container.get("ready") for container in containers):
         yield Cause.MACHINE, f"{_machine(pod)} does not answer"
+    elif owner_of(pod).get("name") == CLIENT:
+        return  # it waits for its turn to take the mounts over, and `status` says why
     elif why := said.last(uid, ("Unhealthy",)):
         yield Cause.PROBE, f"its pod runs and is not ready: {why}"
 

@@ -1,7 +1,7 @@
 """The CSI driver on every machine, which lets any pod mount the volume through a claim.
 
 There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts and rolls
-automatically. The holder of the FUSE processes is replaced on a machine only when its pod is deleted.
+automatically. A new holder of the FUSE processes starts beside the old one, and takes its mounts over.
 A third DaemonSet filters the traffic of pods. It rolls automatically too, so that no old rules stay in force.
 """
 
@@ -41,6 +41,16 @@ HOLDER: Final = contract.CLIENT
 FILTER: Final = contract.FILTER
 PLUGIN_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.plugin")
 HOLDER_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.hold")
+_AWAIT_PREDECESSOR: Final = """
+import importlib.util, os, pathlib, socket, sys, time
+holder, ready, *command = sys.argv[1:]
+if not importlib.util.find_spec("gluster_sidecar.csi.session"):
+    while socket.socket(socket.AF_UNIX).connect_ex(holder) == 0:
+        time.sleep(2)
+    pathlib.Path(ready).touch()
+os.execvp(command[0], command)
+"""
+"""The holder of an image before 0.3.0 would mount over a running one, so it waits here until that ends."""
 _PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder", "log_level")
 _HOLDER_READS: Final = (
     *("pod_labels", "cluster_name", "namespace", "cluster_domain", "kubelet_folder"),
@@ -48,7 +58,6 @@ _HOLDER_READS: Final = (
 )
 """The settings that each DaemonSet needs. Any other would cause needless rollouts."""
 _FILTER_RULES: Final = (
-    ("", "events", ("create",)),
     ("apps", "daemonsets", ("get",)),  # whether its pod ends for good
 )
 _HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
@@ -56,6 +65,7 @@ _HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
     ("", "pods", ("list", "watch")),  # the members' addresses, to resolve names without cluster DNS
     ("discovery.k8s.io", "endpointslices", ("list", "watch")),  # ... and which of them serve the volume
+    ("", "events", ("create",)),  # why a machine is not upgraded, or not filtered
 )
 """The holder's permissions: API group, resource, verbs. The plugin has no service account."""
 
@@ -89,16 +99,28 @@ def declare_driver(
 
 
 def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
+    socket = f"{contract.driver_folder(args.namespace, args.kubelet_folder)}/{contract.HOLDER_SOCKET}"
     container = core.ContainerArgs(
         name=contract.CLIENT_CONTAINER,
         image=args.image,
         image_pull_policy=args.image_pull_policy,
-        args=[*HOLDER_COMMAND, contract.NO_FILTER],
+        args=[
+            *("python3", "-c", _AWAIT_PREDECESSOR, socket, contract.CLIENT_READY),
+            *(*HOLDER_COMMAND, contract.NO_FILTER),
+        ],
         # In the host's PID namespace tini is not PID 1, so it reaps only as a subreaper.
         env=[
             *environment(args.settings(), _HOLDER_READS),
             core.EnvVarArgs(name="TINI_SUBREAPER", value="true"),
+            from_field(contract.POD_VARIABLE, "metadata.name"),
         ],
+        # It may wait for weeks, beside a holder that is too old to hand over.
+        startup_probe=core.ProbeArgs(
+            exec_=core.ExecActionArgs(command=["test", "-e", contract.CLIENT_READY]),
+            period_seconds=5,
+            timeout_seconds=5,
+            failure_threshold=2**31 - 1,
+        ),
         # Kubernetes gives /dev/fuse and Bidirectional mounts to privileged containers only.
         security_context=core.SecurityContextArgs(privileged=True, read_only_root_filesystem=True),
         volume_mounts=[
@@ -108,7 +130,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             *empty_mounts(_HOLDER_WRITES),
             tls_secrets.mount(),
         ],
-        # No memory limit and no liveness probe: killing the holder stops the I/O of every pod here.
+        # No memory limit and no liveness probe: killing the holder costs every pod here its locks.
         resources=core.ResourceRequirementsArgs(requests={"cpu": "50m", "memory": "128Mi"}),
     )
     spec = core.PodSpecArgs(
@@ -120,7 +142,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         dns_policy="ClusterFirstWithHostNet",
         priority_class_name=priority_class(args),
         enable_service_links=False,
-        termination_grace_period_seconds=30,
+        termination_grace_period_seconds=120,  # for its successor to start
         tolerations=[core.TolerationArgs(operator="Exists")],
         node_selector=dict(args.client_node_selector) or None,
         affinity=core.AffinityArgs(node_affinity=mounting(args)),
@@ -132,7 +154,9 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             *empty_volumes(_HOLDER_WRITES),
         ],
     )
-    strategy = apps.DaemonSetUpdateStrategyArgs(type="OnDelete")
+    # The new pods take turns by themselves. With a smaller surge, one that must wait would block the others.
+    surge = apps.RollingUpdateDaemonSetArgs(max_surge="100%", max_unavailable=0)
+    strategy = apps.DaemonSetUpdateStrategyArgs(type="RollingUpdate", rolling_update=surge)
     return _daemon_set(
         f"{name}-client", HOLDER, args, spec, strategy, opts, {contract.LIMITS_ANNOTATION: "true"}
     )
@@ -222,7 +246,7 @@ def _daemon_set(
 ) -> apps.DaemonSet:
     labels = layout.workload_labels(args.cluster_name, name)
     # Pulumi would wait for every machine, so one that is down or cannot run the image would fail each `up`.
-    # It would also wait for a rollout of the holder, which never starts.
+    # It would also wait for holders that cannot hand over while they are in use.
     annotations = {"pulumi.com/skipAwait": "true"}
     return apps.DaemonSet(
         resource,

@@ -9,6 +9,7 @@ from typing import Any
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
 from tests.e2e.harness import Stack, wait_for
+from tests.sidecar.csi.machine import ABORT_MOUNTS
 
 PLACE = "/mnt/volume"
 WRITER = f"""
@@ -132,6 +133,11 @@ def on_machine(stack: Stack, machine: int, script: str) -> str:
 def clients(stack: Stack, machine: int) -> list[str]:
     """Process ids of the FUSE clients on a machine."""
     return on_machine(stack, machine, "pgrep -f '^glusterfs .*process-name=fuse' || true").split()
+
+
+def break_mounts(stack: Stack, machine: int) -> None:
+    """Ends a machine's mounts for good, as the end of a client before 0.3.0 does."""
+    stack.kubectl("exec", pod_on(stack, "gluster-client", machine), "--", "sh", "-c", ABORT_MOUNTS)
 
 
 def pod_on(stack: Stack, name: str, machine: int) -> str:

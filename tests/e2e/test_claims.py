@@ -4,7 +4,7 @@ import pytest
 
 from lab.errors import LabError
 from tests.e2e.claims import claim, folders, from_snapshot, pod_spec, snapshot, storage_class, workload
-from tests.e2e.clients import clients, on_machine
+from tests.e2e.clients import break_mounts
 from tests.e2e.harness import wait_for
 
 pytestmark = pytest.mark.lab
@@ -126,7 +126,7 @@ def test_pods_with_a_dead_mount_are_replaced_within_their_budget(team, machine):
             return False
 
     before = {name: uid(name) for name in mounts}
-    on_machine(team.stack, machine, f"kill -9 {' '.join(clients(team.stack, machine))}")
+    break_mounts(team.stack, machine)
     wait_for(
         "the pod with a subPath writes again", lambda: uid("below") != before["below"] and writes("below")
     )

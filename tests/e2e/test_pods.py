@@ -13,7 +13,7 @@ from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, driver_n
 from lab.addresses import node_address
 from lab.classes import LOCAL
 from lab.settings import NAMESPACE
-from tests.e2e.clients import PLACE, clients, free_machines, on_machine, pod_on, spec
+from tests.e2e.clients import PLACE, break_mounts, clients, free_machines, on_machine, pod_on, spec
 from tests.e2e.harness import STORAGE_CLASS, Stack, wait_for
 
 pytestmark = pytest.mark.lab
@@ -200,11 +200,9 @@ def test_a_client_that_dies_comes_back_under_the_pods(cluster: Stack, apps: Any,
         on_machine(cluster, machine, f"kill -9 {old}")
         wait_for("a new client", lambda old=old: clients(cluster, machine) not in ([], [old]))  # type: ignore[misc]
         follows.writes_on()
-    print(f"client killed: the pod that follows was without it for {follows.worst():.2f} s or erred:")
-    print(set(follows.errors()))
-    cannot = set(stays.errors()[-3:])
-    assert cannot
-    assert all("Transport endpoint is not connected" in line for line in cannot)
+        stays.writes_on()
+    for app in (follows, stays):
+        assert len(app.errors()) <= 2, "only a write that was under way fails"
     written = {app.name: app.written() for app in (follows, stays)}
     for name, count in written.items():
         lines = int(cluster.app(f"wc -l < /mnt/glusterfs/{name}"))
@@ -259,8 +257,7 @@ def test_pod_and_claim_get_storage_events(cluster: Stack, apps: Any, machine: in
     declare_claim(cluster, NAMESPACE, "told")
     app = apps("told").write(machine=machine, claim="told").ready()
     app.writes_on()
-    (old,) = clients(cluster, machine)
-    on_machine(cluster, machine, f"kill -9 {old}")
+    break_mounts(cluster, machine)
     wait_for("the pod has the Event", lambda: "StorageRemounted" in told(cluster, "Pod", "told"))
     wait_for(
         "no fault before this one is told", lambda: cluster.data("gluster-status", "told") in ("", "well")

@@ -28,4 +28,5 @@ def test_acknowledged_writes_survive_random_faults(cluster: Stack) -> None:
     report = under_writers(cluster.lab, faults, SEED, print)
     print(as_json(report))
     assert report.well, report.summary()
+    assert report.lock_tenures
     assert "power of a copy" in {fault.kind for fault in report.faults if not fault.error}

@@ -16,15 +16,15 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract import driver_folder
 from gluster_sidecar.contract.first_release import OLD_IMAGE
+from gluster_sidecar.csi.holder.old_holder import IN_USE
 
-from gluster_stack.resources.csi_driver import HOLDER
 from lab import releases
 from lab.addresses import node_name
 from lab.images import PRODUCT
 from lab.releases import FIRST, NEWEST, RELEASES, V0_1_0
 from lab.settings import NAMESPACE
 from tests.e2e.claims import Team, claim
-from tests.e2e.clients import PLACE, App, free_machines, on_machine
+from tests.e2e.clients import PLACE, App, clients, free_machines, on_machine
 from tests.e2e.harness import ROOT, Stack, wait_for
 from tests.e2e.machines import await_clean, is_readable, remove_empty_folders
 from tests.e2e.upgrades import check_out, watched
@@ -53,7 +53,11 @@ class Running:
 
     def up_harms_nothing(self, image: str) -> None:
         stack, writer = self.stack, self.writer
-        holders, disks = stack.pods(f"name={HOLDER}"), {disk: disk.stat().st_ino for disk in stack.disks()}
+        machine = stack.machine(writer.name)
+        old_clients, disks = (
+            set(clients(stack, machine)),
+            {disk: disk.stat().st_ino for disk in stack.disks()},
+        )
         with watched(stack) as history:
             stack.up()
         assert history.disrupted() == set()
@@ -61,7 +65,7 @@ class Running:
         assert max(history.pods_per_node().values()) <= 2, "no pod is replaced twice"
         images = stack.kubectl("get", "pods", "-l", "role=gluster", "-o", "jsonpath={..containers[*].image}")
         assert set(images.split()) == {image}
-        assert stack.pods(f"name={HOLDER}") == holders, "the old clients still run"
+        assert old_clients & set(clients(stack, machine)), "an old client that is in use still runs"
         assert {disk: disk.stat().st_ino for disk in stack.disks()} == disks
         writer.writes_on()
         assert writer.errors() == []
@@ -91,7 +95,7 @@ def provision_and_write(team: Team, name: str) -> None:
 
 
 def upgrade_and_provision(running: Running) -> None:
-    stack, warning = running.stack, f"Limits do not hold on {node_name(1)}, "
+    stack, warning = running.stack, "Limits do not hold on kn"
     running.up_harms_nothing(PRODUCT)
     with new_team(stack) as team:
         provision_and_write(team, "new")
@@ -106,6 +110,12 @@ def upgrade_with_a_claim(running: Running) -> None:
         assert team.shell("old", "echo again >> /old/file; cat /old/file").split() == ["written", "again"]
         assert team.size("old", "old") == team.size("new", "new") == 64 << 20
         assert "Limits do not hold" not in running.stack.command("status")
+
+
+def names_busy_old_clients(stack: Stack) -> bool:
+    busy = [machine for machine in stack.lab.ready() if clients(stack, machine)]
+    outdated = {client["machine"]: client["why"] for client in stack.status()["clients"]["outdated"]}
+    return set(outdated) <= set(map(node_name, busy)) and set(outdated.values()) == {IN_USE}
 
 
 def destroy(stack: Stack) -> None:
@@ -171,8 +181,9 @@ def test_an_upgrade_is_one_pulumi_up(
     for machine in stack.lab.ready():
         wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)
     # The new plugin mounts through the old holder.
-    reader = App(stack, "reader").sleep(machine=stack.machine(stack.pod(1))).ready()
+    reader = App(stack, "reader").sleep(machine=stack.machine(writer.name)).ready()
     assert reader.shell(f"head -n 2 {PLACE}/{writer.name}").split() == ["0", "1"]
+    wait_for("only the old clients that are in use remain", partial(names_busy_old_clients, stack))
     destroy(stack)
     await_clean(stack, old_holders=release in BEFORE_CLAIMS)
 

@@ -24,6 +24,7 @@ from tests.integration.bare import (
     mount,
     start_volume,
 )
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
@@ -80,16 +81,14 @@ def test_a_listing_fails_if_it_was_opened_while_a_set_was_away(pool: Pool) -> No
             list(entries)
 
 
-def test_a_listing_fails_if_its_copy_goes_away(pool: Pool) -> None:
-    """A position in a folder means nothing to another copy, so the listing cannot continue there."""
+def test_a_listing_goes_on_if_its_copy_goes_away(pool: Pool) -> None:
+    """A position in a folder means nothing to another copy, so the client begins again there."""
     with ExitStack() as later:
         with bricks_away(pool, CLIENT, [2], "a"):
             entries = later.enter_context(os.scandir(many(pool)))
-            next(entries)
+            first = next(entries)
         with bricks_away(pool, CLIENT, [1], "a"):
-            with pytest.raises(OSError, match="not connected"):
-                list(entries)
-            assert sorted(os.listdir(many(pool))) == NAMES
+            assert sorted(entry.name for entry in (first, *entries)) == NAMES
 
 
 @pytest.mark.parametrize("away", "ab")
@@ -151,15 +150,17 @@ def test_a_stale_copy_that_lacks_the_folder_does_not_shorten_its_listing(tmp_pat
             os.listdir(f"/proc/self/fd/{folder}")
 
 
-def test_a_listing_fails_if_the_volume_grows_meanwhile(tmp_path: Path) -> None:
-    """Fails without fuse-lost-positions.patch. A position names a brick by a number that growth changes."""
+def test_a_listing_goes_on_if_the_volume_grows_meanwhile(tmp_path: Path) -> None:
+    """Fails without fuse-sessions.patch. A position names a brick by a number that growth changes."""
     with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
-        next(entries)
+        first = next(entries)
         pool.gluster(1, "volume", "add-brick", "data", *(f"{host(node)}:/data/b" for node in NODES), "force")
         await_bricks(pool, CLIENT, 4)
-        with pytest.raises(OSError, match="Stale file handle"):
-            list(entries)
-        assert sorted(os.listdir(many(pool))) == NAMES
+        wait_for(
+            "the new graph",
+            lambda: pool.shell(CLIENT, "cat /var/log/glusterfs/m.log").count("switched to") > 1,
+        )
+        assert sorted(entry.name for entry in (first, *entries)) == NAMES
 
 
 def test_a_listing_fails_if_the_disk_fails(tmp_path: Path) -> None:

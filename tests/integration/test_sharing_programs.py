@@ -5,18 +5,12 @@ from pathlib import Path
 import pytest
 
 from lab import rootfs
-from lab.glusterfs import builder
 from tests.integration.commands import wait_for
 from tests.integration.sharing import CLIENTS, LAYOUTS, shared_volume
+from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, programs
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
-PROGRAMS = (
-    "RUN apt-get update && apt-get install --yes --no-install-recommends --download-only"
-    " -o Dir::Cache::archives=/tmp git postgresql rsync"
-    ' && for file in /tmp/*.deb; do dpkg-deb --extract "$file" / || exit 1; done\n'
-)
-"""Unpacked and not installed, because PostgreSQL's package would set up a server."""
 A, B = CLIENTS
 TREE = "/usr/lib/python3/dist-packages/gluster_sidecar"
 GIT = "git -c user.name=test -c user.email=test@example.org -c init.defaultBranch=main"
@@ -24,9 +18,7 @@ GIT = "git -c user.name=test -c user.email=test@example.org -c init.defaultBranc
 
 @pytest.fixture(scope="module", params=LAYOUTS)
 def pool(tmp_path_factory, request):
-    layers = Path(
-        f"{rootfs.image()}:{builder.toolchain(print, PROGRAMS)}"
-    )  # the machines' overlay takes both
+    layers = Path(f"{rootfs.image()}:{programs()}")  # the machines' overlay takes both
     with shared_volume(tmp_path_factory.mktemp("programs"), request.param, rootfs=layers) as pool:
         yield pool
 
@@ -70,20 +62,17 @@ def postgres(pool, client, script):
 
 
 def test_postgresql_is_killed_and_starts_on_the_other_machine(pool):
-    start = "pg_ctl start --silent --timeout=800 --log=/tmp/log --options='-k /tmp'"
-    ask = "psql --tuples-only --no-align --command='{}'".format
-    history = ask("select count(*) from pgbench_history")
     pool.shell(A, "install --directory --owner=nobody --mode=700 /m/pg")
-    postgres(pool, A, f"initdb --data-checksums --no-sync; {start}; pgbench --initialize --quiet 2>&1")
-    postgres(pool, A, ask("create extension amcheck"))
+    postgres(pool, A, INITIALIZE)
     for here, there in (CLIENTS, CLIENTS[::-1]):  # the second has pages from before
-        before = int(postgres(pool, here, history))
+        before = int(postgres(pool, here, TRANSACTIONS))
         postgres(pool, here, "pgbench --client=4 --time=800 --no-vacuum >/tmp/bench 2>&1 &")
-        wait_for("transactions", lambda on=here, least=before + 300: int(postgres(pool, on, history)) > least)
-        committed = int(postgres(pool, here, history))
+        wait_for(
+            "transactions", lambda on=here, least=before + 300: int(postgres(pool, on, TRANSACTIONS)) > least
+        )
+        committed = int(postgres(pool, here, TRANSACTIONS))
         pool.shell(here, "while pkill -9 -x postgres; do sleep 0.1; done")
-        postgres(pool, there, f"rm -f /m/pg/postmaster.pid /tmp/.s.PGSQL*; {start}")
-        assert int(postgres(pool, there, history)) >= committed
-        sums = ask("select sum(abalance) from pgbench_accounts union select sum(delta) from pgbench_history")
-        assert len(postgres(pool, there, sums).split()) == 1
-        assert postgres(pool, there, "pg_amcheck --heapallindexed --parent-check 2>&1") == ""
+        postgres(pool, there, f"rm -f /m/pg/postmaster.pid /tmp/.s.PGSQL*; {START}")
+        assert int(postgres(pool, there, TRANSACTIONS)) >= committed
+        assert len(postgres(pool, there, SUMS).split()) == 1
+        assert postgres(pool, there, AMCHECK) == ""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.integration.commands import PATIENCE
 
-PROGRAMS = Path(__file__).with_name("programs.py").read_text()
+PROGRAMS = "".join(Path(__file__).with_name(name).read_text() for name in ("long_runs.py", "programs.py"))
 
 
 class Remote:
@@ -27,8 +27,11 @@ class Remote:
         self._process.stdin.flush()
         return self
 
+    def has_answered(self, seconds=0):
+        return bool(select.select([self._process.stdout], [], [], seconds)[0])
+
     def end(self):
-        assert select.select([self._process.stdout], [], [], PATIENCE)[0], "the call hangs"
+        assert self.has_answered(PATIENCE), "the call hangs"
         error, value = json.loads(self._process.stdout.readline())
         if error:
             raise OSError(error, value)
@@ -64,3 +67,8 @@ def applications(enter, folder):
 def together(*calls):
     """Runs each `(remote, name, arguments...)` at the same time, and returns their values."""
     return [remote.end() for remote in [remote.begin(*call) for remote, *call in calls]]
+
+
+def numbered_lines(run):
+    """What an appender of `long_runs` has written."""
+    return "".join(f"{number}\n" for number in range(run["steps"]))

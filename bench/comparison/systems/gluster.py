@@ -4,24 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Final
 
-from gluster_sidecar.contract import volume_options
+from gluster_sidecar.contract import mount_options, volume_options
 
 from bench.comparison.systems import OURS, STOCK, THREE, Mounts
 from bench.machines import CLIENT, IDLE
 from bench.pool import Pool
 from lab import rootfs, stock
-
-AS_THE_DRIVER: Final = """
-import sys
-from pathlib import Path
-from gluster_sidecar.csi.holder.fuse_client import Client
-
-volume, point = sys.argv[1], Path(sys.argv[2])
-Client(point.name, volume, (), point.parent, Path("/var/log/glusterfs")).start(["s1"])
-"""
-"""The driver's own code, so that the benchmark follows its changes. The FUSE process outlives the script."""
 
 
 class Stock(Pool):
@@ -35,11 +24,13 @@ class Stock(Pool):
 
 
 class Ours(Pool):
-    """The product's daemon, the options of a stack with default settings, and the CSI driver's mounts."""
+    """The product's daemon, the options of a stack with default settings, and the driver's mount options."""
 
     def mount(self, volume: str, point: str, *options: str) -> None:
         assert not options, "the comparison is of default settings"
-        self.inside(CLIENT, "python3", "-B", "-c", AS_THE_DRIVER, volume, point)
+        self.inside(CLIENT, "mkdir", "-p", point)
+        source = ("--volfile-server=s1", f"--volfile-id=/{volume}")
+        self.inside(CLIENT, "glusterfs", *mount_options.arguments(()), *source, point)
 
     def volume(self, sets: int, copies: int) -> Mounts:
         options = {

@@ -7,8 +7,8 @@ with the driver.
 
 - The `plugin` speaks gRPC with the kubelet and mounts nothing. It may be restarted, upgraded or crash at any
   time.
-- The `holder` is the parent of the FUSE processes and makes every mount. It gets no rolling updates: an
-  operator deletes its pod at a convenient time.
+- The `holder` is the parent of the FUSE processes and makes every mount. A new pod takes the mounts over
+  from the old one (`holder.succession`), or after a crash from the plugin's `keeper`.
 
 They talk over a socket (`rpc`).
 

@@ -1,7 +1,7 @@
 """`python3 -m gluster_sidecar.csi.hold`: the process that holds this machine's mounts.
 
-It does as little as possible. Any exit or restart interrupts the I/O of every pod that uses the volume on
-this machine, if only for seconds.
+It does as little as possible. If it crashes, every pod that uses the volume on this machine pauses, and loses
+its locks.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from gluster_sidecar.contract import (
     FILTER_ONLY,
     NO_FILTER,
     NODE_LABEL,
+    POD_VARIABLE,
     driver_folder,
 )
 from gluster_sidecar.contract.refusal import Code, Refusal
@@ -33,11 +34,13 @@ from gluster_sidecar.system.threads import keep_on
 from gluster_sidecar.tls.secrets import ClientKeys
 from gluster_sidecar.tls.stage import Encryption
 
-from . import leftovers, rpc
-from .holder import mounts, pod_filter
+from . import leftovers
+from .holder import mounts, pod_filter, succession
 from .holder.hosts_file import Names
 from .holder.pod_events import Told
 from .holder.service import Holder
+from .holder.succession import Succession
+from .holder.upgrade_order import InCluster, Surroundings
 from .target_store import Record
 
 log = logging.getLogger("gluster_sidecar.csi.hold")
@@ -45,10 +48,8 @@ log = logging.getLogger("gluster_sidecar.csi.hold")
 PLACE: Final = Path(CLIENT_FOLDER)
 """Private to this container: no pod and no other holder ever sees the clients' own mounts."""
 LOGS: Final = Path("/var/log/glusterfs/clients")
-TEND_SECONDS: Final = 60
-LEAVE_SECONDS: Final = 10
-"""How long pods keep their mounts after the holder is told to stop. At machine shutdown the kubelet stops all
-pods at once, and most still have data to write. Replacing only the holder just takes this much longer."""
+TEND_SECONDS: Final = succession.TEND_SECONDS
+LEAVE_SECONDS: Final = succession.LEAVE_SECONDS
 FIRST_NAMES_SECONDS: Final = 5
 """How long the holder waits for the API at startup before it falls back on cluster DNS."""
 
@@ -74,7 +75,7 @@ def main() -> int:
 def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     """Runs the holder until `stop` is set."""
     changed = threading.Event()
-    names, slices = _names(settings, api, changed)
+    names, node_pods, slices = _names(settings, api, changed)
     encryption = Encryption(ClientKeys(api, settings), changed.set)
 
     def servers() -> Sequence[str]:
@@ -91,7 +92,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
-    holder = Holder(PLACE, LOGS, record, servers, settings.kubelet_folder, told.remounted)
+    holder = Holder(PLACE, LOGS, record, servers, settings.kubelet_folder, told.remounted, told.lost)
     outbox.start()
     changed.wait(FIRST_NAMES_SECONDS)
     names.refresh()
@@ -101,26 +102,19 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     if NO_FILTER not in sys.argv:
         pod_filter.start(settings, api, names.members, stop)
     log.info("holds the mounts of %s", settings)
-    hold(holder, folder, stop)
-    leftovers.after_holder(folder)
+    around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, outbox)
+    if hold(holder, folder, stop, around):
+        leftovers.after_holder(folder)
 
 
-def hold(holder: Holder, folder: Path, stop: threading.Event) -> None:
-    """Serves the plugin until `stop`. Then lets the pods stop first, in case the machine is shutting down."""
-    holder.start()
-    server = rpc.Server(folder / rpc.SOCKET, holder.methods())
-    threading.Thread(target=server.serve_forever, name="link", daemon=True).start()
-    while not stop.wait(TEND_SECONDS):
-        holder.tend()
-    holder.await_unpublished(LEAVE_SECONDS)
-    server.shutdown()
-    server.server_close()
-    holder.stop()
+def hold(holder: Holder, folder: Path, stop: threading.Event, around: Surroundings | None = None) -> bool:
+    """Serves the plugin from this pod's turn until `stop`. Returns False if another pod does by then."""
+    return Succession(holder, folder, stop, around or Surroundings()).run()
 
 
 def filter_only(settings: Settings, api: Api, stop: threading.Event) -> None:
     """Filters the pods of this machine, until `stop` is set."""
-    names, _ = _names(settings, api, threading.Event())
+    names, _, _ = _names(settings, api, threading.Event())
 
     def members() -> list[str]:
         names.refresh()
@@ -132,8 +126,8 @@ def filter_only(settings: Settings, api: Api, stop: threading.Event) -> None:
         remove()
 
 
-def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer]:
-    """Returns the `Names` and the mirror of the clients' EndpointSlice."""
+def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer, Informer]:
+    """Returns the `Names`, and the informers of the nodes' pods and of the clients' EndpointSlice."""
     labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
     pods = Informer(
         api,
@@ -149,7 +143,7 @@ def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Name
     )
     for mirror in (pods, slices):
         mirror.start()
-    return Names(settings, pods.objects, slices.objects), slices
+    return Names(settings, pods.objects, slices.objects), pods, slices
 
 
 def _follow(names: Names, told: Told, encryption: Encryption, changed: threading.Event) -> None:

@@ -17,6 +17,7 @@ from .target_store import Record
 
 RECORD: Final = "published.json"
 CSI_SOCKET: Final = "csi.sock"
+KEEPER_SOCKET: Final = "keeper.sock"
 HOLDER_WAITS: Final = 10.0
 PLUGIN_WAITS: Final = 3.0
 """The seconds that each pod waits for the other. A destroy ends both, but a busy kubelet seconds apart. The
@@ -38,7 +39,8 @@ def after_holder(folder: Path) -> None:
 def after_plugin(folder: Path, registration: Path) -> None:
     """Call it when the plugin's sockets are closed. A holder of an earlier release removes nothing itself."""
     registration.unlink(missing_ok=True)
-    (folder / CSI_SOCKET).unlink(missing_ok=True)
+    for name in (CSI_SOCKET, KEEPER_SOCKET):
+        (folder / name).unlink(missing_ok=True)
     _empty(folder, other=rpc.SOCKET, seconds=PLUGIN_WAITS)
 
 
@@ -47,7 +49,7 @@ def _empty(folder: Path, other: str, seconds: float) -> bool:
     end = time.monotonic() + seconds
     while _is_unused(folder):
         if not _answers(folder / other):
-            for name in (rpc.SOCKET, CSI_SOCKET, RECORD):
+            for name in (rpc.SOCKET, CSI_SOCKET, KEEPER_SOCKET, RECORD):
                 (folder / name).unlink(missing_ok=True)
             return True
         if time.monotonic() > end:

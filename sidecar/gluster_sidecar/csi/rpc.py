@@ -7,17 +7,20 @@ from __future__ import annotations
 
 import json
 import logging
+import os
 import socket
 import socketserver
-from collections.abc import Callable, Mapping
+import threading
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.contract import HOLDER_SOCKET
 from gluster_sidecar.contract.refusal import Code, Refusal
 
 log = logging.getLogger(__name__)
 
-SOCKET: Final = "holder.sock"
+SOCKET: Final = HOLDER_SOCKET
 """The socket's name in the driver's folder on the host."""
 CALL_SECONDS: Final = 110
 """Less than the two minutes that the kubelet gives the plugin."""
@@ -26,25 +29,52 @@ PING: Final = "ping"
 PING_SECONDS: Final = 4
 """Shorter than the kubelet's probe timeout. Otherwise repeated probes would use up the plugin's workers."""
 _LINE: Final = 65_536
+_MOST_DESCRIPTORS: Final = 8
+_NO_REQUEST: Final = "no request"
 
 Method = Callable[..., Any]
 """Takes the fields of a request as keyword arguments and returns a JSON value. Raises Refusal."""
 
 
-def call(path: Path, method: str, whom: str = HOLDER, /, **words: Any) -> Any:
+class Descriptors(tuple[int, ...]):
+    """A result that passes open files. The server closes its own."""
+
+    __slots__ = ()
+
+
+class NotListening(Refusal):
+    """No process has the socket."""
+
+
+class UnknownMethod(Refusal):
+    """The process is of an earlier release."""
+
+
+def call(path: Path, method: str, whom: str = HOLDER, seconds: float = CALL_SECONDS, /, **words: Any) -> Any:
     """Calls a method of the holder. Raises the holder's Refusal, or UNAVAILABLE if it does not respond."""
     try:
         with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(PING_SECONDS if method == PING else CALL_SECONDS)
+            connection.settimeout(PING_SECONDS if method == PING else seconds)
             connection.connect(str(path))
             connection.sendall(json.dumps({"method": method, **words}).encode() + b"\n")
+            first, descriptors, _, _ = socket.recv_fds(connection, 1, _MOST_DESCRIPTORS)
             with connection.makefile("rb") as lines:
-                answer = json.loads(lines.readline(_LINE))
+                answer = json.loads(first + lines.readline(_LINE))
     except (OSError, ValueError) as error:
-        raise Refusal(Code.UNAVAILABLE, f"{whom} does not answer at {path}: {error}") from error
+        kind = NotListening if isinstance(error, FileNotFoundError | ConnectionRefusedError) else Refusal
+        raise kind(Code.UNAVAILABLE, f"{whom} does not answer at {path}: {error}") from error
     if "code" in answer:
-        raise Refusal(Code(answer["code"]), answer["message"])
-    return answer["result"]
+        kind = UnknownMethod if answer["message"].startswith(_NO_REQUEST) else Refusal
+        raise kind(Code(answer["code"]), answer["message"])
+    if len(descriptors) != answer.get("descriptors", 0):
+        _close(descriptors)
+        raise Refusal(Code.INTERNAL, f"{whom} has sent open files, and this process may not receive them")
+    return Descriptors(descriptors) or answer["result"]
+
+
+def _close(descriptors: Iterable[int]) -> None:
+    for descriptor in descriptors:
+        os.close(descriptor)
 
 
 class _Handler(socketserver.StreamRequestHandler):
@@ -55,13 +85,22 @@ class _Handler(socketserver.StreamRequestHandler):
             words = json.loads(self.rfile.readline(_LINE))
             method = self.server.methods[words.pop("method")]
         except (ValueError, KeyError, TypeError, AttributeError) as error:
-            answer: dict[str, Any] = {"code": Code.INTERNAL, "message": f"no request: {error!r}"}
+            answer: dict[str, Any] = {"code": Code.INTERNAL, "message": f"{_NO_REQUEST}: {error!r}"}
         else:
             answer = _answer(method, words)
+        descriptors = Descriptors()
+        if isinstance(answer.get("result"), Descriptors):
+            descriptors = answer["result"]
+            answer = {"result": None, "descriptors": len(descriptors)}
+        line = json.dumps(answer).encode() + b"\n"
         try:
-            self.wfile.write(json.dumps(answer).encode() + b"\n")
+            sent = socket.send_fds(self.connection, [line], descriptors) if descriptors else 0
+            if line[sent:]:
+                self.wfile.write(line[sent:])
         except OSError as error:
-            log.warning("the plugin did not wait for an answer: %s", error)
+            log.warning("the caller did not wait for an answer: %s", error)
+        finally:
+            _close(descriptors)
 
 
 def _answer(method: Method, words: Mapping[str, Any]) -> dict[str, Any]:
@@ -87,3 +126,16 @@ class Server(socketserver.ThreadingUnixStreamServer):
         super().__init__(str(path), _Handler)
         path.chmod(0o600)
         self.methods = methods
+        self._path, self._inode = path, path.stat().st_ino
+
+    def started(self) -> Server:
+        threading.Thread(target=self.serve_forever, name=self._path.name, daemon=True).start()
+        return self
+
+    def has_path(self) -> bool:
+        """False once another server has taken it."""
+        return self._path.stat().st_ino == self._inode
+
+    def stop(self) -> None:
+        self.shutdown()
+        self.server_close()

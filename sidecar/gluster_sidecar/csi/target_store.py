@@ -29,17 +29,23 @@ class Record:
         self._lock = threading.Lock()
         self._uses: dict[str, Use] = {}
         self._aside: dict[str, Any] = {}
-        for target, found in _read(file).items():
-            try:
-                self._uses[target], unknown = Use.recorded(found)
-            except Refusal as refusal:
-                log.error("%s: ignoring the invalid entry of %s: %s", file, target, refusal)
-                self._aside[target] = found
-                continue
-            if unknown:
-                log.warning(
-                    "%s is from a newer version; unknown fields of %s: %s", file, target, ", ".join(unknown)
-                )
+        self.reload()
+
+    def reload(self) -> None:
+        """Reads what another holder has written since."""
+        file, uses, aside = self._file, dict[str, Use](), dict[str, Any]()
+        with self._lock:
+            for target, entry in _read(file).items():
+                try:
+                    uses[target], unknown = Use.recorded(entry)
+                except Refusal as refusal:
+                    log.error("%s: the entry of %s is set aside: %s", file, target, refusal)
+                    aside[target] = entry
+                    continue
+                if unknown:
+                    fields = ", ".join(unknown)
+                    log.warning("%s is of a newer version; not known of %s: %s", file, target, fields)
+            self._uses, self._aside = uses, aside
 
     def get(self, target: str) -> Use | None:
         with self._lock:

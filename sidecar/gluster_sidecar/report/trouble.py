@@ -140,7 +140,7 @@ def _plain(cluster: Cluster) -> Iterator[str]:
     if found and not is_changing(cluster):
         yield (
             f"{', '.join(found)} still connect without encryption, so nobody is refused yet: delete the"
-            f" {CLIENT} pod of each of these machines when its pods may pause; see docs/security.md"
+            f" {CLIENT} pod of each of these machines; see docs/security.md"
         )
 
 

@@ -32,6 +32,7 @@ from gluster_sidecar.kube.parse.claims import Claim, claims
 from gluster_sidecar.report.observed import Observation, unpack
 
 from .claims import parse_report, provisioned
+from .client_upgrades import outdated_clients
 from .clients import by_machine, promised_to
 from .objects import Objects
 from .phrases import parse_time
@@ -154,6 +155,7 @@ class Reader:
             try:
                 known, using, hidden = self.users(MOST_NAMESPACES)
                 found, promised = by_machine(using, hidden), promised_to(known)
+                found = replace(found, outdated=outdated_clients(self.source))
             except SidecarError as error:
                 found, promised = Clients(unknown=str(error)), None
             self._clients = self.clock(), found, promised, self.provisioned()[1]

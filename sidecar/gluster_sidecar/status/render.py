@@ -16,6 +16,7 @@ from gluster_sidecar.report.replicas import CopyState
 from . import jobs
 from .backup import facts
 from .claims import summary
+from .client_upgrades import outdated_lines
 from .clients import client_words, promised_words
 from .phrases import duration
 from .view import Copy, Forecast, Idle, Level, Progress, Room, Set, View, Volume
@@ -75,6 +76,8 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
     if view.clients:
         lines += _wrap(promised_words(view.promised, view.volume), width, "  ")
         lines += _wrap(f"Clients: {client_words(view.clients)}", width, "  ")
+        for line in outdated_lines(view.clients.outdated):
+            lines += _wrap(line, width, "  ")
     if view.leader:
         where = f"node {view.leader.node}" if view.leader.node else f"pod {view.leader.pod}"
         doing = view.leader.doing or "has nothing to do"

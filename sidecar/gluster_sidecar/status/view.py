@@ -156,12 +156,20 @@ class ClientMachine:
 
 
 @dataclass(frozen=True, slots=True)
+class OutdatedClient:
+    machine: str
+    why: str
+    """Why the new one has not taken over."""
+
+
+@dataclass(frozen=True, slots=True)
 class Clients:
     """The machines whose pods use the volume, the busiest first."""
 
     machines: tuple[ClientMachine, ...] = ()
     unknown: str = ""
     """Why the list may be incomplete. This says nothing about the health of the storage."""
+    outdated: tuple[OutdatedClient, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

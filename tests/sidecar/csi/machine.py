@@ -23,12 +23,19 @@ from typing import Final
 
 import gluster_sidecar
 from gluster_sidecar.contract import driver_folder, driver_name
+from gluster_sidecar.csi import rpc, session
+from gluster_sidecar.csi.leftovers import KEEPER_SOCKET
 
 from lab import rootfs
 
 PODS: Final = "/var/lib/kubelet/pods"
 SOCKET: Final = f"{driver_folder('default')}/csi.sock"
 SECONDS: Final = 60
+ABORT_MOUNTS: Final = (
+    "for place in $(grep -o '/run/gluster-clients/[^ ]* fuse' /proc/mounts | cut -d ' ' -f 1);"
+    " do umount --force --lazy --no-canonicalize $place; done"
+)
+"""For a shell beside a holder."""
 
 INIT: Final = """
 set -e
@@ -197,6 +204,34 @@ class Machine:
 
     def kill_clients(self) -> None:
         self.shell("kill -9 $(pgrep -x -r S,R,D glusterfs) || true")
+
+    def break_mounts(self) -> None:
+        """Ends the clients' connections to the kernel, so that no successor can take them over."""
+        self.shell(ABORT_MOUNTS)
+
+    def await_keeper(self) -> None:
+        def sessions(name: str) -> dict[str, str]:
+            return session.offer_at(self.socket.with_name(name)).sessions
+
+        wait_for("the plugin has the mounts", lambda: sessions(rpc.SOCKET) == sessions(KEEPER_SOCKET))
+
+    @contextmanager
+    def second_holder(self, variables: str = "") -> Iterator[Callable[[], str]]:
+        """Runs a holder as another pod would, and yields a function that reads its log."""
+        (self.root / "run/second.py").write_text(HOLDER)
+        private = (
+            "mount --make-private /; mount --make-rprivate /run; umount -l /run; mount -t tmpfs run /run"
+        )
+        script = f"exec </run/second.py; {private}; {variables} exec python3 -"
+        pid = self.shell(
+            f"unshare -m --propagation unchanged sh -c '{script}' >/tmp/second.log 2>&1 & echo $!"
+        )
+        try:
+            yield (self.root / "tmp/second.log").read_text
+        finally:
+            self.shell(f"kill {pid}")
+            wait_for("it ends", lambda: not self._ok(f"grep -q '^State:.[RSD]' /proc/{int(pid)}/status"))
+            print((self.root / "tmp/second.log").read_text(), self.log())
 
     def kill_plugin(self) -> None:
         """Kills the plugin. A new one starts at once."""

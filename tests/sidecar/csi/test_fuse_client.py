@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.csi.holder import fuse_client
+from gluster_sidecar.csi.holder import fuse_client, fuse_mount
 from gluster_sidecar.csi.holder.fuse_client import Client
 
 
@@ -34,7 +34,7 @@ def test_no_second_client_is_started_beside_one_that_does_not_end(
     one = Client("key", "data", [], tmp_path / "place", tmp_path / "logs")
     one.process = stuck
     one.stop()
-    monkeypatch.setenv("PATH", str(tmp_path))  # without glusterfs, an attempted start raises another error
+    monkeypatch.setattr(fuse_mount, "DEVICE", tmp_path / "none")  # so an attempted start raises another error
     for _ in range(2):
         with pytest.raises(Refusal, match=f"process {stuck.pid}, was killed and does not end") as caught:
             one.start(["member"])

@@ -148,7 +148,7 @@ def test_a_read_only_pod_cannot_write(pods: Any, machine: Machine) -> None:
     pod = pods().publish(readonly=True)
     container = pod.container()
     assert "Read-only file system" in container.shell("echo x > /mnt/volume/x").stderr
-    machine.kill_clients()
+    machine.break_mounts()
     wait_for("it is mounted again", lambda: container.shell("ls /mnt/volume").returncode == 0)
     assert "Read-only file system" in container.shell("echo x > /mnt/volume/x").stderr
 
@@ -226,7 +226,7 @@ def test_a_directory_of_the_volume(pods: Any, machine: Machine) -> None:
     machine.shell(f"echo in a > {part.target}/file")
     assert machine.shell(f"cat {whole.target}/team/a/file") == "in a\n"
     container = part.container()
-    machine.kill_clients()
+    machine.break_mounts()
     wait_for("it is mounted again", lambda: container.shell("ls /mnt/volume").stdout == "file\n")
     machine.shell(f"rm -r {whole.target}/team")
 
@@ -330,7 +330,7 @@ def guarded_writer(container: Container) -> None:
 
 
 @pytest.mark.parametrize("propagation", ["rslave", "rprivate"])
-def test_a_dead_client_is_an_error_and_never_the_bare_folder(
+def test_a_dead_mount_is_an_error_and_never_the_bare_folder(
     pods: Any, machine: Machine, propagation: str
 ) -> None:
     pod = pods().publish()
@@ -340,7 +340,7 @@ def test_a_dead_client_is_an_error_and_never_the_bare_folder(
     wait_for("it makes files", lambda: machine.shell("cat /tmp/made 2>/dev/null || true") != "")
     for round_ in range(2):
         (old,) = machine.clients()
-        machine.kill_clients()
+        machine.break_mounts()
         wait_for("another client runs", partial(has_new_client, machine, old))
         wait_for("it is laid on top", pod.answers)
         assert len(pod.layers()) == (3 + round_ if propagation == "rslave" else 3)
@@ -364,9 +364,9 @@ def test_a_dead_client_is_an_error_and_never_the_bare_folder(
 
 
 def restart_client(machine: Machine, pods: list[Pod]) -> None:
-    """Kills the client and waits until a new one is mounted over the targets."""
+    """Ends the mount and waits until a new one lies over the targets."""
     (old,) = machine.clients()
-    machine.kill_clients()
+    machine.break_mounts()
     wait_for("another client runs", partial(has_new_client, machine, old))
     for pod in pods:
         wait_for("it is laid on top", pod.answers)
@@ -407,6 +407,7 @@ def test_a_new_holder_resumes_from_its_predecessor(pods: Any, machine: Machine) 
     container = pod.container()
     container.shell("echo before > /mnt/volume/file")
     machine.kill_holder()
+    machine.kill_plugin()  # it would keep the mount alive
     assert any(words in container.shell("cat /mnt/volume/file").stderr for words in GONE)
     assert "does not answer" in refused(STATUS.UNAVAILABLE, pod.driver.unpublish, target_path=pod.target)
     machine.start_holder()
@@ -436,7 +437,8 @@ def test_a_holder_that_ends_does_not_wait_for_ever(pods: Any, machine: Machine) 
     assert f"{pod.target} is still in use" in machine.log()
     assert machine.clients() == []
     machine.start_holder()
-    wait_for("the next one mounts it again", partial(has_layers, pod, 3))
+    wait_for("the next one serves the same mount", pod.answers)
+    assert has_layers(pod, 2)
 
 
 def test_after_a_restart_of_the_machine_nothing_is_mounted_by_itself(pods: Any, machine: Machine) -> None:

@@ -47,11 +47,15 @@ def test_the_driver_belongs_to_this_cluster_and_needs_no_attach(odd: Recording) 
     assert driver.object["spec"]["fsGroupPolicy"] == "None"  # nothing walks through all files
 
 
-def test_nothing_rolls_the_holder_of_the_mounts(odd: Recording) -> None:
+def test_no_holder_is_deleted_before_its_successor_has_the_mounts(odd: Recording) -> None:
     holder = odd.one(DAEMON_SET, HOLDER)
-    assert holder.object["spec"]["updateStrategy"] == {"type": "OnDelete"}
+    assert holder.object["spec"]["updateStrategy"]["rollingUpdate"] == {
+        "maxSurge": "100%",
+        "maxUnavailable": 0,
+    }
     assert holder.object["metadata"]["annotations"] == {"pulumi.com/skipAwait": "true"}
     (container,) = pod_of(holder)["containers"]
+    assert contract.CLIENT_READY in container["startupProbe"]["exec"]["command"]
     assert "livenessProbe" not in container
     assert "limits" not in container["resources"]
     assert pod_of(holder)["hostNetwork"] is True

@@ -16,6 +16,7 @@ from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
 from gluster_sidecar.contract.claims import CLIENT_SUFFIX, is_provisioned
 from gluster_sidecar.contract.tools import TOGETHER
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.kube.parse.client_pods import client_pod
 
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
 MOST_PODS: Final = 3
@@ -87,6 +88,6 @@ def client_pods(source: Source) -> dict[str, str]:
                 "metadata": {"name": str(name)},
                 "spec": {"nodeName": str(machine)},
                 "status": {"phase": "Running"},
-            }:
+            } if machine not in found or client_pod(item).is_ready:  # not one that waits to take over
                 found[machine] = name
     return found

@@ -58,6 +58,7 @@ def _images(source: Source, selector: str, container: str) -> dict[tuple[str, st
     listed = source.get(f"/api/v1/namespaces/{source.namespace}/pods", {"labelSelector": selector})
     for pod in listed.get("items") or ():
         for status in pod.get("status", {}).get("containerStatuses") or ():
-            if status["name"] == container and "running" in status.get("state", {}):
+            is_waiting = container == CLIENT_CONTAINER and status.get("started") is False
+            if status["name"] == container and "running" in status.get("state", {}) and not is_waiting:
                 found.setdefault((status["image"], status["imageID"]), []).append(pod["metadata"]["name"])
     return found

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import math
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -23,6 +24,8 @@ log = logging.getLogger(__name__)
 
 WALK_SECONDS: Final = 60.0
 """The interval between scans of a leaving node's bricks. An operator may have removed the leftover files."""
+LINGER_SECONDS: Final = 11.0
+"""A removed brick serves late clients for ten more seconds (glusterd-lingering-bricks.patch)."""
 
 
 @dataclass(slots=True)
@@ -38,6 +41,8 @@ class OwnNode:
     _max_op_version: str | None = None
     _walked: tuple[float, str, dict[str, tuple[int, list[str]]] | None] | None = None
     """The last scan: its time, the version of the plan, and its result."""
+    _stopped_at: float = -math.inf
+    """When the brick was first seen stopped; infinite while it runs."""
     _searched: str = ""
     """See `MemberKey.SEARCHED`."""
 
@@ -99,7 +104,10 @@ class OwnNode:
         leaves = cluster.me in cluster.leaving and cluster.me not in cluster.notes.peers
         # An outcast's brick may run, but gets no writes: the volume's clients use another brick.
         serves = pool is None or (pool.brick_running and not cluster.outcast)
-        if not leaves or serves or cluster.own.problem or not present:
+        if pool is not None:
+            self._stopped_at = math.inf if serves else min(self._stopped_at, now)
+        lingers = now < self._stopped_at + LINGER_SECONDS
+        if not leaves or serves or lingers or cluster.own.problem or not present:
             self._walked = None
         elif not self._walked or version != self._walked[1] or now - self._walked[0] > WALK_SECONDS:
             self._walked = now, version, disk.walk(self.mount)

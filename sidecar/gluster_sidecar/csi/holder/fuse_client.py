@@ -1,9 +1,10 @@
-"""One FUSE process and its mount, which only this container sees."""
+"""One mount, which only this container sees, and the FUSE process that serves it."""
 
 from __future__ import annotations
 
 import logging
 import os
+import socket
 import subprocess
 import threading
 import time
@@ -13,9 +14,13 @@ from typing import Final
 
 from gluster_sidecar.contract import mount_options
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.csi import session
 from gluster_sidecar.system import filesystem
+from gluster_sidecar.system.process_stat import ProcessStat
 
 from . import mounts
+from .client_reports import Loss, Reports
+from .fuse_mount import FuseMount
 
 log = logging.getLogger(__name__)
 
@@ -25,6 +30,7 @@ STOP_SECONDS: Final = 10
 KILL_SECONDS: Final = 5
 """How long to wait for a killed process to exit. One that hangs in the kernel does not exit."""
 LOOK_SECONDS: Final = 10.0
+POLL_SECONDS: Final = 0.5
 LOG_BYTES: Final = 8_000_000
 _NO_VOLUME: Final = "failed to fetch volume file"
 
@@ -50,6 +56,10 @@ class Client:
         """The delay in seconds before the next restart."""
         self.process: subprocess.Popen[bytes] | None = None
         """The process, running or exited unexpectedly; None after a deliberate stop."""
+        self.mount: FuseMount | None = None
+        self.on_loss: Callable[[Loss], None] = lambda loss: None
+        self._reports: Reports | None = None
+        self._orphaned_at = 0.0
 
     # -- hang detection
 
@@ -67,7 +77,7 @@ class Client:
             Code.UNAVAILABLE,
             f"volume {self.volume} does not answer, for {age:.0f} s now ({self._who()}): `gluster volume"
             f" status {self.volume}` in a storage pod shows whether its bricks run; if all of them do, delete"
-            " the gluster-client pod of this machine, which restarts the clients of all pods here",
+            " the gluster-client pod of this machine, which replaces its clients",
         )
 
     def answered(self) -> None:
@@ -79,24 +89,27 @@ class Client:
         process = self.process
         return f"client process {process.pid}" if process else f"its client said: {self.last_words()}"
 
+    # -- starting
+
     def device(self) -> str | None:
         """Returns the device number of the client's file system; None if it serves none."""
-        if self.process is None or self.process.poll() is not None:
+        process, reports = self.process, self._reports
+        if not (process and reports and reports.serves and _lives(process)):
             return None
-        found = mounts.at(str(self.place))
-        return found[-1].device if found and found[-1].kind == mounts.FUSE else None
+        stack = mounts.at(str(self.place))
+        return stack[-1].device if stack and stack[-1].kind == mounts.FUSE else None
+
+    def adopt(self, kept: session.Session) -> None:
+        """The next process takes that mount over. Raises OSError."""
+        self.withdraw()
+        self.mount = FuseMount.adopt(self.place, kept)
 
     def start(self, servers: Sequence[str]) -> subprocess.Popen[bytes]:
-        """Starts the process and waits until the volume responds. On failure, stops it and raises Refusal."""
-        process = self._begin(servers)
-        try:
-            self._await(process)
-        except BaseException:
-            self.stop()
-            raise
-        return process
-
-    def _begin(self, servers: Sequence[str]) -> subprocess.Popen[bytes]:
+        """Starts a process on the existing mount, or on a new one. Raises Refusal or OSError."""
+        end = time.monotonic() + START_SECONDS
+        if self.mount is not None and not self.mount.is_aborted():
+            self._orphaned_at = self._orphaned_at or time.monotonic()
+            return self._start_process(self.mount, servers, end)
         self.stop()
         if self._left is not None:
             raise Refusal(
@@ -104,41 +117,69 @@ class Client:
                 f"volume {self.volume}: its former client, process {self._left.pid}, was killed and does not"
                 " end: it waits for a disk or a device of this machine; if that lasts, restart the machine",
             )
-        self.place.mkdir(parents=True, exist_ok=True)
+        self.mount = FuseMount.create(self.place, f"{servers[0]}:/{self.volume}")
+        try:
+            process = self._start_process(self.mount, servers, end)
+            self._await_answer(process, end)
+        except BaseException:
+            self.stop()
+            raise
+        return process
+
+    def _start_process(self, mount: FuseMount, servers: Sequence[str], end: float) -> subprocess.Popen[bytes]:
         self._log.parent.mkdir(parents=True, exist_ok=True)
         self._log.write_bytes(b"")
         command = ["glusterfs", "--no-daemon", "--process-name=fuse", f"--log-file={self._log}"]
         command += [*self._arguments, *(f"--volfile-server={server}" for server in servers)]
         command += [f"--volfile-id=/{self.volume}", str(self.place)]
         log.info("volume %s: %s", self.volume, " ".join(command))
-        self.process = subprocess.Popen(
-            command,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-            process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
-        )
-        return self.process
+        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        descriptors = (mount.device, mount.record, theirs.fileno())
+        self._reports = reports = Reports(ours, self.on_loss)
+        with theirs:
+            self.process = process = subprocess.Popen(
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                env={**os.environ, "GLUSTERFS_FUSE_SESSION": ",".join(map(str, descriptors))},
+                pass_fds=descriptors,
+                process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
+            )
+        while not reports.serves:
+            if reports.read(POLL_SECONDS) or ((lives := _lives(process)) and time.monotonic() < end):
+                continue
+            _killed(process)
+            reports.close()
+            if not lives and not reports.failure:
+                raise self._why_ended()
+            why = reports.failure or f"its client has not started in time; {self.last_words()}"
+            raise Refusal(Code.UNAVAILABLE, f"volume {self.volume}: {why}")
+        self._orphaned_at = 0.0
+        return process
 
-    def _await(self, process: subprocess.Popen[bytes]) -> None:
-        end = time.monotonic() + START_SECONDS
+    def _await_answer(self, process: subprocess.Popen[bytes], end: float) -> None:
         wrong = "not mounted yet"
         while time.monotonic() < end:
-            if process.poll() is not None:
+            if not _lives(process):
                 raise self._why_ended()
-            if self.device() is not None:
-                # Otherwise all targets of this client would be peers, and a mount on one would propagate to
-                # the others.
-                mounts.make_private(str(self.place))
-                mounts.harden(str(self.place))
-                try:
-                    filesystem.ask(str(self.place), max(0.1, end - time.monotonic()), self.turn)
-                except filesystem.FileSystemError as error:
-                    wrong = str(error)
-                else:
-                    return
+            try:
+                filesystem.ask(str(self.place), LOOK_SECONDS, self.turn)
+            except filesystem.FileSystemError as error:
+                wrong = str(error)
+            else:
+                return
             time.sleep(0.05)
         raise Refusal(Code.UNAVAILABLE, f"volume {self.volume} does not answer: {wrong}; {self.last_words()}")
+
+    def watch(self, process: subprocess.Popen[bytes]) -> bool:
+        """Returns when the process no longer serves: True if it has handed over. Needs no lock."""
+        if (reports := self._reports) is None or self.process is not process:
+            return False
+        while reports.serves and (reports.read(POLL_SECONDS) or _lives(process)):
+            pass
+        reports.close()
+        return not reports.serves
 
     def _why_ended(self) -> Refusal:
         text = self._log.read_text(errors="replace")
@@ -157,10 +198,26 @@ class Client:
         errors = [line for line in lines if "] E [" in line] or lines
         return errors[-1].rpartition("] ")[2].strip() if errors else "it said nothing"
 
-    def stop(self) -> None:
-        """Stops the process, which flushes first, and unmounts it. Remembers a process that cannot be killed,
-        so that no second one starts beside it."""
-        process, self.process = self.process, None
+    # -- stopping
+
+    def is_given_up(self) -> bool:
+        """For a mount without a process: whether its calls have waited long enough for the next."""
+        self._orphaned_at = self._orphaned_at or time.monotonic()
+        return self.mount is not None and time.monotonic() > self._orphaned_at + session.ORPHAN_SECONDS
+
+    def withdraw(self) -> None:
+        """Leaves the mount to another holder. A process that still serves it ends when it has handed over."""
+        mount, self.mount, self.process, self._orphaned_at = self.mount, None, None, 0.0
+        if mount is not None:
+            mount.leave()
+
+    def stop(self, *, keeps_mount: bool = False) -> None:
+        """Stops the process, and ends the mount unless it is kept for the next holder. Remembers a process
+        that cannot be killed, so that no second one starts beside it."""
+        process, mount, self.process = self.process, self.mount, None
+        if mount is not None and not keeps_mount:
+            self.mount = None
+            mount.abort()
         self._left = self._left if self._left and self._left.poll() is None else None
         if process is not None and process.poll() is None:
             process.terminate()
@@ -169,12 +226,20 @@ class Client:
             except subprocess.TimeoutExpired:
                 log.error("volume %s: client process %d does not end and is killed", self.volume, process.pid)
                 self._left = None if _killed(process) else process
-        mounts.clear(str(self.place))
+        self.withdraw()
 
     def trim_log(self) -> None:
         """Truncates an oversized log. That is safe while the process runs, because it appends."""
         if self._log.exists() and self._log.stat().st_size > LOG_BYTES:
             os.truncate(self._log, 0)
+
+
+def _lives(process: subprocess.Popen[bytes]) -> bool:
+    """A dead process is not reaped while one of its threads waits in the kernel, such as for a successor."""
+    try:
+        return process.poll() is None and ProcessStat(process.pid).state != "Z"
+    except OSError:
+        return False
 
 
 def _killed(process: subprocess.Popen[bytes]) -> bool:

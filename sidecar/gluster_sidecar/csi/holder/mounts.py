@@ -27,6 +27,10 @@ set-uid program from a shell, or through a device node from a container."""
 _REMOUNT: Final = 0x20
 _BIND: Final = 0x1000
 _PRIVATE: Final = 1 << 18
+_OPEN_TREE, _MOVE_MOUNT = 428, 429  # system calls of Linux 5.2, the same on all architectures
+_OPEN_TREE_CLONE, _MOVE_FROM_DESCRIPTOR, _AT_FDCWD = 0x1, 0x4, -100
+_FUSE_OPTIONS: Final = "rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=1048576"
+_FORCE: Final = 0x1
 _DETACH: Final = 0x2
 _NOFOLLOW: Final = 0x8
 
@@ -38,7 +42,7 @@ _libc.umount2.argtypes = [ctypes.c_char_p, ctypes.c_int]
 @dataclass(frozen=True, slots=True)
 class Mount:
     device: str
-    """The major and minor number of the file system. Each FUSE process has its own."""
+    """The major and minor number of the file system. Each FUSE mount has its own."""
     point: str
     read_only: bool
     kind: str
@@ -88,7 +92,7 @@ def at(point: str) -> list[Mount]:
 
 
 def _call(done: int, what: str) -> None:
-    if done != 0:
+    if done < 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{what}: {os.strerror(number)}")
 
@@ -118,6 +122,30 @@ def make_private(target: str) -> None:
 def harden(target: str) -> None:
     """Disables set-uid programs and device nodes on this mount and later binds of it. Raises OSError."""
     _mount("none", target, None, _REMOUNT | _BIND | _HARMLESS, None)
+
+
+def mount_fuse(source: str, target: str, device: int) -> None:
+    """Calls on it wait until a client reads the device. Raises OSError."""
+    _mount(source, target, FUSE, 0, f"fd={device},{_FUSE_OPTIONS}")
+    harden(target)
+
+
+def detached_copy(source: str) -> int:
+    """Returns a descriptor for `attach_copy`. Raises OSError."""
+    copy: int = _libc.syscall(_OPEN_TREE, _AT_FDCWD, os.fsencode(source), _OPEN_TREE_CLONE | os.O_CLOEXEC)
+    _call(copy, f"copy of the mount {source}")
+    return copy
+
+
+def attach_copy(copy: int, target: str) -> None:
+    """Raises OSError."""
+    done = _libc.syscall(_MOVE_MOUNT, copy, b"", _AT_FDCWD, os.fsencode(target), _MOVE_FROM_DESCRIPTOR)
+    _call(done, f"mount on {target}")
+
+
+def abort(target: str) -> None:
+    """Unmounts a FUSE mount, and makes all calls fail on all its copies. Raises OSError."""
+    _call(_libc.umount2(os.fsencode(target), _FORCE | _DETACH | _NOFOLLOW), f"unmount of {target}")
 
 
 def clone(source: str, target: str) -> None:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
+from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.contract import DATA_ANNOTATION, REMOUNTED_REASON
+from gluster_sidecar.contract import DATA_ANNOTATION, REMOUNTED_REASON, claims
 from gluster_sidecar.contract.data_state import WORDS, DataState
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube.event_recorder import Event, EventRecorder
+
+from .client_reports import Loss
 
 FEW_PODS: Final = 10
 """If more pods than this use the volume on a machine, only their claims get Events about its state."""
@@ -18,6 +21,23 @@ REMOUNTED: Final = (
     "the client of volume {} on this machine ended, and the volume is mounted again: files that were open"
     " stay broken, and a container whose mount has no `mountPropagation: HostToContainer` must be restarted"
 )
+LOCK_LOST: Final = "StorageLockLost", "the lock on the file {!r} is lost, so another process may hold it now"
+WRITES_LOST: Final = "StorageWritesLost", "writes to the file {!r} that were not synced may be lost"
+BROKEN: Final = ": reads and writes through that descriptor fail with EIO until the application closes it"
+
+
+def affected_pods(uses: Collection[Use], loss: Loss, proc: Path = Path("/proc")) -> set[str]:
+    """Returns the pod of the process that opened the file. If that has ended: all pods that may have it."""
+    pods = {
+        use.pod
+        for use in uses
+        if use.pod and (not loss.claim or use.directory == claims.directory(loss.claim))
+    }
+    try:
+        group = (proc / str(loss.pid) / "cgroup").read_text().replace("_", "-")  # systemd's spelling
+    except OSError:
+        return pods
+    return {pod for pod in pods if pod.rpartition("/")[2] in group} or pods
 
 
 class Told:
@@ -31,6 +51,11 @@ class Told:
 
     def remounted(self, use: Use) -> None:
         self._put(use.pod, REMOUNTED_REASON, REMOUNTED.format(use.volume), warning=True)
+
+    def lost(self, uses: Collection[Use], loss: Loss) -> None:
+        reason, message = LOCK_LOST if loss.is_lock else WRITES_LOST
+        for pod in sorted(affected_pods(uses, loss)):
+            self._put(pod, reason, message.format(loss.name) + BROKEN, warning=True)
 
     def refresh(self) -> None:
         """Emits Events if the state that the leader reports has changed. The first call only records the

@@ -8,19 +8,21 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.csi import rpc
+from gluster_sidecar.csi import rpc, session
 from gluster_sidecar.csi.call_limits import SHORT_SECONDS, CallLimiter
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.system import filesystem
 
 from . import mounts
+from .client_reports import Loss
 from .fuse_client import LOOK_SECONDS, Client, Servers
 from .supervisor import Clients
 from .targets import Targets, is_ours
@@ -43,17 +45,22 @@ class Holder:
         servers: Servers,
         folder: str,
         remounted: Callable[[Use], None] = lambda use: None,
+        on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None,
     ) -> None:
-        """`remounted` is called after a pod's volume is remounted."""
+        """`remounted` is called after a pod's volume is remounted. `on_loss` gets all uses of that client."""
         place.mkdir(parents=True, exist_ok=True)
         self._record = record
         self._targets = Targets(record, folder, remounted)
         self._clients = Clients(place, logs, self._targets, servers)
+        self._clients.on_loss = on_loss
         self._patience = CallLimiter()
         self._strange = place / "strange.turn"
 
     def start(self) -> None:
-        """Resumes from the record: remounts the targets that are still published, in the background."""
+        """Resumes from the record: serves the targets that are still published, in the background."""
+        self._record.reload()
+        self._targets.thaw()
+        self._clients.is_paused = False
         waiting: set[Client] = set()
         for target, use in self._record.all().items():
             if is_ours(mounts.at(target)):
@@ -64,7 +71,40 @@ class Holder:
             if not is_ours(mounts.at(target)):
                 self._record.drop(target)
         for client in waiting:
+            client.pause = 0
             self._clients.revive(client)
+
+    def pause(self) -> bool:
+        """Changes nothing until `start`. Returns whether all changes under way have ended."""
+        is_quiet = self._targets.freeze(PUBLISH_SECONDS)
+        self._clients.is_paused = True
+        return is_quiet
+
+    def adopt(self, socket: Path) -> None:
+        """Fetches the mounts that are in use from that process, and pauses. Raises Refusal or OSError."""
+        self.pause()
+        self._record.reload()
+        offered = session.offer_at(socket).sessions
+        uses = (use for target, use in self._record.all().items() if is_ours(mounts.at(target)))
+        for client in {self._clients.of(use) for use in uses}:
+            if client.key in offered:
+                with closing(session.fetch(socket, client.key)) as kept, client.lock:
+                    client.adopt(kept)
+
+    def take_over(self) -> None:
+        """Replaces the processes that serve the adopted mounts. Raises Refusal or OSError."""
+        self._clients.take_over()
+
+    def withdraw(self) -> None:
+        """Leaves the mounts to another holder."""
+        self.pause()
+        self._clients.withdraw()
+
+    def sessions(self) -> dict[str, str]:
+        return self._clients.sessions()
+
+    def is_in_use(self) -> bool:
+        return bool(self._record.all())
 
     def await_unpublished(self, seconds: float) -> None:
         """Returns when nothing is published any more, or after `seconds`."""
@@ -75,7 +115,7 @@ class Holder:
             log.warning("%s is still in use and loses %s for now", target, use.words())
 
     def stop(self) -> None:
-        """Stops the clients, which flush their data. The dead mounts stay for the next holder."""
+        """Stops the clients. The mounts stay for the next holder."""
         self._clients.stop()
 
     def tend(self) -> None:
@@ -90,6 +130,7 @@ class Holder:
             "unpublish": self.unpublish,
             "stats": self.stats,
             "name": self.name,
+            session.FETCH: self._clients.share,
         }
 
     def publish(self, target: str, use: Use) -> None:

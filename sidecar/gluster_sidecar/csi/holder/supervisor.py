@@ -9,16 +9,19 @@ import logging
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import Future
 from concurrent.futures import TimeoutError as StillRuns
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi import rpc
 
+from .client_reports import Loss
 from .fuse_client import LOOK_SECONDS, START_SECONDS, STOP_SECONDS, Client, Servers
 from .targets import Targets, client_key, client_options
 
@@ -45,13 +48,20 @@ class Clients:
         self._releasing: set[Client] = set()
         self._lock = threading.Lock()
         self._stopping = threading.Event()
+        self.is_paused = False
+        """During a hand-over, and in a pod that is not the holder: no client starts or stops by itself."""
+        self.on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None
 
     def of(self, use: Use) -> Client:
         key = client_key(use)
         with self._lock:
             if key not in self._clients:
                 self._clients[key] = Client(key, use.volume, client_options(use), self._place, self._logs)
+                self._clients[key].on_loss = partial(self._report_loss, key)
             return self._clients[key]
+
+    def _report_loss(self, key: str, loss: Loss) -> None:
+        self.on_loss(self._targets.of(key).values(), loss)
 
     def with_device(self, device: str) -> Client | None:
         """Returns the client that serves this device now, if any."""
@@ -99,9 +109,12 @@ class Clients:
         wrong: BaseException | None = None
         try:
             with client.lock:
-                if self._stopping.is_set():
+                if self._stopping.is_set() or self.is_paused:
                     raise Refusal(Code.UNAVAILABLE, "the pod that holds this machine's mounts ends")
                 if client.device() is None:
+                    if client.is_given_up():
+                        log.error("volume %s: no client has started, so calls on it fail", client.volume)
+                        client.stop()
                     self._spawn(self._watch, client, client.start(self._servers()))
             client.answered()
         except BaseException as error:
@@ -124,16 +137,17 @@ class Clients:
     def _watch(self, client: Client, process: subprocess.Popen[bytes]) -> None:
         """Waits for the process to exit, and restarts the client unless it was stopped deliberately."""
         began = time.monotonic()
+        has_handed_over = client.watch(process)
+        if client.process is process and not self._stopping.is_set():
+            if not has_handed_over:
+                log.error("the client of volume %s is gone: %s", client.volume, client.last_words())
+            if time.monotonic() - began > STEADY_SECONDS:
+                client.pause = 0
+            self.revive(client)
         process.wait()
-        if client.process is not process or self._stopping.is_set():
-            return
-        log.error("the client of volume %s is gone: %s", client.volume, client.last_words())
-        if time.monotonic() - began > STEADY_SECONDS:
-            client.pause = 0
-        self.revive(client)
 
     def revive(self, client: Client) -> None:
-        """Remounts all of the client's targets in the background, or stops the client if it has none."""
+        """In the background: starts the client and remounts its dead targets, or stops it if it has none."""
         with self._lock:
             if client in self._reviving:
                 self._reviving[client] = True
@@ -145,7 +159,7 @@ class Clients:
         while not self._stopping.wait(client.pause):
             client.pause = min(LAST_PAUSE, max(FIRST_PAUSE, client.pause * 2))
             try:
-                done = self._is_back(client)
+                done = self.is_paused or self._is_back(client)
             except (Refusal, OSError) as error:
                 log.error("volume %s: %s", client.volume, error)
                 done = False
@@ -168,6 +182,33 @@ class Clients:
             return True
         with self.serving(client, time.monotonic() + 2 * START_SECONDS):
             return self._targets.show_again(client, LOOK_SECONDS)
+
+    # -- hand-overs
+
+    def sessions(self) -> dict[str, str]:
+        return {client.key: mount.edition for client in self._all() if (mount := client.mount)}
+
+    def share(self, key: str) -> rpc.Descriptors:
+        for client in self._all():
+            if client.key == key and (mount := client.mount):
+                return mount.shared()
+        raise Refusal(Code.NOT_FOUND, f"the holder has no mount {key}")
+
+    def take_over(self) -> None:
+        """Starts a process on each adopted mount. Raises Refusal or OSError for the first that fails."""
+        for client in self._all():
+            with client.lock:
+                if client.mount is not None:
+                    self._spawn(self._watch, client, client.start(self._servers()))
+
+    def withdraw(self) -> None:
+        """Leaves the mounts that have targets to another holder, and ends the others."""
+        for client in self._all():
+            with client.lock:
+                if self._targets.of(client.key):
+                    client.withdraw()
+                else:
+                    client.stop()
 
     # -- stopping
 
@@ -197,16 +238,15 @@ class Clients:
     def stop(self) -> None:
         """Stops all clients in parallel."""
         self._stopping.set()
-        ends = [threading.Thread(target=_end, args=[client], daemon=True) for client in self._all()]
+        ends = [threading.Thread(target=self._end, args=[client], daemon=True) for client in self._all()]
         for thread in ends:
             thread.start()
         for thread in ends:
             thread.join(3 * STOP_SECONDS)
 
-
-def _end(client: Client) -> None:
-    if client.lock.acquire(timeout=STOP_SECONDS):
-        try:
-            client.stop()
-        finally:
-            client.lock.release()
+    def _end(self, client: Client) -> None:
+        if client.lock.acquire(timeout=STOP_SECONDS):
+            try:
+                client.stop(keeps_mount=bool(self._targets.of(client.key)))
+            finally:
+                client.lock.release()

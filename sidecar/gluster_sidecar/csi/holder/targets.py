@@ -55,6 +55,16 @@ class Targets:
         self._folder = folder.rstrip("/") + "/"
         self._busy: set[str] = set()
         self._freed = threading.Condition()
+        self._is_frozen = False
+
+    def freeze(self, seconds: float) -> bool:
+        """Refuses further changes. Returns whether those under way have ended in time."""
+        with self._freed:
+            self._is_frozen = True
+            return self._freed.wait_for(lambda: not self._busy, seconds)
+
+    def thaw(self) -> None:
+        self._is_frozen = False
 
     @contextmanager
     def alone(self, target: str, seconds: float = 0.0) -> Iterator[None]:
@@ -67,6 +77,8 @@ class Targets:
         with self._freed:
             if not self._freed.wait_for(lambda: target not in self._busy, seconds):
                 raise Refusal(Code.ABORTED, f"another call for {target} is under way")
+            if self._is_frozen:
+                raise Refusal(Code.UNAVAILABLE, "this machine's mounts are being handed over to a new pod")
             self._busy.add(target)
         try:
             yield

@@ -1,6 +1,6 @@
 """`python3 -m gluster_sidecar.csi.plugin`: the CSI endpoint for this machine's kubelet.
 
-It makes and holds no mounts, so it can exit at any time without affecting any pod's I/O.
+It makes and serves no mounts, so it can exit at any time without affecting any pod's I/O.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.csi import grpc_server, leftovers, rpc
-from gluster_sidecar.csi.leftovers import CSI_SOCKET
+from gluster_sidecar.csi.leftovers import CSI_SOCKET, KEEPER_SOCKET
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import SettingsError
 from gluster_sidecar.firewall.exposure import keep_knocking
@@ -32,6 +32,7 @@ from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.system.threads import keep_on
 
+from .keeper import Keeper
 from .node_server import Node
 
 log = logging.getLogger("gluster_sidecar.csi.plugin")
@@ -80,6 +81,9 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     }
     socket = folder / CSI_SOCKET
     servers = [grpc_server.server(socket, services)]
+    keeper = Keeper(folder / rpc.SOCKET)
+    rpc.Server(folder / KEEPER_SOCKET, keeper.methods()).started()
+    keep_on("keeper", keeper.run, stop, lambda: None)
     health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
     registration = grpc_server.registration_services(name, str(socket), heard)
     announced = Path(registration_socket(settings.namespace, kubelet))

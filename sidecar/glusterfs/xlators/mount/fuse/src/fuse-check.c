@@ -127,13 +127,8 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
     loc->inode = inode_ref(state->fd ? state->fd->inode : state->loc.inode);
 
     check->version = (uintptr_t)loc->inode;
-    WITH_NODE(node, state->this, loc->inode)
-    {
-        check->version += node->changes;
-    }
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        check->version -= node->own_changes;
         node->refreshed = check->began;
         is_cached = fuse_name_is_cached(node, state->began);
         if (node->name && !node->name_lost) {
@@ -242,9 +237,8 @@ fuse_can_store(fuse_state_t *state, fuse_node_t *node)
            check->contents->len && check->version &&
            check->contents->len == node->told_size &&
            node->checked == check->began && !node->unsettled &&
-           !node->has_pages && node->opens == 1 && !node->own_changes &&
-           !node->changes && !check->foreign_appends &&
-           fuse_kernel_inode(state) == state->loc.inode &&
+           !node->has_pages && node->opens == 1 && !node->was_changed &&
+           !check->foreign_appends &&
            (state->flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY;
 }
 

@@ -57,32 +57,12 @@ fuse_claims_folder_error(fuse_state_t *state)
     return state->finh->opcode == FUSE_LOOKUP ? ENOENT : EPERM;
 }
 
-/* Takes the folder out of a listing. Returns true if it has asked for more
- * entries instead, because the kernel takes an empty answer for the end. */
+/* For a listing. */
 gf_boolean_t
-fuse_hide_claims_folder(call_frame_t *frame, gf_dirent_t *entries)
+fuse_hides_name(fuse_state_t *state, const char *name)
 {
-    fuse_state_t *state = frame->root->state;
     fuse_private_t *priv = state->this->private;
-    gf_dirent_t *entry = NULL;
-    gf_dirent_t *next = NULL;
-    gf_boolean_t found = _gf_false;
 
-    if (priv->claims != FUSE_CLAIMS_HIDDEN || state->finh->nodeid != 1)
-        return _gf_false;
-
-    list_for_each_entry_safe(entry, next, &entries->list, list)
-    {
-        if (!strcmp(entry->d_name, FUSE_CLAIMS_FOLDER)) {
-            found = _gf_true;
-            state->off = entry->d_off;
-            gf_dirent_entry_free(entry);
-        }
-    }
-    if (!found || !list_empty(&entries->list))
-        return _gf_false;
-
-    STACK_DESTROY(frame->root);
-    fuse_fop_resume(state);
-    return _gf_true;
+    return priv->claims == FUSE_CLAIMS_HIDDEN && state->finh->nodeid == 1 &&
+           !strcmp(name, FUSE_CLAIMS_FOLDER);
 }

@@ -54,6 +54,7 @@ typedef struct fuse_claim {
 
     uint64_t asked_at; /* when the running exchange began, or 0 */
     inode_t *meter;    /* only for that exchange */
+    uuid_t folder;
     char name[];
 } fuse_claim_t;
 
@@ -309,6 +310,30 @@ __fuse_claim_ask(fuse_claim_t *claim)
     }
 }
 
+/* Sends all charges. A count finds those that a hanging meter does not take. */
+void
+fuse_claims_flush(xlator_t *this)
+{
+    uint64_t until = fuse_now() + PATIENCE;
+    fuse_claim_t *claim = NULL;
+    gf_boolean_t are_sent = _gf_false;
+
+    while (!are_sent && fuse_now() < until) {
+        are_sent = _gf_true;
+        pthread_mutex_lock(&mutex);
+        list_for_each_entry(claim, &claims, list)
+        {
+            if (claim->unsent.taken || claim->unsent.freed) {
+                are_sent = _gf_false;
+                claim->sent_at = 0;
+                __fuse_claim_ask(claim);
+            }
+        }
+        pthread_mutex_unlock(&mutex);
+        gf_nanosleep(MILLISECOND);
+    }
+}
+
 /* -- requests that wait */
 
 static gf_boolean_t
@@ -337,10 +362,15 @@ static fuse_member_t *
 fuse_request_member(xlator_t *this, fuse_in_header_t *finh)
 {
     fuse_member_t *member = NULL;
+    inode_t *inode = NULL;
 
     if (fuse_limits_claims(this) && finh->nodeid != 1 &&
         (fuse_is_change(finh) || finh->opcode == FUSE_STATFS))
-        member = fuse_member(this, (inode_t *)(uintptr_t)finh->nodeid);
+        inode = fuse_ino_to_inode(finh->nodeid, this);
+    if (inode) {
+        member = fuse_member(this, inode);
+        inode_unref(inode);
+    }
     return member && member->claim ? member : NULL;
 }
 
@@ -446,25 +476,6 @@ fuse_claims_start(xlator_t *this)
 
 /* -- charges */
 
-/* write-behind knows only the inode of the active graph. */
-static void
-fuse_note_twin(fuse_state_t *state)
-{
-    fuse_member_t *active = fuse_member(state->this, state->fd->inode);
-    inode_t *twin = fuse_kernel_inode(state);
-    inode_t *former = NULL;
-
-    if (!active)
-        return;
-    twin = twin == state->fd->inode ? NULL : inode_ref(twin);
-    pthread_mutex_lock(&mutex);
-    former = active->twin;
-    active->twin = twin;
-    active->twin_member = twin ? state->charge.member : NULL;
-    pthread_mutex_unlock(&mutex);
-    inode_unref(former);
-}
-
 /* Takes what the request will add. Returns 0, or the error that refuses it. */
 int
 fuse_claim_charge(fuse_state_t *state)
@@ -500,10 +511,6 @@ fuse_claim_charge(fuse_state_t *state)
         }
     }
     pthread_mutex_unlock(&mutex);
-    if (!error && finh->opcode == FUSE_WRITE)
-        fuse_note_twin(state);
-    if (!error && !state->charge.inode)
-        state->charge.inode = inode_ref(fuse_kernel_inode(state));
     return error;
 }
 
@@ -577,7 +584,6 @@ fuse_claim_written(xlator_t *this, gf_written_t *written)
         return;
 
     pthread_mutex_lock(&mutex);
-    member = member->twin_member ?: member;
     if (member->claim)
         __fuse_answered(member, written->bytes, written->before, written->after);
     pthread_mutex_unlock(&mutex);
@@ -623,6 +629,30 @@ __fuse_claim_named(const char *name)
         list_add(&claim->list, &claims);
     }
     return claim;
+}
+
+void
+fuse_claim_join(fuse_member_t *member, const char *name, uuid_t folder)
+{
+    pthread_mutex_lock(&mutex);
+    if (!member->claim && (member->claim = __fuse_claim_named(name))) {
+        gf_uuid_copy(member->claim->folder, folder);
+        member->claim->refs++;
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+const char *
+fuse_claim_name(fuse_member_t *member)
+{
+    return member->claim ? member->claim->name : "";
+}
+
+void
+fuse_claim_folder(fuse_member_t *member, uuid_t gfid)
+{
+    if (member->claim)
+        gf_uuid_copy(gfid, member->claim->folder);
 }
 
 /* For fuse-paths.c. All that is in no claim has one scope. */
@@ -671,6 +701,23 @@ fuse_claim_checked(fuse_state_t *state)
                      state->check.began, _gf_true);
 }
 
+/* A successor learns here what a deleted file still takes. */
+void
+fuse_claim_reopened(xlator_t *this, inode_t *inode, struct iatt *attr)
+{
+    fuse_member_t *member = fuse_member(this, inode);
+
+    if (!member || !member->claim || !IA_ISREG(inode->ia_type))
+        return;
+    fuse_claim_learn(this, inode, attr, fuse_now(), _gf_false);
+    pthread_mutex_lock(&mutex);
+    if (!attr->ia_nlink && !member->is_deleted) {
+        member->is_deleted = _gf_true;
+        __fuse_add_local(member, &member->kept, attr->ia_size - member->kept);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
 /* The kernel is told this entry of the folder that the request is about. */
 void
 fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
@@ -685,14 +732,13 @@ fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
     if (state->finh->nodeid != 1)
         folder = fuse_member(state->this, fuse_kernel_inode(state));
 
+    if (folder && folder->is_claims_folder)
+        fuse_claim_join(member, name, inode->gfid);
     pthread_mutex_lock(&mutex);
     if (state->finh->nodeid == 1) {
         member->is_claims_folder = !strcmp(name, FUSE_CLAIMS_FOLDER);
-    } else if (folder && !member->claim) {
-        member->claim = folder->is_claims_folder ? __fuse_claim_named(name)
-                                                 : folder->claim;
-        if (member->claim)
-            member->claim->refs++;
+    } else if (folder && !member->claim && (member->claim = folder->claim)) {
+        member->claim->refs++;
     }
     pthread_mutex_unlock(&mutex);
     fuse_claim_attr(state, inode, attr);
@@ -718,7 +764,6 @@ fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change)
 void
 fuse_claim_leave(fuse_member_t *member)
 {
-    inode_unref(member->twin);
     if (!member->claim)
         return;
 

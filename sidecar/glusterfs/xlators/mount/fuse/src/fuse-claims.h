@@ -48,9 +48,6 @@ typedef struct fuse_member {
     uint64_t answered_size; /* by the answers since there were none */
 
     uint64_t kept; /* what it takes as a deleted file */
-    /* After a graph switch: the kernel's inode, through which it is written. */
-    inode_t *twin;
-    struct fuse_member *twin_member;
     uint32_t names;
     int opens;
     gf_boolean_t is_deleted; /* and still open */
@@ -69,7 +66,8 @@ fuse_is_uncached(xlator_t *this, ia_type_t type)
 
 uint64_t
 fuse_stamp(struct iatt *attr);
-/* Returns NULL without memory. */
+
+/* fuse-nodes.c. Returns NULL without memory. */
 fuse_member_t *
 fuse_member(xlator_t *this, inode_t *inode);
 
@@ -103,6 +101,16 @@ fuse_claim_statfs(fuse_state_t *state, struct statvfs *buf);
 void
 fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change);
 void
+fuse_claims_flush(xlator_t *this);
+const char *
+fuse_claim_name(fuse_member_t *member);
+void
+fuse_claim_folder(fuse_member_t *member, uuid_t gfid);
+void
+fuse_claim_join(fuse_member_t *member, const char *name, uuid_t folder);
+void
+fuse_claim_reopened(xlator_t *this, inode_t *inode, struct iatt *attr);
+void
 fuse_claim_leave(fuse_member_t *member);
 
 /* fuse-meter.c */
@@ -120,6 +128,6 @@ fuse_claims_configure(xlator_t *this);
 int
 fuse_claims_folder_error(fuse_state_t *state);
 gf_boolean_t
-fuse_hide_claims_folder(call_frame_t *frame, gf_dirent_t *entries);
+fuse_hides_name(fuse_state_t *state, const char *name);
 
 #endif /* _GF_FUSE_CLAIMS_H_ */

@@ -27,56 +27,6 @@ fuse_nanoseconds(double seconds)
     return seconds * GF_SEC_IN_NS;
 }
 
-/* Returns the node locked, or NULL without memory. */
-fuse_node_t *
-fuse_node_lock(xlator_t *this, inode_t *inode)
-{
-    fuse_node_t *node = NULL;
-    uint64_t value = 0;
-
-    LOCK(&inode->lock);
-    if (!__inode_ctx_get1(inode, this, &value)) {
-        node = (fuse_node_t *)(uintptr_t)value;
-    } else if ((node = GF_CALLOC(1, sizeof(*node), gf_fuse_mt_node_t))) {
-        pthread_mutex_init(&node->lock, NULL);
-        INIT_LIST_HEAD(&node->reads);
-        value = (uintptr_t)node;
-        __inode_ctx_set1(inode, this, &value);
-    }
-    UNLOCK(&inode->lock);
-
-    if (node)
-        pthread_mutex_lock(&node->lock);
-    return node;
-}
-
-fuse_member_t *
-fuse_member(xlator_t *this, inode_t *inode)
-{
-    fuse_member_t *member = NULL;
-
-    WITH_NODE(node, this, inode)
-    {
-        member = &node->member;
-    }
-    return member;
-}
-
-void
-fuse_node_forget(xlator_t *this, inode_t *inode)
-{
-    fuse_node_t *node = NULL;
-    uint64_t value = 0;
-
-    if (inode_ctx_get1(inode, this, &value))
-        return;
-    node = (fuse_node_t *)(uintptr_t)value;
-    fuse_claim_leave(&node->member);
-    pthread_mutex_destroy(&node->lock);
-    GF_FREE(node->name);
-    GF_FREE(node);
-}
-
 /* -- what the kernel is told */
 
 gf_boolean_t
@@ -124,9 +74,6 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         if (IA_ISREG(inode->ia_type) && fuse_name_is_cached(node, now) &&
             !fuse_node_has_name(node, parent, name))
             continue;
-        /* After a graph switch the kernel may know the folder twice. */
-        if (node->lease.name && node->parent != state->finh->nodeid)
-            continue;
         /* The news that the name is lost has overtaken this answer. */
         if (state->began < node->name_lost)
             continue;
@@ -162,10 +109,6 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
 void
 fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
 {
-    fuse_resolve_t *from = old == &state->loc ? &state->resolve
-                                              : &state->resolve2;
-    gf_boolean_t is_leased_one = _gf_false;
-
     if (!old->inode)
         return;
 
@@ -175,19 +118,18 @@ fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
         if (!fuse_node_has_name(node, old->parent, old->name))
             continue;
 
-        /* After a graph switch the kernel may know the folder twice. */
-        is_leased_one = node->parent == inode_to_fuse_nodeid(from->parhint);
-        if (new && (is_leased_one || !node->lease.name)) {
+        if (new) {
             fuse_node_set_name(node, new->parent,
                                inode_to_fuse_nodeid(state->resolve2.parhint),
                                new->name);
+            fuse_node_save(node);
             /* The kernel moves the name after the answer. */
             if (node->lease.name)
                 node->lease.granted = fuse_now();
         } else {
             node->name_lost = fuse_now();
             node->name_until = 0;
-            node->lease.name &= !is_leased_one;
+            node->lease.name = _gf_false;
             node->lease.is_revoked = _gf_true;
         }
     }
@@ -432,19 +374,13 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
 void
 fuse_contents_changed(fuse_state_t *state, off_t end)
 {
-    inode_t *active = state->fd ? state->fd->inode : state->loc.inode;
-
     if (!fuse_is_about_file(state))
         return;
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         node->told_size = max(node->told_size, end);
-        node->own_changes++;
-    }
-    WITH_NODE(node, state->this, active)
-    {
-        node->changes++;
+        node->was_changed = _gf_true;
     }
 }
 
@@ -461,7 +397,8 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
     WITH_NODE(node, this, inode)
     {
         fdctx->opened = inode_ref(inode);
-        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY;
+        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY &&
+                             !fdctx->is_direct;
         node->readers += fdctx->reads_pages;
         if (fdctx->reads_pages)
             fuse_watch_reader(node, inode);

@@ -45,12 +45,12 @@ fuse_cond_init(pthread_cond_t *cond)
     pthread_condattr_destroy(&attr);
 }
 
-/* The inode that a request is about, as the kernel knows it. After a graph
- * switch, state->fd and state->loc have another one. Not for the root. */
+/* An inode of the file that a request is about. It may be of an older graph than
+ * state->fd and state->loc. */
 static inline inode_t *
 fuse_kernel_inode(fuse_state_t *state)
 {
-    return (inode_t *)(uintptr_t)state->finh->nodeid;
+    return state->inode;
 }
 
 static inline gf_boolean_t
@@ -90,6 +90,8 @@ gf_boolean_t
 fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr);
 gf_boolean_t
 fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode);
+
+/* fuse-nodes.c */
 void
 fuse_node_forget(xlator_t *this, inode_t *inode);
 
@@ -141,8 +143,6 @@ fuse_open_confirmed(fuse_state_t *state);
 
 void
 fuse_leases_start(xlator_t *this);
-void
-fuse_note_old_inodes(fuse_state_t *state);
 
 /* fuse-paths.c */
 
@@ -191,6 +191,10 @@ fuse_retry_done(fuse_state_t *state);
 
 /* fuse-invalidate.c */
 
+gf_boolean_t
+fuse_invalidation_is_stuck(void);
+void
+fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from);
 void
 fuse_drop_attr(xlator_t *this, uint64_t nodeid);
 void

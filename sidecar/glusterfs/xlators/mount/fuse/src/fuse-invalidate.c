@@ -18,11 +18,32 @@
 #include "fuse-node.h"
 
 #define IDLE_THREADS 2
+#define STUCK_TIME (20 * MILLISECOND)
+
+typedef struct {
+    struct list_head list;
+    uint64_t began;
+} fuse_notice_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t wanted = PTHREAD_COND_INITIALIZER;
 static struct list_head drops = {&drops, &drops};
+static struct list_head notices = {&notices, &notices}; /* being sent */
 static int idle; /* threads that wait, minus drops that wait */
+
+/* Whether the kernel keeps an invalidation waiting. */
+gf_boolean_t
+fuse_invalidation_is_stuck(void)
+{
+    gf_boolean_t is_stuck = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    if (!list_empty(&notices))
+        is_stuck = list_first_entry(&notices, fuse_notice_t, list)->began <
+                   fuse_now() - STUCK_TIME;
+    pthread_mutex_unlock(&mutex);
+    return is_stuck;
+}
 
 static void
 fuse_notify(xlator_t *this, int code, void *body, size_t size, char *rest,
@@ -32,15 +53,24 @@ fuse_notify(xlator_t *this, int code, void *body, size_t size, char *rest,
     struct fuse_out_header header = {.error = code};
     struct iovec parts[] = {
         {&header, sizeof(header)}, {body, size}, {rest, rest_size}};
+    fuse_notice_t notice = {.began = fuse_now()};
+
+    pthread_mutex_lock(&mutex);
+    list_add_tail(&notice.list, &notices);
+    pthread_mutex_unlock(&mutex);
 
     header.len = iov_length(parts, 3);
     if (sys_writev(priv->fd, parts, 3) < 0 && errno != ENOENT &&
         (errno != EFAULT || rest))
         gf_log(this->name, GF_LOG_WARNING, "invalidation failed: %s",
                strerror(errno));
+
+    pthread_mutex_lock(&mutex);
+    list_del(&notice.list);
+    pthread_mutex_unlock(&mutex);
 }
 
-static void
+void
 fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from)
 {
     struct fuse_notify_inval_inode_out out = {.ino = nodeid, .off = pages_from};

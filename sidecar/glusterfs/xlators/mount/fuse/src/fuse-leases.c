@@ -44,6 +44,30 @@ fuse_lease_holds(fuse_node_t *node)
            fuse_last_change(lease->inode->gfid) < lease->since;
 }
 
+static void
+__fuse_lease_add(fuse_lease_t *lease)
+{
+    list_add_tail(&lease->list, &leases);
+    if (!count++)
+        pthread_cond_signal(&granted);
+}
+
+/* Ends the lease that an earlier client may have granted. */
+void
+fuse_lease_inherit(fuse_node_t *node, inode_t *inode)
+{
+    if (!is_watched || !IA_ISREG(inode->ia_type))
+        return;
+    node->lease = (fuse_lease_t){.inode = inode_ref(inode),
+                                 .granted = fuse_now(),
+                                 .name = node->name != NULL,
+                                 .attr = _gf_true,
+                                 .is_revoked = _gf_true};
+    pthread_mutex_lock(&mutex);
+    __fuse_lease_add(&node->lease);
+    pthread_mutex_unlock(&mutex);
+}
+
 /* Call it with the node locked, just before the answer to the request. */
 gf_boolean_t
 fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
@@ -63,9 +87,7 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
         if (count < MOST_LEASES) {
             *lease = (fuse_lease_t){
                 .inode = inode_ref(inode), .since = since, .granted = now};
-            list_add_tail(&lease->list, &leases);
-            if (!count++)
-                pthread_cond_signal(&granted);
+            __fuse_lease_add(lease);
         }
         pthread_mutex_unlock(&mutex);
     }
@@ -199,31 +221,4 @@ fuse_leases_start(xlator_t *this)
 
     is_watched = !gf_thread_create_detached(&thread, fuse_lease_thread, this,
                                             "fuselease");
-}
-
-/* After a graph switch the kernel may have two inodes for a file. No brick
- * reports what this client changes through the older one. */
-void
-fuse_note_old_inodes(fuse_state_t *state)
-{
-    inode_t *known[] = {state->resolve.hint, state->resolve.parhint,
-                        state->resolve2.hint, state->resolve2.parhint,
-                        state->resolve.fd ? state->resolve.fd->inode : NULL,
-                        state->resolve2.fd ? state->resolve2.fd->inode : NULL};
-    inode_t *meant[] = {state->loc.inode, state->loc2.inode,
-                        state->fd ? state->fd->inode : NULL,
-                        state->fd_dst ? state->fd_dst->inode : NULL};
-    gf_boolean_t is_old = _gf_false;
-    int i = 0;
-
-    if (state->finh->opcode == FUSE_LOOKUP || state->finh->opcode == FUSE_READ ||
-        state->finh->opcode == FUSE_GETATTR)
-        return;
-
-    for (i = 0; i < sizeof(known) / sizeof(*known); i++)
-        is_old |= known[i] && known[i]->table != state->itable;
-    for (i = 0; is_old && i < sizeof(meant) / sizeof(*meant); i++) {
-        if (meant[i] && IA_ISREG(meant[i]->ia_type))
-            fuse_news_note(meant[i]->gfid, fuse_now());
-    }
 }

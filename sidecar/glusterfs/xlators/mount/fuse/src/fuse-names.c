@@ -99,27 +99,22 @@ fuse_name_lose(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
 static void
 fuse_name_reported(xlator_t *this, gf_lost_name_t *report, uint64_t time)
 {
-    fuse_private_t *priv = this->private;
-    inode_table_t *tables[] = {priv->active_subvol->itable, priv->old_itable};
     uint32_t name = be32toh(report->name);
     inode_t *inode = NULL;
-    int i = 0;
 
     pthread_mutex_lock(&mutex);
     lost[name % PLACES] = max(lost[name % PLACES], time);
     pthread_mutex_unlock(&mutex);
 
-    for (i = 0; i < 2 && tables[i]; i++) {
-        if (!(inode = inode_find(tables[i], report->gfid)))
-            continue;
-        WITH_NODE(node, this, inode)
-        {
-            if (node->name && !node->was_reported &&
-                gf_entry_hash(node->pargfid, node->name) == name)
-                fuse_name_lose(this, inode, node, time);
-        }
-        inode_unref(inode);
+    if (!(inode = fuse_known_inode(report->gfid)))
+        return;
+    WITH_NODE(node, this, inode)
+    {
+        if (node->name && !node->was_reported &&
+            gf_entry_hash(node->pargfid, node->name) == name)
+            fuse_name_lose(this, inode, node, time);
     }
+    inode_unref(inode);
 }
 
 /* Takes the value of GF_NAMES. */

@@ -70,14 +70,6 @@ __fuse_news_note(unsigned char *gfid, uint64_t time)
     *place = max(*place, (time >> UNIT_BITS) + 1);
 }
 
-void
-fuse_news_note(uuid_t gfid, uint64_t time)
-{
-    pthread_mutex_lock(&mutex);
-    __fuse_news_note(gfid, time);
-    pthread_mutex_unlock(&mutex);
-}
-
 /* Call fuse_news() first, to know up to when this is complete. */
 uint64_t
 fuse_last_change(uuid_t gfid)

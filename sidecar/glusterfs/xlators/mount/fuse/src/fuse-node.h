@@ -41,7 +41,16 @@ typedef struct {
     gf_boolean_t is_revoked;
 } fuse_lease_t;
 
-typedef struct {
+typedef struct fuse_node {
+    /* See fuse-nodes.c. */
+    struct {
+        struct fuse_node *next;
+        uuid_t gfid;
+        int inodes;
+        uint64_t id;    /* 0 if the kernel does not know it */
+        inode_t *inode; /* NULL then */
+    } known;
+
     pthread_mutex_t lock;
     fuse_lease_t lease;
 
@@ -82,10 +91,7 @@ typedef struct {
     uint64_t pages_at;
     uint64_t pages_good; /* when they were last known to be right */
 
-    /* After a graph switch the kernel has two inodes for a file, and a brick
-     * takes the changes through both for this client's own. */
-    uint64_t changes;     /* counted on the inode of the active graph */
-    uint64_t own_changes; /* counted on the kernel's */
+    gf_boolean_t was_changed; /* by this client */
 
     int opens;
     int readers; /* through the page cache */
@@ -104,8 +110,13 @@ typedef struct {
     fuse_member_t member; /* under the lock of the claims */
 } fuse_node_t;
 
+/* fuse-nodes.c */
 fuse_node_t *
 fuse_node_lock(xlator_t *this, inode_t *inode);
+inode_t *
+fuse_known_inode(uuid_t gfid);
+void
+fuse_node_save(fuse_node_t *node);
 
 #define WITH_NODE(node, this, inode)                                           \
     for (fuse_node_t *node = fuse_node_lock(this, inode); node;                \
@@ -138,6 +149,8 @@ gf_boolean_t
 fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode);
 gf_boolean_t
 fuse_lease_holds(fuse_node_t *node);
+void
+fuse_lease_inherit(fuse_node_t *node, inode_t *inode);
 
 /* fuse-news.c */
 
@@ -152,8 +165,6 @@ void
 fuse_news_ask(xlator_t *this);
 fuse_news_t
 fuse_news(void);
-void
-fuse_news_note(uuid_t gfid, uint64_t time);
 uint64_t
 fuse_last_change(uuid_t gfid);
 gf_boolean_t

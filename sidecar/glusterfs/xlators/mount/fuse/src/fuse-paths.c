@@ -120,14 +120,14 @@ fuse_has_path(fuse_state_t *state)
     return state->resolve.bname != NULL;
 }
 
-/* Adds the name of one inode, and gives its folder unless one is known. */
+/* Adds the name of one inode, and gives its folder. */
 static void
 fuse_walk_step(fuse_state_t *state, inode_t *inode, fuse_walk_t *walk,
                uuid_t folder)
 {
     WITH_NODE(node, state->this, inode)
     {
-        if (node->name && gf_uuid_is_null(folder))
+        if (node->name)
             gf_uuid_copy(folder, node->pargfid);
         /* An open checks the file's own name. */
         if (state->finh->opcode == FUSE_OPEN && !IA_ISDIR(inode->ia_type))
@@ -144,25 +144,16 @@ fuse_walk_step(fuse_state_t *state, inode_t *inode, fuse_walk_t *walk,
 static void
 fuse_walk_up(fuse_state_t *state, inode_t *start, fuse_walk_t *walk)
 {
-    fuse_private_t *priv = state->this->private;
-    inode_table_t *tables[] = {state->itable, priv->old_itable};
     inode_t *inode = NULL;
     uuid_t folder = {0};
-    uuid_t gfid;
     int depth = 0;
-    int i = 0;
 
     if (start)
         gf_uuid_copy(folder, start->gfid);
-    while (!gf_uuid_is_null(folder) && depth++ < MOST_FOLDERS) {
-        gf_uuid_copy(gfid, folder);
+    while (depth++ < MOST_FOLDERS && (inode = fuse_known_inode(folder))) {
         gf_uuid_clear(folder);
-        for (i = 0; i < 2 && tables[i]; i++) {
-            if ((inode = inode_find(tables[i], gfid))) {
-                fuse_walk_step(state, inode, walk, folder);
-                inode_unref(inode);
-            }
-        }
+        fuse_walk_step(state, inode, walk, folder);
+        inode_unref(inode);
     }
 }
 

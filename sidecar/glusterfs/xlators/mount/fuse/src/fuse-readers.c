@@ -65,6 +65,7 @@ fuse_reader_check(xlator_t *this, inode_t *inode)
         return _gf_false;
     }
     finh->nodeid = inode_to_fuse_nodeid(inode);
+    state->inode = inode_ref(inode);
     if ((state->loc.inode = inode_find(state->itable, inode->gfid)))
         fuse_check(state, fuse_reader_checked);
     else

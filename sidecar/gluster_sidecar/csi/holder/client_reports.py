@@ -1,0 +1,56 @@
+"""What a FUSE process tells the holder: `fuse_session_report` in fuse-session.c."""
+
+from __future__ import annotations
+
+import socket
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Final
+
+_LONGEST: Final = 1024
+
+
+@dataclass(frozen=True, slots=True)
+class Loss:
+    """An open file gives EIO from now on."""
+
+    is_lock: bool
+    """False if only writes were lost."""
+    pid: int
+    """Of the process that opened it."""
+    claim: str
+    """The ID of a provisioned claim, or empty."""
+    name: str
+
+
+class Reports:
+    """One thread at a time calls `read`."""
+
+    def __init__(self, connection: socket.socket, on_loss: Callable[[Loss], None]) -> None:
+        self._connection, self._on_loss = connection, on_loss
+        self.serves = False
+        self.failure = ""
+        """Why it could not take the mount over."""
+
+    def read(self, seconds: float) -> bool:
+        """Waits that long for one report. Returns whether one came."""
+        self._connection.settimeout(seconds)
+        try:
+            kind, _, details = self._connection.recv(_LONGEST).decode(errors="replace").partition(" ")
+        except TimeoutError:
+            return False
+        match kind:
+            case "serving" | "left":
+                self.serves = kind == "serving"
+            case "failed":
+                self.failure = details
+            case "lost":
+                what, pid, claim, name = details.split("/", 3)
+                self._on_loss(Loss(what == "lock", int(pid), claim, name))
+            case "":
+                time.sleep(0.01)  # the process is ending
+        return bool(kind)
+
+    def close(self) -> None:
+        self._connection.close()

@@ -1,0 +1,648 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Keeps the locks of applications on all copies, or declares them lost.
+ *
+ * A brick forgets a client's locks with its connection. The client takes them
+ * again on a copy that returns, and on the set to which their file has moved.
+ * A lock is lost once the copies that have it are no quorum, because another
+ * client could then get it. protocol/client sends no data of that descriptor. */
+
+#include "afr-held-locks.h"
+#include "afr-transaction.h"
+
+#define BIT(child) (UINT64_C(1) << (child))
+#define EACH_CHILD(child, set)                                                 \
+    for (int child = 0; child < afr_of(set)->child_count; child++)
+#define PAUSE_SECONDS 1
+#define BUSY_MICROSECONDS 10000
+
+/* For all sets together, because locks move between them. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct list_head held = {&held, &held};
+/* Under way. A call and a repair of the same range exclude each other. In both,
+ * `lacks` has the copies that have gone down meanwhile. */
+static struct list_head calls = {&calls, &calls};
+static struct list_head repairs = {&repairs, &repairs};
+
+static afr_private_t *
+afr_of(xlator_t *set)
+{
+    return set->private;
+}
+
+static uint64_t
+afr_bits(xlator_t *set, unsigned char *flags)
+{
+    uint64_t bits = 0;
+
+    EACH_CHILD(child, set)
+    {
+        bits |= flags[child] ? BIT(child) : 0;
+    }
+    return bits;
+}
+
+static uint64_t
+afr_up(xlator_t *set)
+{
+    return afr_bits(set, afr_of(set)->child_up);
+}
+
+/* Whether a lock on these copies keeps all other clients out. */
+static gf_boolean_t
+afr_suffice(xlator_t *set, uint64_t copies)
+{
+    afr_private_t *priv = afr_of(set);
+    unsigned char *flags = alloca0(priv->child_count);
+
+    EACH_CHILD(child, set)
+    {
+        flags[child] = !!(copies & BIT(child));
+    }
+    return priv->quorum_count ? afr_has_quorum(flags, priv, NULL)
+                              : afr_bits(set, flags) != 0;
+}
+
+/* With client.strict-locks, a lock that a copy has lost is to stay lost. */
+static gf_boolean_t
+afr_is_strict(xlator_t *set)
+{
+    return dict_get_str_boolean(FIRST_CHILD(set)->options, "strict-locks",
+                                _gf_false) > 0;
+}
+
+/* -- requests to the copies, for synctasks */
+
+/* The file may have been opened while the copy was away. */
+static gf_boolean_t
+afr_open_on(xlator_t *set, fd_t *fd, int child)
+{
+    afr_fd_ctx_t *fd_ctx = afr_fd_ctx_get(fd, set);
+    afr_fd_open_status_t state = AFR_FD_OPENING;
+    loc_t loc = {0};
+    int ret = -ENOMEM;
+
+    while (fd_ctx && state == AFR_FD_OPENING && (afr_up(set) & BIT(child))) {
+        LOCK(&fd->lock);
+        state = fd_ctx->opened_on[child];
+        if (state == AFR_FD_NOT_OPENED)
+            fd_ctx->opened_on[child] = AFR_FD_OPENING;
+        UNLOCK(&fd->lock);
+        if (state == AFR_FD_OPENING)
+            synctask_usleep(BUSY_MICROSECONDS);
+    }
+    if (state != AFR_FD_NOT_OPENED)
+        return state == AFR_FD_OPENED;
+
+    loc.inode = inode_ref(fd->inode);
+    gf_uuid_copy(loc.gfid, fd->inode->gfid);
+    if (loc_path(&loc, NULL) >= 0)
+        ret = syncop_open(afr_of(set)->children[child], &loc,
+                          fd->flags & ~(O_CREAT | O_EXCL | O_TRUNC), fd, NULL,
+                          NULL);
+    loc_wipe(&loc);
+
+    LOCK(&fd->lock);
+    fd_ctx->opened_on[child] = ret < 0 ? AFR_FD_NOT_OPENED : AFR_FD_OPENED;
+    UNLOCK(&fd->lock);
+    return ret >= 0;
+}
+
+/* Returns those of the copies that have done it. */
+static uint64_t
+afr_send(xlator_t *set, uint64_t copies, gf_held_lock_t *lock, short type,
+         gf_lock_kind_t kind)
+{
+    uint64_t done = 0;
+
+    EACH_CHILD(child, set)
+    {
+        if ((copies & BIT(child)) && afr_open_on(set, lock->fd, child) &&
+            !gf_held_send(afr_of(set)->children[child], lock->fd, lock, type,
+                          kind))
+            done |= BIT(child);
+    }
+    return done;
+}
+
+static uint64_t
+afr_unlock_on(xlator_t *set, uint64_t copies, gf_held_lock_t *range)
+{
+    return afr_send(set, copies, range, F_UNLCK, GF_LOCK_PLAIN);
+}
+
+/* -- repairs */
+
+/* Returns a copy with a reference to the fd, or NULL if that is being closed. */
+static gf_held_lock_t *
+__afr_copy_lock(gf_held_lock_t *lock)
+{
+    gf_held_lock_t *copy = NULL;
+
+    /* fd_unref() counts under this lock. */
+    LOCK(&lock->fd->inode->lock);
+    if (GF_ATOMIC_GET(lock->fd->refcount) &&
+        (copy = gf_memdup(lock, sizeof(*lock))))
+        fd_ref(lock->fd);
+    UNLOCK(&lock->fd->inode->lock);
+    return copy;
+}
+
+static void
+afr_free_copy(gf_held_lock_t *copy)
+{
+    fd_unref(copy->fd);
+    GF_FREE(copy);
+}
+
+static gf_held_lock_t *
+__afr_original(gf_held_lock_t *copy)
+{
+    gf_held_lock_t *lock = gf_held_find(&held, copy);
+
+    return lock && lock->fd == copy->fd && lock->set == copy->set &&
+                   lock->type == copy->type && lock->start == copy->start &&
+                   lock->end == copy->end
+               ? lock
+               : NULL;
+}
+
+/* Returns false if the lock has changed, or is changing. Otherwise gives the
+ * copies that have it, and begins its repair on that set. */
+static gf_boolean_t
+afr_begin_repair(gf_held_lock_t *copy, xlator_t *set, uint64_t *holders)
+{
+    gf_held_lock_t *lock = NULL;
+
+    pthread_mutex_lock(&mutex);
+    if (!gf_held_find(&calls, copy) && !gf_held_find(&repairs, copy) &&
+        (lock = __afr_original(copy))) {
+        *holders = ~lock->lacks & afr_up(lock->set);
+        copy->set = set;
+        copy->lacks = 0;
+        list_add(&copy->list, &repairs);
+    }
+    pthread_mutex_unlock(&mutex);
+    return lock != NULL;
+}
+
+/* Without holders, the lock is lost and forgotten. */
+static void
+afr_end_repair(gf_held_lock_t *copy, uint64_t holders)
+{
+    gf_held_lock_t *lock = NULL;
+
+    pthread_mutex_lock(&mutex);
+    list_del(&copy->list);
+    if ((lock = gf_held_find(&held, copy))) {
+        lock->fd->lk_ctx->set = lock->set = copy->set;
+        lock->lacks = ~holders | copy->lacks;
+        if (!holders || (copy->lacks && !afr_suffice(lock->set, ~lock->lacks)))
+            lock->fd->lk_ctx->is_lost = _gf_true;
+        if (!holders)
+            gf_held_cut(lock, copy);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Returns the copies that have gained the lock. */
+static uint64_t
+afr_repair_lock(gf_held_lock_t *copy)
+{
+    xlator_t *set = copy->set;
+    uint64_t holders = 0;
+    uint64_t gained = 0;
+
+    if (!afr_begin_repair(copy, set, &holders))
+        return 0;
+    if (copy->fd->lk_ctx->is_lost || !holders) {
+        afr_unlock_on(set, holders, copy);
+        afr_end_repair(copy, 0);
+        return 0;
+    }
+    gained = afr_send(set, ~holders, copy, copy->type, GF_LOCK_RETAKEN);
+    /* The others may have dropped this client without its knowing. */
+    if (gained &&
+        afr_send(set, holders, copy, copy->type, GF_LOCK_RETAKEN) != holders) {
+        afr_unlock_on(set, gained, copy);
+        gained = 0;
+    }
+    afr_end_repair(copy, holders | gained);
+    return gained;
+}
+
+static gf_boolean_t
+__afr_needs_repair(xlator_t *set, gf_held_lock_t *lock)
+{
+    return lock->set == set && afr_up(set) &&
+           !((xlator_t *)set->graph->top)->switched &&
+           (lock->fd->lk_ctx->is_lost ||
+            ((lock->lacks & afr_up(set)) && !afr_is_strict(set)));
+}
+
+/* Ends the task if there are none. */
+static gf_boolean_t
+afr_list_repairs(xlator_t *set, struct list_head *copies)
+{
+    gf_held_lock_t *lock = NULL;
+    gf_held_lock_t *copy = NULL;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(lock, &held, list)
+    {
+        if (__afr_needs_repair(set, lock) && (copy = __afr_copy_lock(lock)))
+            list_add_tail(&copy->list, copies);
+    }
+    afr_of(set)->tends_locks = !list_empty(copies);
+    pthread_mutex_unlock(&mutex);
+    return !list_empty(copies);
+}
+
+static int
+afr_repair_locks(void *data)
+{
+    struct list_head copies = {&copies, &copies};
+    xlator_t *set = data;
+    gf_held_lock_t *copy = NULL;
+    gf_held_lock_t *next = NULL;
+    int count = 0;
+
+    while (afr_list_repairs(set, &copies)) {
+        count = 0;
+        list_for_each_entry_safe(copy, next, &copies, list)
+        {
+            list_del(&copy->list);
+            count += afr_repair_lock(copy) != 0;
+            afr_free_copy(copy);
+        }
+        if (count)
+            gf_log(set->name, GF_LOG_INFO,
+                   "a copy has %d locks of applications again", count);
+        else /* the file may have yet to be healed there */
+            synctask_sleep(PAUSE_SECONDS);
+    }
+    return 0;
+}
+
+static int
+afr_locks_repaired(int ret, call_frame_t *frame, void *data)
+{
+    return 0;
+}
+
+/* Starts the repairs that are needed. */
+void
+afr_tend_locks(xlator_t *this)
+{
+    afr_private_t *priv = this->private;
+    gf_held_lock_t *lock = NULL;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(lock, &held, list)
+    {
+        if (!priv->tends_locks && __afr_needs_repair(this, lock))
+            priv->tends_locks = !synctask_new(this->ctx->env, afr_repair_locks,
+                                              afr_locks_repaired, NULL, this);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+void
+afr_copy_lost_locks(xlator_t *this, int child)
+{
+    struct list_head *lists[] = {&held, &calls, &repairs};
+    gf_held_lock_t *lock = NULL;
+
+    pthread_mutex_lock(&mutex);
+    for (int i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+        list_for_each_entry(lock, lists[i], list)
+        {
+            if (lock->set != this)
+                continue;
+            lock->lacks |= BIT(child);
+            if (lists[i] == &held && !afr_suffice(this, ~lock->lacks))
+                lock->fd->lk_ctx->is_lost = _gf_true;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    afr_tend_locks(this);
+}
+
+void
+afr_forget_locks(fd_t *fd)
+{
+    gf_held_lock_t *lock = NULL;
+    gf_held_lock_t *next = NULL;
+
+    if (!fd->lk_ctx->set)
+        return;
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry_safe(lock, next, &held, list)
+    {
+        if (lock->fd == fd) {
+            list_del(&lock->list);
+            GF_FREE(lock);
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- files that have moved here */
+
+/* Whether a set but this one has a lock of the file. Gives a copy if asked. */
+static gf_boolean_t
+afr_is_locked_elsewhere(xlator_t *set, inode_t *inode, gf_held_lock_t **copy)
+{
+    gf_held_lock_t *lock = NULL;
+    gf_boolean_t is_locked = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(lock, &held, list)
+    {
+        is_locked = lock->file == inode && lock->set != set &&
+                    (!copy || (*copy = __afr_copy_lock(lock)));
+        if (is_locked)
+            break;
+    }
+    pthread_mutex_unlock(&mutex);
+    return is_locked;
+}
+
+gf_boolean_t
+afr_holds_locks(inode_t *inode)
+{
+    return afr_is_locked_elsewhere(NULL, inode, NULL);
+}
+
+/* During a move, DHT writes to both sets, and both files have its marks. */
+static gf_boolean_t
+afr_has_file(xlator_t *set, inode_t *inode)
+{
+    loc_t loc = {.inode = inode_ref(inode)};
+    struct iatt attr = {0};
+    int ret = -ENOMEM;
+
+    gf_uuid_copy(loc.gfid, inode->gfid);
+    if (loc_path(&loc, NULL) >= 0)
+        ret = syncop_stat(set, &loc, &attr, NULL, NULL);
+    loc_wipe(&loc);
+    return !ret && !IS_DHT_LINKFILE_MODE(&attr) &&
+           !(attr.ia_prot.sticky && attr.ia_prot.sgid);
+}
+
+static void
+afr_fetch_lock(xlator_t *set, gf_held_lock_t *copy)
+{
+    xlator_t *source = copy->set;
+    uint64_t holders = 0;
+    uint64_t gained = 0;
+
+    if (!afr_begin_repair(copy, set, &holders)) {
+        synctask_usleep(BUSY_MICROSECONDS);
+        return;
+    }
+    if (!copy->fd->lk_ctx->is_lost)
+        gained = afr_send(set, afr_up(set), copy, copy->type, GF_LOCK_MOVED);
+    /* The mover waits for this, and it proves that the lock was still there. */
+    holders = afr_unlock_on(source, holders, copy);
+    if (!afr_suffice(source, holders) || !afr_suffice(set, gained))
+        copy->fd->lk_ctx->is_lost = _gf_true;
+    afr_end_repair(copy, gained);
+}
+
+static int
+afr_fetch_locks(void *data)
+{
+    call_frame_t *frame = data;
+    xlator_t *set = frame->this;
+    inode_t *inode = ((afr_local_t *)frame->local)->fd->inode;
+    gf_held_lock_t *copy = NULL;
+
+    if (!afr_is_locked_elsewhere(set, inode, NULL) || !afr_has_file(set, inode))
+        return 0;
+    while (afr_is_locked_elsewhere(set, inode, &copy)) {
+        afr_fetch_lock(set, copy);
+        afr_free_copy(copy);
+    }
+    afr_tend_locks(set);
+    return 0;
+}
+
+/* Returns true if the descriptor's locks are fetched first. It then calls done
+ * with the frame as its data. */
+gf_boolean_t
+afr_fetches_locks(call_frame_t *frame, synctask_cbk_t done)
+{
+    xlator_t *set = frame->this;
+    fd_t *fd = ((afr_local_t *)frame->local)->fd;
+
+    return fd && fd->lk_ctx->set && fd->lk_ctx->set != set &&
+           afr_is_locked_elsewhere(set, fd->inode, NULL) &&
+           !synctask_new(set->ctx->env, afr_fetch_locks, done, NULL, frame);
+}
+
+/* -- calls */
+
+/* Returns a set that had a part of the range, or NULL. */
+static xlator_t *
+__afr_cut(gf_held_lock_t *range)
+{
+    gf_held_lock_t *lock = NULL;
+    xlator_t *set = NULL;
+
+    while ((lock = gf_held_find(&held, range))) {
+        if (!set || lock->set != range->set)
+            set = lock->set;
+        gf_held_cut(lock, range);
+    }
+    return set;
+}
+
+/* Returns false while a repair of its range is under way. */
+static gf_boolean_t
+afr_begin_call(afr_local_t *local)
+{
+    gf_held_lock_t *call = local->asked.lock;
+    gf_boolean_t has_begun = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    if (list_empty(&call->list) && !gf_held_find(&repairs, call)) {
+        list_add(&call->list, &calls);
+        /* A brick drops what a call replaces before it lets it wait. */
+        if (call->type == F_UNLCK || local->cont.lk.cmd == F_SETLKW)
+            local->asked.frees_on = __afr_cut(call);
+    }
+    has_begun = !list_empty(&call->list);
+    pthread_mutex_unlock(&mutex);
+    return has_begun;
+}
+
+/* A copy that does not have the file open would answer EBADFD. */
+static gf_boolean_t
+afr_call_needs_open(xlator_t *set, afr_local_t *local)
+{
+    afr_fd_ctx_t *fd_ctx = afr_fd_ctx_get(local->fd, set);
+    uint64_t closed = 0;
+
+    if (!fd_ctx || fd_is_anonymous(local->fd) ||
+        (local->asked.lock->type == F_UNLCK && !local->asked.frees_on))
+        return _gf_false;
+    EACH_CHILD(child, set)
+    {
+        closed |= fd_ctx->opened_on[child] == AFR_FD_OPENED ? 0 : BIT(child);
+    }
+    return (closed & afr_up(set)) && !afr_is_strict(set);
+}
+
+static int
+afr_prepare_call(void *data)
+{
+    call_frame_t *frame = data;
+    afr_local_t *local = frame->local;
+    xlator_t *set = frame->this;
+    xlator_t *other = NULL;
+
+    if (list_empty(&local->asked.lock->list))
+        afr_fetch_locks(frame);
+    while (!afr_begin_call(local))
+        synctask_usleep(BUSY_MICROSECONDS);
+    /* DHT has sent it to where the file was. */
+    if ((other = local->asked.frees_on) && other != set)
+        afr_unlock_on(other, afr_up(other), local->asked.lock);
+    if (afr_call_needs_open(set, local)) {
+        EACH_CHILD(child, set)
+        {
+            afr_open_on(set, local->fd, child);
+        }
+    }
+    return 0;
+}
+
+static void
+afr_send_call(call_frame_t *frame, synctask_cbk_t wind)
+{
+    afr_local_t *local = frame->local;
+    xlator_t *set = frame->this;
+    gf_boolean_t is_ready = !afr_is_locked_elsewhere(set, local->fd->inode,
+                                                     NULL) &&
+                            afr_begin_call(local) &&
+                            (local->asked.frees_on ?: set) == set &&
+                            !afr_call_needs_open(set, local);
+
+    if (is_ready ||
+        synctask_new(set->ctx->env, afr_prepare_call, wind, NULL, frame))
+        wind(0, NULL, frame);
+}
+
+/* Sends a call that changes locks by `wind`, once it may be sent. */
+void
+afr_ask(call_frame_t *frame, struct gf_flock *flock, synctask_cbk_t wind)
+{
+    afr_local_t *local = frame->local;
+    gf_held_lock_t *call = GF_CALLOC(1, sizeof(*call),
+                                     gf_afr_mt_lk_heal_info_t);
+
+    if (!(local->asked.lock = call)) {
+        local->fd->lk_ctx->is_lost = _gf_true;
+        wind(0, NULL, frame);
+        return;
+    }
+    INIT_LIST_HEAD(&call->list);
+    call->file = local->fd->inode;
+    call->fd = local->fd;
+    call->set = frame->this;
+    call->pid = frame->root->pid;
+    lk_owner_copy(&call->owner, &frame->root->lk_owner);
+    gf_held_set_range(call, flock);
+    afr_send_call(frame, wind);
+}
+
+/* After all copies have answered. One that went down meanwhile may have been
+ * the only one to refuse, and the holder has returned to another since. So all
+ * are asked again, without waiting. Returns whether that is under way. */
+gf_boolean_t
+afr_asks_again(call_frame_t *frame, synctask_cbk_t wind)
+{
+    afr_local_t *local = frame->local;
+    gf_held_lock_t *call = local->asked.lock;
+    uint64_t gone = 0;
+
+    if (!call || call->type == F_UNLCK ||
+        gf_lock_kind(local->xdata_req) == GF_LOCK_PLAIN)
+        return _gf_false;
+    /* The error comes before the event. */
+    EACH_CHILD(child, call->set)
+    {
+        if (!local->asked.is_repeated && local->child_up[child] &&
+            !local->cont.lk.locked_nodes[child])
+            gone |= BIT(child);
+    }
+    pthread_mutex_lock(&mutex);
+    gone |= call->lacks;
+    call->lacks = 0;
+    pthread_mutex_unlock(&mutex);
+    if (!local->asked.is_repeated)
+        gone |= afr_up(call->set) & ~afr_bits(call->set, local->child_up);
+    if (!gone)
+        return _gf_false;
+
+    local->asked.is_repeated = _gf_true;
+    local->cont.lk.cmd = F_SETLK;
+    local->op_ret = -1;
+    afr_local_replies_wipe(local, call->set->private);
+    afr_send_call(frame, wind);
+    return _gf_true;
+}
+
+/* A refusal is undone on the copies that had granted it, and that also takes
+ * what the application had there before. */
+void
+afr_asked_answered(call_frame_t *frame, gf_boolean_t is_granted)
+{
+    afr_local_t *local = frame->local;
+    xlator_t *set = frame->this;
+    gf_held_lock_t *call = local->asked.lock;
+    gf_held_lock_t *lock = NULL;
+    uint64_t locked = afr_bits(set, local->cont.lk.locked_nodes);
+
+    if (!call || call->type == F_UNLCK)
+        return;
+    pthread_mutex_lock(&mutex);
+    list_del_init(&call->list);
+    if (is_granted) {
+        __afr_cut(call);
+        call->lacks |= ~locked;
+        call->fd->lk_ctx->set = set;
+        if (!afr_suffice(set, ~call->lacks))
+            call->fd->lk_ctx->is_lost = _gf_true;
+        list_add(&call->list, &held);
+        local->asked.lock = NULL;
+    } else {
+        list_for_each_entry(lock, &held, list)
+        {
+            if (lock->set == set && gf_held_overlap(lock, call))
+                lock->lacks |= locked;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    if (!is_granted || locked != afr_up(set))
+        afr_tend_locks(set);
+}
+
+void
+afr_asked_end(afr_local_t *local)
+{
+    if (!local->asked.lock)
+        return;
+    pthread_mutex_lock(&mutex);
+    list_del(&local->asked.lock->list);
+    pthread_mutex_unlock(&mutex);
+    GF_FREE(local->asked.lock);
+}

@@ -1,0 +1,243 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The files and folders that the kernel has open. A handle is the number of a
+ * record, which says how to open it again and whether that loses anything. */
+
+#include "fuse-session.h"
+
+#define TASKS 32
+
+typedef struct {
+    fuse_handle_fn_t function;
+    _Atomic uint32_t next;
+    _Atomic int error;
+    _Atomic int tasks;
+} fuse_sweep_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static fd_t *bases[FUSE_MOST_HANDLES]; /* priv->fdtable has the references */
+static fuse_free_list_t free_list;
+
+static fuse_fd_ctx_t *
+fuse_handle_ctx(fd_t *base)
+{
+    return fd_ctx_get_ptr(base, THIS->ctx->root);
+}
+
+/* The kernel is about to be told of it. */
+uint64_t
+fuse_handle_new(xlator_t *this, fd_t *base)
+{
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
+    uint64_t node = inode_to_fuse_nodeid(base->inode);
+
+    pthread_mutex_lock(&mutex);
+    fdctx->handle = fuse_take_record(&free_list, &fuse_session->handle_end,
+                                     FUSE_MOST_HANDLES);
+    bases[fdctx->handle] = base;
+    fuse_session->handles[fdctx->handle] = (fuse_handle_record_t){
+        .node = node,
+        .flags = base->flags,
+        .pid = base->pid,
+        .open_flags = fdctx->open_flags,
+        .is_direct = fdctx->is_direct};
+    pthread_mutex_unlock(&mutex);
+    return fdctx->handle;
+}
+
+void
+fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
+{
+    if (!fdctx || !fdctx->handle)
+        return;
+    if (fdctx->was_locked)
+        fuse_forget_locks(base);
+    fuse_listing_free(fdctx->listing);
+    pthread_mutex_lock(&mutex);
+    bases[fdctx->handle] = NULL;
+    fuse_session->handles[fdctx->handle].node = 0;
+    fuse_free_record(&free_list, fdctx->handle);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Returns a reference to the base, or NULL. */
+fd_t *
+fuse_handle_fd(uint64_t handle)
+{
+    fd_t *base = NULL;
+
+    pthread_mutex_lock(&mutex);
+    if (handle < FUSE_MOST_HANDLES && bases[handle])
+        base = fd_ref(bases[handle]);
+    pthread_mutex_unlock(&mutex);
+    return base;
+}
+
+fuse_handle_record_t *
+fuse_handle_record(fd_t *base)
+{
+    return &fuse_session->handles[fuse_handle_ctx(base)->handle];
+}
+
+/* Returns a reference to the handle's latest fd. */
+fd_t *
+fuse_active_fd(fd_t *base)
+{
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
+    fd_t *active = NULL;
+
+    LOCK(&base->lock);
+    active = fd_ref(fdctx->activefd ?: base);
+    UNLOCK(&base->lock);
+    return active;
+}
+
+/* -- what a crash would lose */
+
+/* Before a write is acknowledged. */
+void
+fuse_handle_written(fuse_state_t *state)
+{
+    fd_t *base = state->resolve.fd;
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
+
+    /* write-behind keeps none of these. */
+    if (base->flags & O_DSYNC)
+        return;
+    LOCK(&base->lock);
+    fdctx->written = fuse_now();
+    fuse_session->handles[fdctx->handle].is_dirty = 1;
+    UNLOCK(&base->lock);
+}
+
+/* After a flush, sync or unlock has succeeded. Returns EIO if earlier writes
+ * may be lost all the same. */
+int
+fuse_handle_flushed(fuse_state_t *state)
+{
+    fd_t *base = state->resolve.fd;
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
+    fuse_handle_record_t *record = fuse_handle_record(base);
+
+    if (record->is_broken)
+        return record->is_dirty ? EIO : 0;
+    LOCK(&base->lock);
+    if (fdctx->written < state->began)
+        record->is_dirty = 0;
+    UNLOCK(&base->lock);
+    return 0;
+}
+
+/* Returns EIO for what a broken handle must not do, else 0. */
+int
+fuse_handle_error(fuse_state_t *state)
+{
+    fd_t *base = state->resolve.fd;
+    uint32_t opcode = state->finh->opcode;
+
+    if (!base)
+        return 0;
+    if (state->fd->lk_ctx->is_lost)
+        fuse_break_handle(state->this, base);
+    if (opcode == FUSE_GETATTR || opcode == FUSE_FLUSH ||
+        state->lk_lock.l_type == F_UNLCK)
+        return 0;
+    return fuse_handle_record(base)->is_broken ? EIO : 0;
+}
+
+/* -- all handles, while no request runs */
+
+static int
+fuse_sweep(void *data)
+{
+    fuse_sweep_t *sweep = data;
+    uint32_t handle = 0;
+    fd_t *base = NULL;
+    int ret = 0;
+
+    while ((handle = sweep->next++) < fuse_session->handle_end) {
+        if (!(base = fuse_handle_fd(handle)))
+            continue;
+        if ((ret = sweep->function(THIS, base)))
+            sweep->error = ret;
+        fd_unref(base);
+    }
+    return 0;
+}
+
+static int
+fuse_swept(int ret, call_frame_t *frame, void *data)
+{
+    ((fuse_sweep_t *)data)->tasks--;
+    return 0;
+}
+
+/* Calls the function in synctasks. Returns 0, or one of its errors. */
+int
+fuse_each_handle(xlator_t *this, fuse_handle_fn_t function)
+{
+    fuse_sweep_t sweep = {.function = function, .next = FUSE_FIRST_RECORD};
+
+    do {
+        while (sweep.tasks < TASKS && sweep.next < fuse_session->handle_end) {
+            sweep.tasks++;
+            if (synctask_new(this->ctx->env, fuse_sweep, fuse_swept, NULL,
+                             &sweep))
+                sweep.tasks--;
+        }
+        gf_nanosleep(MILLISECOND);
+    } while (sweep.tasks);
+    return sweep.error;
+}
+
+static int
+fuse_handle_inherit(xlator_t *this, uint32_t handle, inode_t *inode)
+{
+    fuse_private_t *priv = this->private;
+    fuse_handle_record_t *record = &fuse_session->handles[handle];
+    fd_t *base = bases[handle] = fd_create(inode, record->pid);
+    fuse_fd_ctx_t *fdctx = fuse_fd_ctx_check_n_create(this, base);
+
+    if (!fdctx || gf_fd_unused_get(priv->fdtable, base) < 0)
+        return -ENOMEM;
+    base->flags = record->flags;
+    fdctx->handle = handle;
+    fdctx->open_flags = record->open_flags;
+    fdctx->is_direct = record->is_direct;
+    fdctx->was_locked = record->has_locks;
+    fdctx->lost_position = IA_ISDIR(inode->ia_type);
+    fuse_count_open(this, base, inode, _gf_false);
+    WITH_NODE(node, this, inode)
+    {
+        node->was_locked |= record->has_locks;
+    }
+    return 0;
+}
+
+/* None is open on the bricks yet. Changes no record. */
+int
+fuse_handles_inherit(xlator_t *this, inode_table_t *table)
+{
+    uint32_t handle = FUSE_FIRST_RECORD;
+    inode_t *inode = NULL;
+    uint64_t node = 0;
+    int ret = 0;
+
+    for (; !ret && handle < fuse_session->handle_end; handle++) {
+        node = fuse_session->handles[handle].node;
+        inode = node == 1 ? table->root : fuse_ino_to_inode(node, this);
+        if (inode)
+            ret = fuse_handle_inherit(this, handle, inode);
+        else
+            fuse_free_record(&free_list, handle);
+        inode_unref(inode);
+    }
+    return ret;
+}

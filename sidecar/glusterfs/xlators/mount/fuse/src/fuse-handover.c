@@ -1,0 +1,260 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Passes a session from one client to the next. Both follow its phase:
+ *
+ *   WANTED   The successor has reached the bricks.
+ *   OFFERED  The server has paused, sent all that it held back, and recorded its
+ *            locks and listings.
+ *   READY    The successor has opened all files, and holds the locks too.
+ *   LEFT     The server has released its locks, and ends.
+ *
+ * Until READY, the server can go back to SERVING, and has lost nothing. So the
+ * successor changes no record before it serves. If it finds the server dead, it
+ * breaks the handles that had locks or unsent writes. */
+
+#include "fuse-session.h"
+
+#define SECONDS(n) ((n) * (uint64_t)GF_SEC_IN_NS)
+/* For running requests. It doubles with each refusal, or a machine that is never
+ * quiet would never be upgraded. */
+#define FIRST_PATIENCE SECONDS(2)
+#define LAST_PATIENCE SECONDS(16)
+#define OFFER_TIME SECONDS(20)
+#define OFFER_TIME_PER_HANDLE (2 * MILLISECOND)
+#define LINGER_TIME SECONDS(10)
+
+/* Returns false while another process that lives has it. */
+static gf_boolean_t
+fuse_acquire(pthread_mutex_t *role)
+{
+    int error = pthread_mutex_trylock(role);
+
+    return !error || (error == EOWNERDEAD && !pthread_mutex_consistent(role));
+}
+
+static gf_boolean_t
+fuse_advance(uint32_t from, uint32_t to)
+{
+    return __atomic_compare_exchange_n((uint32_t *)&fuse_session->phase, &from,
+                                       to, 0, __ATOMIC_SEQ_CST,
+                                       __ATOMIC_SEQ_CST);
+}
+
+/* -- the server */
+
+static gf_boolean_t
+fuse_successor_lives(void)
+{
+    if (!fuse_acquire(&fuse_session->successor))
+        return _gf_true;
+    pthread_mutex_unlock(&fuse_session->successor);
+    return _gf_false;
+}
+
+/* Returns NULL once the successor is ready, or else why not. */
+static const char *
+fuse_offer(xlator_t *this)
+{
+    static uint64_t patience = FIRST_PATIENCE;
+    xlator_t *top = fuse_active_subvol(this);
+    uint64_t until = 0;
+
+    if (!fuse_successor_lives())
+        return "the new client has ended";
+    if (fuse_session->successor_bricks < fuse_reached_bricks(top))
+        return "the new client reaches fewer bricks than the old one";
+    if (!fuse_pause(this, patience)) {
+        patience = min(2 * patience, LAST_PATIENCE);
+        return "requests of applications are taking too long";
+    }
+    fuse_each_handle(this, fuse_settle_handle);
+    fuse_claims_flush(this);
+    if (fuse_locks_offer() || fuse_listings_offer(this))
+        return "too many locks or listings are open";
+
+    until = fuse_now() + OFFER_TIME +
+            fuse_session->handle_end * OFFER_TIME_PER_HANDLE;
+    fuse_session->phase = FUSE_OFFERED;
+    while (fuse_session->phase == FUSE_OFFERED && fuse_successor_lives() &&
+           fuse_now() < until)
+        gf_nanosleep(MILLISECOND);
+    if (fuse_session->phase != FUSE_READY || !fuse_successor_lives())
+        return "the new client has not opened the files in time";
+    return NULL;
+}
+
+static int
+fuse_leave_handle(xlator_t *this, fd_t *base)
+{
+    fd_t *fd = fuse_active_fd(base);
+
+    if (fuse_handle_record(base)->has_locks && fuse_release_locks(base, fd))
+        fuse_break_handle(this, base);
+    fd_unref(fd);
+    return 0;
+}
+
+/* Returns only if this client goes on. */
+void
+fuse_hand_over(xlator_t *this)
+{
+    const char *refusal = fuse_offer(this);
+    uint64_t until = 0;
+
+    if (refusal) {
+        gf_log(this->name, GF_LOG_WARNING, "no hand-over: %s", refusal);
+        snprintf(fuse_session->refusal, sizeof(fuse_session->refusal), "%s",
+                 refusal);
+        fuse_session->phase = FUSE_SERVING;
+        fuse_resume(this);
+        return;
+    }
+    fuse_each_handle(this, fuse_leave_handle);
+    fuse_session_report("left");
+    fuse_session->phase = FUSE_LEFT;
+    pthread_mutex_unlock(&fuse_session->server);
+
+    /* AFR has yet to clear its marks, or they would cause heals. */
+    until = fuse_now() + LINGER_TIME;
+    do {
+        gf_nanosleep(20 * MILLISECOND);
+    } while (this->ctx->pool->cnt && fuse_now() < until);
+    _exit(0);
+}
+
+/* -- the successor */
+
+static void
+fuse_give_up(xlator_t *this, const char *why, int error)
+{
+    gf_log(this->name, GF_LOG_ERROR, "cannot take the mount over: %s", why);
+    fuse_session_report("failed %s%s%s", why, error ? ": " : "",
+                        error ? strerror(error) : "");
+    _exit(1);
+}
+
+/* Waits for the server's next step. Returns true if it has left or died. */
+static gf_boolean_t
+fuse_await_server(xlator_t *this)
+{
+    while (!fuse_acquire(&fuse_session->server)) {
+        if (fuse_session->phase == FUSE_OFFERED)
+            return _gf_false;
+        if (fuse_session->phase == FUSE_SERVING)
+            fuse_give_up(this, fuse_session->refusal, 0);
+        gf_nanosleep(MILLISECOND);
+    }
+    return _gf_true;
+}
+
+/* Returns true if there is an offer, and false if there is no server. */
+static gf_boolean_t
+fuse_ask_for_offer(xlator_t *this)
+{
+    xlator_t *top = fuse_active_subvol(this);
+    gf_boolean_t has_asked = _gf_false;
+
+    if (fuse_acquire(&fuse_session->server))
+        return _gf_false;
+    fuse_await_bricks(top, NULL);
+    /* The server must first notice that an earlier successor has ended. */
+    while (!has_asked) {
+        if (fuse_acquire(&fuse_session->server))
+            return _gf_false;
+        has_asked = fuse_session->phase == FUSE_SERVING &&
+                    fuse_acquire(&fuse_session->successor);
+        gf_nanosleep(MILLISECOND);
+    }
+    fuse_session->successor_bricks = fuse_reached_bricks(top);
+    fuse_session->phase = FUSE_WANTED;
+    return !fuse_await_server(this);
+}
+
+static void
+fuse_inherit(xlator_t *this)
+{
+    fuse_private_t *priv = this->private;
+    inode_table_t *table = inode_table_new(0, priv->active_subvol, 0, 0);
+    fuse_in_header_t *init = GF_CALLOC(1, sizeof(*init), gf_fuse_mt_iov_base);
+
+    if (init)
+        priv->fuse_ops[FUSE_INIT](this, init, &fuse_session->init, NULL);
+    if (!init || !table || fuse_nodes_inherit(this, table) ||
+        fuse_handles_inherit(this, table))
+        fuse_give_up(this, "the mount's state cannot be read", ENOMEM);
+}
+
+/* A handle without locks is tried again at its next use. */
+static int
+fuse_accept_handle(xlator_t *this, fd_t *base)
+{
+    int ret = fuse_reopen(this, base);
+
+    if (fuse_handle_record(base)->has_locks)
+        return ret ?: fuse_retake_locks(base, NULL);
+    return fuse_listing_inherit(this, base);
+}
+
+static void
+fuse_accept_offer(xlator_t *this)
+{
+    int ret = fuse_locks_inherit(this)
+                  ?: fuse_each_handle(this, fuse_accept_handle);
+
+    if (ret)
+        fuse_give_up(this, "a lock cannot be taken again", -ret);
+    fuse_advance(FUSE_OFFERED, FUSE_READY);
+    fuse_await_server(this);
+}
+
+/* Breaks a handle that has lost anything on the way. */
+static int
+fuse_check_handle(xlator_t *this, fd_t *base)
+{
+    fuse_handle_record_t *record = fuse_handle_record(base);
+    fd_t *fd = NULL;
+
+    if (record->is_broken || (fuse_session->phase != FUSE_LEFT &&
+                              (record->has_locks || record->is_dirty))) {
+        fd = fuse_active_fd(base);
+        fuse_release_locks(base, fd);
+        fuse_break_handle(this, base);
+        fd_unref(fd);
+    }
+    return 0;
+}
+
+/* Returns as the session's server, or ends the process. */
+void
+fuse_take_over(xlator_t *this)
+{
+    fuse_private_t *priv = this->private;
+
+    fuse_await_graph(this);
+    if (fuse_ask_for_offer(this)) {
+        fuse_inherit(this);
+        fuse_accept_offer(this);
+        fuse_requests_inherit(this);
+    } else {
+        fuse_session->phase = FUSE_SERVING;
+        /* First: a thread of the dead client may wait for one of them in the
+         * kernel, and keep its connections and their locks. */
+        fuse_requests_inherit(this);
+        if (fuse_session->agreed.major)
+            fuse_inherit(this);
+        fuse_each_handle(this, fuse_reopen);
+    }
+    fuse_each_handle(this, fuse_check_handle);
+    if (fuse_session->agreed.major)
+        priv->switched_at = fuse_now();
+    fuse_session->phase = FUSE_SERVING;
+    /* A robust mutex ignores this from a thread that does not have it. */
+    pthread_mutex_unlock(&fuse_session->successor);
+}

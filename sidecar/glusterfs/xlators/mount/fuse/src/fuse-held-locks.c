@@ -1,0 +1,337 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The locks that the applications of this mount hold. They are taken again on
+ * new connections, and a handle that has lost one is broken until it is closed.
+ * Within one graph, afr-held-locks.c keeps them on the copies. */
+
+#include "fuse-session.h"
+
+#define REVIEW_TIME ((uint64_t)GF_SEC_IN_NS)
+#define MOST_TASKS 32
+
+typedef struct {
+    fuse_job_t job;
+    uint64_t node;
+} fuse_page_drop_t;
+
+/* Also keeps a listed handle from being released. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct list_head locks = {&locks, &locks};
+static _Atomic int tasks;
+
+static void
+fuse_lock_init(gf_held_lock_t *lock, fd_t *base, uint64_t owner, pid_t pid)
+{
+    lock->file = fuse_member(THIS, base->inode);
+    lock->fd = base;
+    lock->pid = pid;
+    set_lk_owner_from_uint64(&lock->owner, owner);
+}
+
+/* That of a flush is the whole file. */
+static void
+fuse_range_of(fuse_state_t *state, gf_held_lock_t *range)
+{
+    fuse_lock_init(range, state->resolve.fd, state->lk_owner, state->finh->pid);
+    gf_held_set_range(range, &state->lk_lock);
+}
+
+/* Returns the handle's next lock after that place in the list, or NULL. */
+static gf_held_lock_t *
+__fuse_next_lock(fd_t *base, struct list_head *place)
+{
+    while ((place = place->next) != &locks) {
+        if (list_entry(place, gf_held_lock_t, list)->fd == base)
+            return list_entry(place, gf_held_lock_t, list);
+    }
+    return NULL;
+}
+
+static gf_held_lock_t *
+fuse_next_lock(fd_t *base, gf_held_lock_t *lock)
+{
+    pthread_mutex_lock(&mutex);
+    lock = __fuse_next_lock(base, lock ? &lock->list : &locks);
+    pthread_mutex_unlock(&mutex);
+    return lock;
+}
+
+static void
+__fuse_mark_handle(fd_t *base, gf_boolean_t has_locks)
+{
+    fd_t *fd = fuse_active_fd(base);
+
+    fuse_handle_record(base)->has_locks = fd->lk_ctx->is_held = has_locks;
+    fd_unref(fd);
+}
+
+gf_boolean_t
+fuse_holds_range(fuse_state_t *state)
+{
+    gf_boolean_t holds = _gf_false;
+    gf_held_lock_t range;
+
+    fuse_range_of(state, &range);
+    pthread_mutex_lock(&mutex);
+    holds = gf_held_find(&locks, &range) != NULL;
+    pthread_mutex_unlock(&mutex);
+    return holds;
+}
+
+/* The range of the request now has that type for its owner. */
+void
+fuse_record_lock(fuse_state_t *state, short type)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->resolve.fd, state->this);
+    gf_held_lock_t *lock = NULL;
+    gf_held_lock_t range;
+    fd_t *base = NULL;
+
+    fuse_range_of(state, &range);
+    pthread_mutex_lock(&mutex);
+    while ((lock = gf_held_find(&locks, &range))) {
+        base = lock->fd;
+        gf_held_cut(lock, &range);
+        if (type == F_UNLCK || base != range.fd)
+            __fuse_mark_handle(base, __fuse_next_lock(base, &locks) != NULL);
+    }
+    if (type != F_UNLCK) {
+        if ((lock = gf_memdup(&range, sizeof(range))))
+            list_add(&lock->list, &locks);
+        else
+            state->fd->lk_ctx->is_lost = _gf_true;
+        fdctx->was_locked = 1;
+        fdctx->followed = state->began;
+        __fuse_mark_handle(range.fd, _gf_true);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+static void
+__fuse_forget_locks(fd_t *base)
+{
+    gf_held_lock_t *lock = NULL;
+
+    while ((lock = __fuse_next_lock(base, &locks))) {
+        list_del(&lock->list);
+        GF_FREE(lock);
+    }
+}
+
+void
+fuse_forget_locks(fd_t *base)
+{
+    pthread_mutex_lock(&mutex);
+    __fuse_forget_locks(base);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- losses */
+
+static void
+fuse_drop_pages(xlator_t *this, fuse_job_t *job)
+{
+    fuse_page_drop_t *drop = caa_container_of(job, fuse_page_drop_t, job);
+
+    fuse_drop_inode(this, drop->node, 0);
+    GF_FREE(drop);
+}
+
+static void
+__fuse_break_handle(xlator_t *this, fd_t *base)
+{
+    fuse_handle_record_t *record = fuse_handle_record(base);
+    const char *loss = record->has_locks ? "lock" : "writes";
+    fuse_page_drop_t *drop = NULL;
+
+    __fuse_forget_locks(base);
+    if (record->is_broken)
+        return;
+    record->is_broken = 1;
+    record->has_locks = 0;
+    WITH_NODE(node, this, base->inode)
+    {
+        gf_log(this->name, GF_LOG_ERROR, "process %d has lost its %s on %s",
+               record->pid, loss, uuid_utoa(base->inode->gfid));
+        fuse_session_report("lost %s/%d/%s/%s", loss, record->pid,
+                            fuse_claim_name(&node->member), node->name ?: "");
+    }
+    /* The kernel reads from its pages without asking. */
+    if ((drop = GF_MALLOC(sizeof(*drop), gf_fuse_mt_node_t))) {
+        *drop = (fuse_page_drop_t){{.run = fuse_drop_pages}, record->node};
+        fuse_enqueue(this, drop->node, &drop->job);
+        fuse_serve_queues();
+    }
+}
+
+void
+fuse_break_handle(xlator_t *this, fd_t *base)
+{
+    pthread_mutex_lock(&mutex);
+    __fuse_break_handle(this, base);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- holders that make no request */
+
+static int
+fuse_follow_task(void *fd)
+{
+    fuse_follow_file(fd);
+    return 0;
+}
+
+static int
+fuse_followed(int ret, call_frame_t *frame, void *fd)
+{
+    xlator_t *top = ((fd_t *)fd)->inode->table->xl;
+
+    fd_unref(fd);
+    fuse_unpin_graph(top->ctx->root, top);
+    tasks--;
+    return 0;
+}
+
+/* Returns false if the handle has lost its locks. */
+static gf_boolean_t
+__fuse_review_handle(xlator_t *this, fd_t *base)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
+    fd_t *fd = fuse_active_fd(base);
+    gf_boolean_t is_lost = fd->lk_ctx->is_lost;
+
+    /* The news name a file that a rebalance has touched. */
+    if (!is_lost && tasks < MOST_TASKS &&
+        fuse_now() > fdctx->followed + REVIEW_TIME &&
+        fuse_last_change(fd->inode->gfid) >= fdctx->followed &&
+        fuse_pin_graph(this)) {
+        fdctx->followed = fuse_now();
+        tasks++;
+        if (synctask_new(this->ctx->env, fuse_follow_task, fuse_followed, NULL,
+                         fd_ref(fd)))
+            fuse_followed(0, NULL, fd);
+    }
+    fd_unref(fd);
+    return !is_lost;
+}
+
+void
+fuse_review_locks(xlator_t *this)
+{
+    struct list_head *place = &locks;
+    fd_t *base = NULL;
+
+    pthread_mutex_lock(&mutex);
+    while ((place = place->next) != &locks) {
+        base = list_entry(place, gf_held_lock_t, list)->fd;
+        if (!__fuse_review_handle(this, base)) {
+            __fuse_break_handle(this, base);
+            place = &locks;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    if (base && fuse_now() > fuse_news().heard + REVIEW_TIME)
+        fuse_news_ask(this);
+}
+
+/* -- new connections. For synctasks, while no request runs. */
+
+/* A brick before 0.3.0 can only pass locks from one fd to another. */
+static int
+fuse_pass_locks(fd_t *from, fd_t *to)
+{
+    dict_t *token = NULL;
+    int ret = syncop_fgetxattr(from->inode->table->xl, from, &token,
+                               GF_XATTR_LOCKINFO_KEY, NULL, NULL);
+
+    if (ret >= 0 && token)
+        ret = syncop_fsetxattr(to->inode->table->xl, to, token, 0, NULL, NULL);
+    if (token)
+        dict_unref(token);
+    return min(ret, 0);
+}
+
+/* `former` has them, or is NULL if another process does. Changes no record. */
+int
+fuse_retake_locks(fd_t *base, fd_t *former)
+{
+    fd_t *fd = fuse_active_fd(base);
+    xlator_t *top = fd->inode->table->xl;
+    gf_held_lock_t *lock = NULL;
+    struct gf_flock flock;
+    int ret = 0;
+
+    fd->lk_ctx->is_held = _gf_true;
+    while (!ret && (lock = fuse_next_lock(base, lock))) {
+        ret = gf_held_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
+        if (ret == -EAGAIN && former && !fuse_pass_locks(former, fd))
+            ret = gf_held_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
+        gf_held_to_flock(lock, &flock);
+        fd_lk_insert_and_merge(fd, F_SETLK, &flock);
+    }
+    fd_unref(fd);
+    return ret;
+}
+
+/* Succeeds only if `former` has had them all along. */
+int
+fuse_release_locks(fd_t *base, fd_t *former)
+{
+    gf_held_lock_t *lock = NULL;
+    int ret = 0;
+
+    while (!ret && (lock = fuse_next_lock(base, lock)))
+        ret = gf_held_send(former->inode->table->xl, former, lock, F_UNLCK,
+                           GF_LOCK_PLAIN);
+    return former->lk_ctx->is_lost ? -ENOLCK : ret;
+}
+
+int
+fuse_locks_offer(void)
+{
+    fuse_lock_record_t *record = fuse_session->locks;
+    gf_held_lock_t *lock = NULL;
+
+    list_for_each_entry(lock, &locks, list)
+    {
+        if (record == fuse_session->locks + FUSE_MOST_LOCKS)
+            return -ENOLCK;
+        *record = (fuse_lock_record_t){
+            .handle = fuse_handle_record(lock->fd) - fuse_session->handles,
+            .start = lock->start,
+            .end = lock->end,
+            .pid = lock->pid,
+            .type = lock->type};
+        memcpy(&record++->owner, lock->owner.data, sizeof(record->owner));
+    }
+    fuse_session->lock_end = record - fuse_session->locks;
+    return 0;
+}
+
+int
+fuse_locks_inherit(xlator_t *this)
+{
+    fuse_lock_record_t *record = fuse_session->locks;
+    gf_held_lock_t *lock = NULL;
+    fd_t *base = NULL;
+
+    for (; record < fuse_session->locks + fuse_session->lock_end; record++) {
+        if (!(base = fuse_handle_fd(record->handle)) ||
+            !(lock = GF_CALLOC(1, sizeof(*lock), gf_fuse_mt_node_t)))
+            return -ENOMEM;
+        fuse_lock_init(lock, base, le64toh(record->owner), record->pid);
+        lock->type = record->type;
+        lock->start = record->start;
+        lock->end = record->end;
+        list_add(&lock->list, &locks);
+        fd_unref(base);
+    }
+    return 0;
+}

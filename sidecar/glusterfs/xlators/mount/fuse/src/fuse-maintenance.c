@@ -1,0 +1,196 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The thread that changes what serves the mount: it switches to a new graph, or
+ * hands over to a new client. Both happen in a pause without requests. */
+
+#include <glusterfs/timer.h>
+
+#include "fuse-session.h"
+
+#define TICK (100 * MILLISECOND)
+/* For a brick that may be down, and for requests that may hang on one. */
+#define PATIENCE (10 * (uint64_t)GF_SEC_IN_NS)
+/* AFR clears its marks and frees its own locks a little later. */
+#define LINGER_SECONDS 3
+
+static gf_boolean_t
+fuse_graph_is_idle(fuse_private_t *priv)
+{
+    gf_boolean_t is_idle = _gf_false;
+
+    pthread_mutex_lock(&priv->sync_mutex);
+    is_idle = !priv->active_subvol->winds;
+    pthread_mutex_unlock(&priv->sync_mutex);
+    return is_idle;
+}
+
+/* Stops reading requests. Returns whether all were answered or parked in time. */
+gf_boolean_t
+fuse_pause(xlator_t *this, uint64_t patience)
+{
+    uint64_t until = fuse_now() + patience;
+
+    do {
+        /* A request may wait for an invalidation, and that for a new request. */
+        fuse_admit_requests(fuse_invalidation_is_stuck() &&
+                            !fuse_graph_is_idle(this->private));
+        fuse_end_lock_waits(_gf_true);
+        if (fuse_requests_rest(this) && fuse_graph_is_idle(this->private))
+            return _gf_true;
+        gf_nanosleep(MILLISECOND);
+    } while (fuse_now() < until);
+    fuse_admit_requests(_gf_false);
+    return _gf_false;
+}
+
+void
+fuse_resume(xlator_t *this)
+{
+    fuse_admit_requests(_gf_true);
+    fuse_unpark(this);
+}
+
+/* -- bricks */
+
+int
+fuse_reached_bricks(xlator_t *top)
+{
+    int count = 0;
+
+    for (xlator_t *each = top->graph->first; each; each = each->next)
+        count += each->is_connected;
+    return count;
+}
+
+static gf_boolean_t
+fuse_misses_brick(xlator_t *top, xlator_t *former)
+{
+    xlator_t *same = NULL;
+
+    for (xlator_t *each = top->graph->first; each; each = each->next) {
+        if (each->is_connected || strcmp(each->type, "protocol/client"))
+            continue;
+        same = former ? xlator_search_by_name(former, each->name) : NULL;
+        if (!same || same->is_connected)
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
+/* Does not wait for those that the former graph, if any, cannot reach either. */
+void
+fuse_await_bricks(xlator_t *top, xlator_t *former)
+{
+    uint64_t until = fuse_now() + PATIENCE;
+
+    while (fuse_misses_brick(top, former) && fuse_now() < until)
+        gf_nanosleep(5 * MILLISECOND);
+}
+
+/* -- graph switches */
+
+static void
+fuse_retire_graph(void *top)
+{
+    fuse_unpin_graph(((xlator_t *)top)->ctx->root, top);
+}
+
+/* Keeps all threads from beginning work on a graph. */
+static void
+fuse_set_switching(fuse_private_t *priv, gf_boolean_t is_switching)
+{
+    pthread_mutex_lock(&priv->sync_mutex);
+    priv->handle_graph_switch = is_switching;
+    pthread_cond_broadcast(&priv->migrate_cond);
+    pthread_mutex_unlock(&priv->sync_mutex);
+}
+
+static void
+fuse_switch_graph(xlator_t *this, xlator_t *top)
+{
+    fuse_private_t *priv = this->private;
+    xlator_t *former = priv->active_subvol;
+
+    fuse_await_bricks(top, former);
+    if (!fuse_pause(this, PATIENCE))
+        gf_log(this->name, GF_LOG_WARNING, "requests stay on the old graph");
+    fuse_pin_graph(this);
+    fuse_set_switching(priv, _gf_true);
+    while (!fuse_end_lock_waits(_gf_true))
+        gf_nanosleep(MILLISECOND);
+    fuse_each_handle(this, fuse_settle_handle);
+
+    priv->active_subvol = top;
+    gf_log(this->name, GF_LOG_INFO, "switched to graph %d", top->graph->id);
+    fuse_first_lookup(this);
+    fuse_each_handle(this, fuse_move_handle);
+    former->switched = 1;
+    priv->switched_at = fuse_now();
+
+    fuse_set_switching(priv, _gf_false);
+    fuse_news_ask(this);
+    fuse_resume(this);
+    if (!gf_timer_call_after(this->ctx, (struct timespec){LINGER_SECONDS, 0},
+                             fuse_retire_graph, former))
+        fuse_retire_graph(former);
+}
+
+/* Waits for a tick. Returns the top of a graph to switch to, or NULL. */
+static xlator_t *
+fuse_next_graph(fuse_private_t *priv)
+{
+    xlator_t *top = NULL;
+    struct timespec until;
+
+    timespec_now(&until);
+    timespec_adjust_delta(&until, (struct timespec){0, TICK});
+    pthread_mutex_lock(&priv->sync_mutex);
+    pthread_cond_timedwait(&priv->sync_cond, &priv->sync_mutex, &until);
+    if (priv->active_subvol && priv->next_graph && priv->event_recvd) {
+        top = priv->next_graph->top;
+        priv->next_graph = NULL;
+    }
+    pthread_mutex_unlock(&priv->sync_mutex);
+    return top;
+}
+
+static void *
+fuse_maintenance_thread(void *data)
+{
+    xlator_t *this = THIS = data;
+    xlator_t *top = NULL;
+
+    if (fuse_session_is_kept())
+        fuse_take_over(this);
+    fuse_resume(this);
+    fuse_session_report("serving");
+    for (;;) {
+        top = fuse_next_graph(this->private);
+        if (top && top->graph->id > fuse_active_subvol(this)->graph->id)
+            fuse_switch_graph(this, top);
+        else if (top)
+            xlator_notify(top, GF_EVENT_PARENT_DOWN, top, NULL);
+        else if (fuse_session->phase == FUSE_WANTED)
+            fuse_hand_over(this);
+        fuse_end_lock_waits(_gf_false);
+        fuse_review_locks(this);
+        fuse_unpark(this);
+    }
+    return NULL;
+}
+
+int
+fuse_maintenance_start(xlator_t *this)
+{
+    pthread_t thread;
+
+    return gf_thread_create_detached(&thread, fuse_maintenance_thread, this,
+                                     "fusemain");
+}

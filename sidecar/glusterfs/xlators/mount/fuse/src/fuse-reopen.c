@@ -1,0 +1,214 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Takes a handle to new connections: those of a new graph, or of a successor.
+ * All but the last function are for synctasks, and return a negative errno. */
+
+#include "fuse-session.h"
+
+static xlator_t *
+fuse_top_of(fd_t *fd)
+{
+    return fd->inode->table->xl;
+}
+
+/* Returns NULL without memory. */
+static dict_t *
+fuse_keys(char *first, char *second)
+{
+    dict_t *xdata = dict_new();
+
+    if (xdata && (dict_set_int8(xdata, first, 1) ||
+                  (second && dict_set_int8(xdata, second, 1)))) {
+        dict_unref(xdata);
+        return NULL;
+    }
+    return xdata;
+}
+
+/* Asks the bricks, and fills the loc. */
+static int
+fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)
+{
+    dict_t *xdata = fuse_keys(GF_EVEN_DELETED, GF_CONTENT_VERSION);
+    uint64_t looked_up = LOOKUP_NOT_NEEDED;
+    inode_t *linked = NULL;
+    int ret = -ENOMEM;
+
+    gf_uuid_copy(loc->gfid, gfid);
+    loc->inode = inode_find(top->itable, gfid) ?: inode_new(top->itable);
+    if (xdata && loc->inode && loc_path(loc, NULL) >= 0)
+        ret = syncop_lookup(top, loc, attr, NULL, xdata, NULL);
+    if (xdata)
+        dict_unref(xdata);
+    if (ret || !(linked = inode_link(loc->inode, NULL, NULL, attr)))
+        return ret ?: -ESTALE;
+    if (linked != loc->inode) {
+        /* Another task was faster. What the graph has learned is in ours. */
+        loc_wipe(loc);
+        ret = fuse_find_file(top, gfid, loc, attr);
+    } else {
+        inode_ctx_set(linked, THIS, &looked_up);
+    }
+    inode_unref(linked);
+    return ret;
+}
+
+/* Empties write-behind. The flush has no application's owner, so locks stay. */
+int
+fuse_flush_writes(fd_t *fd)
+{
+    dict_t *xdata = fuse_keys(GF_NEVER_LOCKED, NULL);
+    int ret = syncop_flush(fuse_top_of(fd), fd, xdata, NULL);
+
+    if (xdata)
+        dict_unref(xdata);
+    return ret;
+}
+
+/* If the file has moved to another replica set: the lookup finds it, the probe
+ * makes AFR fetch its locks, and the last request makes DHT open it there. */
+void
+fuse_follow_file(fd_t *fd)
+{
+    struct gf_flock probe = {.l_type = F_WRLCK};
+    xlator_t *top = fuse_top_of(fd);
+    dict_t *xattrs = NULL;
+    struct iatt attr;
+    loc_t loc = {0};
+
+    if (!fuse_find_file(top, fd->inode->gfid, &loc, &attr) &&
+        syncop_lk(top, fd, F_GETLK, &probe, NULL, NULL) == -EBADFD)
+        syncop_fgetxattr(top, fd, &xattrs, GF_XATTR_LOCKINFO_KEY, NULL, NULL);
+    if (xattrs)
+        dict_unref(xattrs);
+    loc_wipe(&loc);
+}
+
+/* Leaves nothing of the handle in its graph but the locks. */
+int
+fuse_settle_handle(xlator_t *this, fd_t *base)
+{
+    fuse_handle_record_t *record = fuse_handle_record(base);
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
+    fd_t *fd = fuse_active_fd(base);
+
+    if (record->is_dirty && !record->is_broken) {
+        if (fuse_flush_writes(fd))
+            fuse_break_handle(this, base);
+        else
+            record->is_dirty = 0;
+    }
+    if (record->has_locks &&
+        fuse_last_change(fd->inode->gfid) >= fdctx->followed)
+        fuse_follow_file(fd);
+    if (fd->lk_ctx->is_lost)
+        fuse_break_handle(this, base);
+    fd_unref(fd);
+    return 0;
+}
+
+static int
+fuse_open_again(xlator_t *top, loc_t *loc, fd_t *fd)
+{
+    dict_t *xdata = fuse_keys(GF_EVEN_DELETED, GF_OPEN_NOW);
+    int ret = 0;
+
+    if (!xdata)
+        return -ENOMEM;
+    if (IA_ISDIR(loc->inode->ia_type))
+        ret = syncop_opendir(top, loc, fd, NULL, NULL);
+    else
+        ret = syncop_open(top, loc, fd->flags, fd, xdata, NULL);
+    dict_unref(xdata);
+    return min(ret, 0);
+}
+
+/* Gives the handle an fd of the active graph. Changes no record. */
+int
+fuse_reopen(xlator_t *this, fd_t *base)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
+    xlator_t *top = fuse_active_subvol(this);
+    fd_t *spare = NULL;
+    fd_t *fd = NULL;
+    struct iatt attr;
+    loc_t loc = {0};
+    int ret = fuse_find_file(top, base->inode->gfid, &loc, &attr);
+
+    if (!ret && !(spare = fd = fd_create(loc.inode, base->pid)))
+        ret = -ENOMEM;
+    if (!ret) {
+        fd->flags = base->flags & ~(O_CREAT | O_EXCL | O_TRUNC);
+        ret = fuse_open_again(top, &loc, fd);
+    }
+    if (ret) {
+        gf_log(this->name, GF_LOG_WARNING, "cannot open %s again: %s",
+               uuid_utoa(base->inode->gfid), strerror(-ret));
+    } else {
+        fd_bind(fd);
+        fuse_node_resolved(this, loc.inode);
+        fuse_claim_reopened(this, loc.inode, &attr);
+        LOCK(&base->lock);
+        /* Another request may have been faster. */
+        if (!fdctx->activefd ||
+            fuse_top_of(fdctx->activefd)->graph->id < top->graph->id) {
+            spare = fdctx->activefd;
+            fdctx->activefd = fd;
+        }
+        UNLOCK(&base->lock);
+    }
+    if (spare)
+        fd_unref(spare);
+    loc_wipe(&loc);
+    return ret;
+}
+
+/* For a graph switch. Both graphs hold the locks for a moment. */
+int
+fuse_move_handle(xlator_t *this, fd_t *base)
+{
+    fd_t *former = fuse_active_fd(base);
+    int ret = fuse_reopen(this, base);
+
+    if (fuse_handle_record(base)->has_locks) {
+        ret = ret ?: fuse_retake_locks(base, former);
+        if (fuse_release_locks(base, former) || ret)
+            fuse_break_handle(this, base);
+    }
+    fd_unref(former);
+    return 0;
+}
+
+static int
+fuse_reopen_task(void *base)
+{
+    return fuse_reopen(THIS, base);
+}
+
+/* Sets state->fd, and returns 0 or an errno. A handle that could not be opened
+ * again is tried at each use. */
+int
+fuse_resolve_handle(fuse_state_t *state, fd_t *base)
+{
+    fd_t *fd = fuse_active_fd(base);
+    int ret = 0;
+
+    if (fd->inode->table != state->itable) {
+        fd_unref(fd);
+        ret = synctask_new(state->this->ctx->env, fuse_reopen_task, NULL, NULL,
+                           base);
+        fd = fuse_active_fd(base);
+    }
+    fd_unref(state->fd);
+    state->fd = fd;
+    if (fd->inode->table == state->itable)
+        return 0;
+    return ret && ret != -ENOENT ? -ret : ESTALE;
+}

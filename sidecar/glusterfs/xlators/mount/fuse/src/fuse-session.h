@@ -1,0 +1,271 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_SESSION_H_
+#define _GF_FUSE_SESSION_H_
+
+/* A session is one mount as the kernel knows it: its device, node IDs, handles
+ * and open requests. Its record is in shared memory, so it outlives a client.
+ *
+ * The record is a format between releases. A change of its layout or meaning
+ * needs a new version, and a successor that can still read the old one.
+ * gluster_sidecar/csi/session.py reads the version and the requests. */
+
+#include <glusterfs/held-locks.h>
+
+#include "fuse-node.h"
+
+#define FUSE_SESSION_VERSION 1
+
+/* Only the part in use takes memory. */
+#define FUSE_MOST_REQUESTS (1 << 20)
+#define FUSE_MOST_HANDLES (1 << 22)
+#define FUSE_MOST_NODES (1 << 23)
+#define FUSE_MOST_LOCKS (1 << 20)
+#define FUSE_MOST_LISTED (1 << 30) /* bytes */
+
+#define FUSE_MOST_PAYLOAD (1 << 20)
+
+typedef struct {
+    fuse_in_header_t header; /* unique is 0 if the record is free */
+    char arguments[80];      /* complete only if it is parked */
+    uint64_t is_parked;      /* nothing was done, so it can begin again */
+} fuse_request_record_t;
+
+typedef struct {
+    uint64_t lookups; /* 0 if the record is free */
+    uint64_t parent;
+    uuid_t gfid;
+    uuid_t pargfid;
+    uuid_t claim; /* the GFID of its folder */
+    uint32_t type;
+    char name[NAME_MAX + 1];
+} fuse_node_record_t;
+
+typedef struct {
+    uint64_t node; /* 0 if the record is free */
+    int32_t flags;
+    int32_t pid;
+    uint32_t open_flags;
+    uint8_t is_direct;
+    uint8_t is_dirty; /* has writes that no flush has followed */
+    uint8_t has_locks;
+    uint8_t is_broken; /* has lost locks or writes */
+    /* Only in an offer: its part of the listings. */
+    uint32_t listing_start;
+    uint32_t listing_size;
+} fuse_handle_record_t;
+
+typedef struct {
+    uint64_t handle;
+    uint64_t owner;
+    int64_t start;
+    int64_t end;
+    int32_t pid;
+    int32_t type;
+} fuse_lock_record_t;
+
+/* See fuse-handover.c. */
+typedef enum {
+    FUSE_SERVING,
+    FUSE_WANTED,
+    FUSE_OFFERED,
+    FUSE_READY,
+    FUSE_LEFT,
+} fuse_phase_t;
+
+typedef struct {
+    uint32_t version;
+    /* Where the records in use end. */
+    uint32_t request_end;
+    uint32_t handle_end;
+    uint32_t node_end;
+    uint32_t lock_end;
+
+    _Atomic uint32_t phase;
+    uint32_t successor_bricks; /* how many it reaches */
+    char refusal[128];
+    /* Robust, so they show whether their owner lives. */
+    pthread_mutex_t server;
+    pthread_mutex_t successor;
+
+    /* The kernel sends INIT once. A client may use only what was agreed. */
+    struct {
+        struct fuse_init_in in;
+        uint32_t flags2;
+    } init;
+    struct fuse_init_out agreed;
+
+    _Alignas(4096) fuse_request_record_t requests[FUSE_MOST_REQUESTS];
+    fuse_handle_record_t handles[FUSE_MOST_HANDLES];
+    fuse_node_record_t nodes[FUSE_MOST_NODES];
+    /* Only in an offer. */
+    fuse_lock_record_t locks[FUSE_MOST_LOCKS];
+    char listings[FUSE_MOST_LISTED];
+} fuse_session_t;
+
+_Static_assert(sizeof(fuse_session_t) == 4135587840,
+               "another layout needs another version");
+
+extern fuse_session_t *fuse_session;
+
+/* No record has the number 0, and node 1 is the root. */
+#define FUSE_FIRST_RECORD 2
+
+/* The numbers of the free records of one kind, below its end. */
+typedef struct {
+    uint32_t *numbers;
+    size_t count;
+    size_t room;
+} fuse_free_list_t;
+
+/* fuse-session.c */
+int
+fuse_session_attach(xlator_t *this);
+gf_boolean_t
+fuse_session_is_kept(void);
+void
+fuse_session_report(const char *format, ...)
+    __attribute__((format(printf, 1, 2)));
+uint32_t
+fuse_take_record(fuse_free_list_t *list, uint32_t *end, uint32_t most);
+void
+fuse_free_record(fuse_free_list_t *list, uint32_t number);
+
+/* fuse-requests.c */
+ssize_t
+fuse_read_request(xlator_t *this, struct iovec *parts, struct iobuf **payload);
+void
+fuse_request_answered(fuse_in_header_t *finh);
+void
+fuse_park(fuse_state_t *state);
+gf_boolean_t
+fuse_interrupt_parked(xlator_t *this, uint64_t unique);
+void
+fuse_unpark(xlator_t *this);
+void
+fuse_admit_requests(gf_boolean_t admits);
+gf_boolean_t
+fuse_requests_rest(xlator_t *this);
+void
+fuse_requests_inherit(xlator_t *this);
+
+/* fuse-nodes.c */
+uint64_t
+fuse_node_looked_up(xlator_t *this, inode_t *inode);
+void
+fuse_node_forgotten(uint64_t id, uint64_t lookups);
+void
+fuse_node_resolved(xlator_t *this, inode_t *inode);
+int
+fuse_nodes_inherit(xlator_t *this, inode_table_t *table);
+
+/* fuse-handles.c. A handle's `base` is its first fd, whatever graph that has. */
+typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
+
+uint64_t
+fuse_handle_new(xlator_t *this, fd_t *base);
+void
+fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx);
+fuse_handle_record_t *
+fuse_handle_record(fd_t *base);
+fd_t *
+fuse_active_fd(fd_t *base);
+void
+fuse_handle_written(fuse_state_t *state);
+int
+fuse_handle_flushed(fuse_state_t *state);
+int
+fuse_handle_error(fuse_state_t *state);
+int
+fuse_each_handle(xlator_t *this, fuse_handle_fn_t function);
+int
+fuse_handles_inherit(xlator_t *this, inode_table_t *table);
+
+/* fuse-reopen.c */
+int
+fuse_flush_writes(fd_t *fd);
+void
+fuse_follow_file(fd_t *fd);
+int
+fuse_settle_handle(xlator_t *this, fd_t *base);
+int
+fuse_reopen(xlator_t *this, fd_t *base);
+int
+fuse_move_handle(xlator_t *this, fd_t *base);
+int
+fuse_resolve_handle(fuse_state_t *state, fd_t *base);
+
+/* fuse-lock-calls.c */
+void
+fuse_lock_resume(fuse_state_t *state);
+gf_boolean_t
+fuse_interrupt_lock(xlator_t *this, uint64_t unique);
+gf_boolean_t
+fuse_end_lock_waits(gf_boolean_t ends_all);
+
+/* fuse-held-locks.c */
+gf_boolean_t
+fuse_holds_range(fuse_state_t *state);
+void
+fuse_record_lock(fuse_state_t *state, short type);
+void
+fuse_forget_locks(fd_t *base);
+void
+fuse_break_handle(xlator_t *this, fd_t *base);
+int
+fuse_retake_locks(fd_t *base, fd_t *former);
+int
+fuse_release_locks(fd_t *base, fd_t *former);
+void
+fuse_review_locks(xlator_t *this);
+int
+fuse_locks_offer(void);
+int
+fuse_locks_inherit(xlator_t *this);
+
+/* fuse-listings.c */
+void
+fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply);
+void
+fuse_listing_free(struct fuse_listing *listing);
+int
+fuse_listings_offer(xlator_t *this);
+int
+fuse_listing_inherit(xlator_t *this, fd_t *base);
+
+/* fuse-maintenance.c */
+int
+fuse_maintenance_start(xlator_t *this);
+gf_boolean_t
+fuse_pause(xlator_t *this, uint64_t patience);
+void
+fuse_resume(xlator_t *this);
+int
+fuse_reached_bricks(xlator_t *top);
+void
+fuse_await_bricks(xlator_t *top, xlator_t *former);
+
+/* fuse-handover.c */
+void
+fuse_take_over(xlator_t *this);
+void
+fuse_hand_over(xlator_t *this);
+
+/* fuse-bridge.c */
+void
+fuse_await_graph(xlator_t *this);
+int
+fuse_first_lookup(xlator_t *this);
+int
+fuse_getlk_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+               int32_t op_ret, int32_t op_errno, struct gf_flock *lock,
+               dict_t *xdata);
+
+#endif /* _GF_FUSE_SESSION_H_ */

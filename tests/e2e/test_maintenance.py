@@ -1,0 +1,121 @@
+"""Running applications notice neither an option, a growth, a new image with its clients, nor a shrink."""
+
+import subprocess
+
+import pytest
+
+from lab.images import PRODUCT
+from tests import postgres
+from tests.e2e.applications import applications, upgrade
+from tests.e2e.claims import pod
+from tests.e2e.clients import clients, free_machines, on_machine, pod_on
+from tests.e2e.harness import wait_for
+
+pytestmark = pytest.mark.lab
+OPTION = 'volumeOptions["performance.read-ahead"]'
+NOBODY = 65534
+PROGRAMS = "var/lib/programs"
+
+
+class Database:
+    """PostgreSQL under pgbench."""
+
+    def __init__(self, team, machine):
+        self.team = team
+        target = team.stack.lab.paths.node(machine) / PROGRAMS
+        target.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["cp", "-a", postgres.programs() / "usr", target], check=True)
+        database = pod("database", "files", machine=machine, runAsUser=NOBODY, runAsGroup=NOBODY)
+        database["spec"]["volumes"].append({"name": "usr", "hostPath": {"path": f"/{PROGRAMS}/usr"}})
+        database["spec"]["containers"][0]["volumeMounts"].append({"name": "usr", "mountPath": "/usr"})
+        team.apply(database)
+        team.kubectl("wait", "--for=condition=Ready", "pod/database", "--timeout=300s")
+        self.shell(postgres.INITIALIZE)
+        self.shell("pgbench --client=2 --rate=20 --time=7200 --no-vacuum >/tmp/bench 2>&1 &")
+
+    def shell(self, script):
+        places = (
+            "PATH=$(echo /usr/lib/postgresql/*/bin):$PATH PGDATA=/files/pg PGHOST=/tmp PGDATABASE=postgres"
+        )
+        return self.team.shell("database", f"set -e; export {places}; {script}")
+
+    def check(self):
+        before = self.shell(f"{postgres.ask('checkpoint')} >/dev/null; {postgres.TRANSACTIONS}")
+        assert self.shell("grep -iE 'error|fatal|panic|could not' /tmp/log /tmp/bench || true") == ""
+        wait_for("more transactions", lambda: self.shell(postgres.TRANSACTIONS) != before)
+
+    def verify(self):
+        """After a restart, so that it reads what is stored."""
+        committed = int(self.shell(postgres.TRANSACTIONS))
+        self.shell(f"pg_ctl stop --silent --timeout=800; pg_checksums --check; {postgres.START}")
+        assert int(self.shell(postgres.TRANSACTIONS)) >= committed
+        assert len(self.shell(postgres.SUMS).split()) == 1
+        assert self.shell(postgres.AMCHECK) == ""
+        print(f"PostgreSQL: {committed} transactions")
+
+
+def test_an_option_and_new_clients(cluster, team):
+    machine, other = free_machines(cluster)[:2]
+    with applications(team, (machine, other)) as running:
+        cluster.gluster("volume", "set", "data", "performance.read-ahead", "on")
+        old_clients = set(clients(cluster, machine))
+        cluster.kubectl("delete", "pod", pod_on(cluster, "gluster-client", machine), "--timeout=300s")
+        assert old_clients.isdisjoint(clients(cluster, machine))
+        cluster.gluster("volume", "reset", "data", "performance.read-ahead")
+        running.check()
+        cluster.kubectl("rollout", "restart", "daemonset/gluster-client")
+        cluster.kubectl("rollout", "status", "daemonset/gluster-client", "--timeout=500s")
+
+    team.shell("holder", "flock /files/lost sh -c 'touch /tmp/held; sleep 999' >/dev/null 2>&1 &")
+    wait_for("it has the lock", lambda: "held" in team.shell("holder", "ls /tmp"))
+    on_machine(cluster, machine, "pkill -9 -f '^python3 -m gluster_sidecar.csi.hold --no-filter'")
+    team.await_event("the lock on the file 'lost' is lost")
+    assert team.field("events --field-selector reason=StorageLockLost", "..involvedObject.name") == "holder"
+    assert team.shell("holder", "echo goes on > /files/after; cat /files/after") == "goes on"
+
+
+@pytest.mark.thorough
+def test_status_says_why_the_old_clients_go_on(cluster, team):
+    with applications(team, free_machines(cluster)[:2]) as running:
+        cluster.kubectl("set", "image", "daemonset/gluster-client", "holder=gluster-stack:never-built")
+        wait_for("status says why", lambda: "Image" in str(cluster.status()["clients"]["outdated"]))
+        running.check()
+        cluster.kubectl("rollout", "undo", "daemonset/gluster-client")
+        wait_for("the new pods are gone", lambda: cluster.status()["clients"]["outdated"] == [])
+
+
+@pytest.mark.thorough
+def test_a_database_a_lock_and_a_listing_go_through_every_change(cluster, team):
+    machines = free_machines(cluster)[:2]
+    with applications(team, machines, "400Mi") as running:
+        database = Database(team, machines[0])
+
+        def check():
+            wait_for("status is healthy", lambda: cluster.status()["level"] == "healthy")
+            running.check()
+            database.check()
+
+        cluster.pulumi("config", "set", "--path", OPTION, "on")
+        cluster.up()
+        check()
+        cluster.set(nodeCount=4)
+        cluster.up()
+        check()
+        running.holder.each([["write", f"new-{number}", ""] for number in range(30)])
+        running.hold_lock(
+            cluster.brick("find /data/brick/.gluster-claims -name 'new-*' -printf '%f '", 3).split()[0]
+        )
+        upgrade(cluster, "gluster-stack:next")
+        check()
+        cluster.set(nodeCount=2)
+        cluster.up()
+        check()
+        cluster.pulumi("config", "rm", "--path", OPTION)
+        cluster.set(encryption="tls")
+        upgrade(cluster, PRODUCT)
+        check()
+        database.verify()
+        assert set(team.field("pods", "..restartCount").split()) == {"0"}
+    team.kubectl("delete", "pods", "--all")
+    cluster.pulumi("config", "rm", "encryption")
+    cluster.up()

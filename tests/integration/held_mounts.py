@@ -1,0 +1,65 @@
+"""A mount on a machine of a pool that is held as the CSI driver holds it, so its client can be replaced."""
+
+from contextlib import contextmanager
+
+from tests.sharing.remote import PROGRAMS, Remote
+from tests.simulation.pool import host
+
+PLACE = "/held"
+HOLDER = f"""
+from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.csi.holder.fuse_client import Client
+
+losses = []
+
+def mount(options):
+    global client
+    client = Client({PLACE[1:]!r}, "data", options, Path("/"), Path("/var/log/glusterfs"))
+    client.on_loss = lambda loss: losses.append([loss.is_lock, loss.name])
+    return replace()
+
+def replace():
+    global serving
+    try:
+        serving = client.start([{host(1)!r}])
+    except Refusal as refusal:
+        return str(refusal)
+    threading.Thread(target=client.watch, args=[serving], daemon=True).start()
+
+def crash():
+    serving.kill()
+    return replace()
+
+def pid():
+    return serving.pid
+
+def reported():
+    return losses
+
+def set_version(version):
+    os.pwrite(client.mount.record, version.to_bytes(4, sys.byteorder), 0)
+
+def replace_and_kill_in_the_offer():
+    def kill():
+        while os.pread(client.mount.record, 1, 20) != b"\\2":  # the phase
+            pass
+        client.process.kill()
+    threading.Thread(target=kill, daemon=True).start()
+    return replace()
+
+def unmount():
+    client.stop()
+"""
+"""`replace` and `crash` return None, or why the new client has not taken over."""
+
+
+@contextmanager
+def held_mount(pool, machine, options=()):
+    """Yields a `Remote` with the functions of `HOLDER`. The mount is at `PLACE`."""
+    holder = Remote(pool.enter(machine), "/", HOLDER + PROGRAMS)
+    try:
+        assert holder.mount(options) is None
+        yield holder
+        holder.unmount()
+    finally:
+        holder.stop()

@@ -1,0 +1,24 @@
+"""Debian's PostgreSQL, git and rsync, as a file system that tests lay beside the image's."""
+
+from lab.glusterfs import builder
+
+_PROGRAMS = (
+    "RUN apt-get update && apt-get install --yes --no-install-recommends --download-only"
+    " -o Dir::Cache::archives=/tmp git postgresql rsync"
+    ' && for file in /tmp/*.deb; do dpkg-deb --extract "$file" / || exit 1; done\n'
+)
+"""Unpacked and not installed, because PostgreSQL's package would set up a server."""
+START = "pg_ctl start --silent --timeout=800 --log=/tmp/log --options='-k /tmp'"
+ask = "psql --tuples-only --no-align --command='{}'".format
+INITIALIZE = (
+    f"initdb --data-checksums --no-sync; {START}; pgbench --initialize --quiet 2>&1;"
+    f" {ask('create extension amcheck')}"
+)
+TRANSACTIONS = ask("select count(*) from pgbench_history")
+SUMS = ask("select sum(abalance) from pgbench_accounts union select sum(delta) from pgbench_history")
+"""One row, if no transaction is torn."""
+AMCHECK = "pg_amcheck --heapallindexed --parent-check 2>&1"
+
+
+def programs():
+    return builder.toolchain(print, _PROGRAMS)
