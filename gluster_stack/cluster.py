@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, Final
 
 import pulumi
@@ -16,6 +17,7 @@ from gluster_stack.claim import GlusterClaim
 from gluster_stack.config.cautions import cautions
 from gluster_stack.config.immutable import declare_foundation
 from gluster_stack.config.validation import problem, problems
+from gluster_stack.connection.placement import Placement
 from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.monitoring.objects import declare_monitoring
 from gluster_stack.node import Common, GlusterNode
@@ -74,11 +76,13 @@ class GlusterCluster(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
         *,
         say: Say | None = None,
+        placements: Mapping[str, Placement] | None = None,
     ) -> None:
         """Raises RunError, before anything is declared, with one line for each invalid value. An invalid
         Output is reported in the same way once it is known.
 
         `say` formats a problem as such a line, for programs that have their own names for the settings.
+        With the `placements` of `read_placements`, a roll keeps the nodes on their machines.
         """
         title, say = f"GlusterCluster {name} cannot be declared:", say or _say
         refuse(title, problems(args), say)
@@ -115,6 +119,7 @@ class GlusterCluster(pulumi.ComponentResource):
             guard=guard,
             shared=shared,
             never_smaller=refuse_smaller(name, say),
+            placements=placements or {},
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())
         self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], child)

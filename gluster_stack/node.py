@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -14,9 +14,11 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.admission.deletion import declare_node_rights
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.connection.placement import Placement
 from gluster_stack.disks.interface import Disk, Disks
 from gluster_stack.resources.membership import declare_member, wait_for
 from gluster_stack.resources.pod import pod_template
+from gluster_stack.values.outputs import when_known
 
 TYPE: Final = "gluster-stack:index:GlusterNode"
 
@@ -41,6 +43,7 @@ class Common:
     shared: Sequence[pulumi.Resource]
     """The resources that must exist before a sidecar starts."""
     never_smaller: pulumi.ResourceHook
+    placements: Mapping[str, Placement]
 
 
 class GlusterNode(pulumi.ComponentResource):
@@ -115,6 +118,8 @@ class GlusterNode(pulumi.ComponentResource):
         )
 
     def _declare_controller(self, after: Sequence[pulumi.Resource]) -> core.ReplicationController:
+        mark, placement = self._common.template_mark, self._common.placements.get(self._node.controller)
+        machine = when_known(placement.machine_for, mark) if placement else ""
         return core.ReplicationController(
             self._name,
             # The provider's own wait for controllers ends after 600 s, whatever the timeout.
@@ -122,7 +127,7 @@ class GlusterNode(pulumi.ComponentResource):
             spec=core.ReplicationControllerSpecArgs(
                 replicas=1,
                 selector=dict(layout.selector(self._node, self._args.environment)),
-                template=pod_template(self._args, self._node, self._common.template_mark, self.disk.zone),
+                template=pod_template(self._args, self._node, mark, self.disk.zone, machine),
             ),
             opts=pulumi.ResourceOptions(
                 parent=self,

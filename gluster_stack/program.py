@@ -11,6 +11,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
 from gluster_stack.config.load import StackConfig, line, load_context
 from gluster_stack.connection.cluster_identity import same_cluster
+from gluster_stack.connection.placement import read_placements
 from gluster_stack.connection.providers import kubernetes_provider
 from gluster_stack.progress.preview import say_cost
 from gluster_stack.progress.watcher import say_why
@@ -22,8 +23,9 @@ def deploy(
     """Declares the stack's storage cluster with its Kubernetes provider, and exports its outputs.
 
     Beyond the component, it refuses another Kubernetes cluster than the stack's own, shows in a preview what
-    a change costs, and says why `up` waits. Without `args`, all of the stack's configuration is taken as the
-    cluster's settings. Call it once in a stack. Raises RunError for invalid settings.
+    a change costs, keeps the nodes on their machines in a roll, and says why `up` waits. Without `args`, all
+    of the stack's configuration is taken as the cluster's settings. Call it once in a stack. Raises RunError
+    for invalid settings.
     """
     _stop_quietly()
     config = StackConfig(args, load_context()) if args else StackConfig.load()
@@ -31,7 +33,10 @@ def deploy(
     at_home = pulumi.ResourceOptions(depends_on=[same_cluster(context)])
     own = pulumi.ResourceOptions(providers=[kubernetes_provider("kubernetes", context, at_home)])
     options = pulumi.ResourceOptions.merge(opts, own)
-    cluster = GlusterCluster("gluster", config.cluster, options, say=None if args else line)
+    placements = read_placements(config.cluster.namespace, config.cluster.cluster_name, context)
+    cluster = GlusterCluster(
+        "gluster", config.cluster, options, say=None if args else line, placements=placements
+    )
     say_cost(cluster, config.cluster, context)
     say_why(cluster, config.cluster, context)
     for name, value in cluster.outputs().items():

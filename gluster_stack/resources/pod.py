@@ -19,7 +19,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import rbac
-from gluster_stack.resources.scheduling import KEEPS_MACHINE, fitting, priority_class
+from gluster_stack.resources.scheduling import KEEPS_MACHINE, OS_KEY, fitting, preferring, priority_class
 from gluster_stack.values.outputs import when_known
 
 DAEMON_COMMAND: Final = ("python3", "-m", "gluster_sidecar.daemon")
@@ -43,16 +43,20 @@ _DAEMON_WRITES: Final = (*WRITTEN, "/etc/glusterfs", "/var/lib")
 
 
 def pod_template(
-    args: GlusterClusterArgs, node: layout.Node, mark: pulumi.Input[str], zone: str = ""
+    args: GlusterClusterArgs,
+    node: layout.Node,
+    mark: pulumi.Input[str],
+    zone: str = "",
+    machine: pulumi.Input[str] = "",
 ) -> core.PodTemplateSpecArgs:
     """`mark` is `mark_of(args)`, which the sidecars use to find outdated pods. `zone`, if given, restricts
-    the pod to that zone."""
+    the pod to that zone. It prefers `machine`."""
     labels = {**layout.selector(node, args.environment), **layout.node_labels(node, args.cluster_name)}
     return core.PodTemplateSpecArgs(
         metadata=meta.ObjectMetaArgs(
             labels=labels, annotations={**KEEPS_MACHINE, contract.TEMPLATE_ANNOTATION: mark}
         ),
-        spec=_pod(args, node, zone),
+        spec=_pod(args, node, _affinity(args, node, zone, machine)),
     )
 
 
@@ -75,7 +79,7 @@ def _plain(value: Any) -> Any:
     return value
 
 
-def _pod(args: GlusterClusterArgs, node: layout.Node, zone: str) -> core.PodSpecArgs:
+def _pod(args: GlusterClusterArgs, node: layout.Node, affinity: core.AffinityArgs) -> core.PodSpecArgs:
     return core.PodSpecArgs(
         service_account_name=rbac.NAME,
         # glusterd and bricks are reached by the addresses of the machines, as in the original.
@@ -86,7 +90,7 @@ def _pod(args: GlusterClusterArgs, node: layout.Node, zone: str) -> core.PodSpec
         node_selector=dict(args.node_selector) or None,
         tolerations=[toleration(item) for item in args.tolerations] or None,
         priority_class_name=priority_class(args),
-        affinity=_affinity(args, zone),
+        affinity=affinity,
         termination_grace_period_seconds=STOP_SECONDS,
         image_pull_secrets=pull_secrets(args),
         containers=[_glusterd(args, node), _sidecar(args, node)],
@@ -210,12 +214,22 @@ def _identity(node: layout.Node) -> list[core.EnvVarArgs]:
     ]
 
 
-def _affinity(args: GlusterClusterArgs, zone: str) -> core.AffinityArgs:
-    """Allows one node per machine: two copies there would be lost together, and host ports would clash."""
+def _affinity(
+    args: GlusterClusterArgs, node: layout.Node, zone: str, machine: pulumi.Input[str]
+) -> core.AffinityArgs:
+    """Allows one node per machine: two copies there would be lost together, and host ports would clash.
+
+    A controller creates a pod while its predecessor still occupies the machine, so the scheduler would pick
+    another. It therefore fits no Linux machine until the predecessor is gone. It needs its disk anyway.
+    """
+    predecessor = core.PodAffinityTermArgs(
+        label_selector=meta.LabelSelectorArgs(match_labels=dict(layout.selector(node, args.environment))),
+        topology_key=OS_KEY,
+    )
     return core.AffinityArgs(
-        node_affinity=fitting(args, zone),
+        node_affinity=when_known(lambda name: preferring(name, fitting(args, zone)), machine),
         pod_anti_affinity=core.PodAntiAffinityArgs(
-            required_during_scheduling_ignored_during_execution=[gluster_pods()]
+            required_during_scheduling_ignored_during_execution=[gluster_pods(), predecessor]
         ),
     )
 

@@ -55,6 +55,21 @@ def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs |
     return _only(_expressions("In", wanted))
 
 
+def preferring(machine: str, required: core.NodeAffinityArgs | None) -> core.NodeAffinityArgs | None:
+    """Adds a preference for that machine, if one is named."""
+    if not machine:
+        return required
+    named = core.NodeSelectorTermArgs(match_fields=_expressions("In", {"metadata.name": [machine]}))
+    return core.NodeAffinityArgs(
+        required_during_scheduling_ignored_during_execution=(
+            required.required_during_scheduling_ignored_during_execution if required else None
+        ),
+        preferred_during_scheduling_ignored_during_execution=[
+            core.PreferredSchedulingTermArgs(weight=100, preference=named)
+        ],
+    )
+
+
 def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
     """Selects the machines that can mount the volume. Meant for pods that tolerate all taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}

@@ -137,6 +137,15 @@ class Pool(Machines):
         super().stop()
         self._proxy.unlink(missing_ok=True)
 
+    def start_scheduler(self) -> None:
+        config, user = self.folder / "scheduler.json", {"name": "pool", "user": {"token": TOKEN}}
+        server = {"server": f"https://{HUB}:6443", "certificate-authority": f"{self.folder}/pki/ca.crt"}
+        context = {"name": "pool", "context": {"cluster": "pool", "user": "pool"}}
+        lists = {"clusters": [{"name": "pool", "cluster": server}], "users": [user], "contexts": [context]}
+        config.write_text(json.dumps({**lists, "current-context": "pool"}))
+        options = (f"--kubeconfig={config}", "--leader-elect=false", "--secure-port=0")
+        self._spawn("scheduler", str(self.kube), "kube-scheduler", *options)
+
     def _spawn(self, name: str, *command: str) -> None:
         self.processes[name] = start(
             self.folder / f"{name}.log", "ip", "netns", "exec", f"{self.name}-hub", *command

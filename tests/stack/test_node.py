@@ -313,7 +313,7 @@ def test_one_pod_per_machine_on_the_host_network(odd: Recording) -> None:
     assert spec["nodeSelector"] == {"pool": "storage"}
     assert spec["tolerations"] == [{"key": "storage", "operator": "Exists", "effect": "NoSchedule"}]
     assert spec["priorityClassName"] == "storage-first"
-    (term,) = spec["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+    term, _ = spec["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
     assert term["topologyKey"] == "kubernetes.io/hostname"
     assert term["labelSelector"]["matchLabels"].items() <= template(odd, 2)["metadata"]["labels"].items()
 
