@@ -8,15 +8,13 @@ from typing import Final
 
 from gluster_sidecar import contract
 from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey, removal
-from gluster_sidecar.contract.amounts import about, size
+from gluster_sidecar.contract.amounts import about, coarse, size
 from gluster_sidecar.contract.lists import brick_lines
+from gluster_sidecar.contract.moving import FILES_A_SECOND, MEGABYTES_A_SECOND, files_in_set, seconds_for
 from gluster_sidecar.contract.removal import Disk
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.connection import Object
-
-MEGABYTES_A_SECOND: Final = 50
-"""The assumed speed of data migration, as in `membership.DRAIN_MINUTES`. No sidecar measures it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +34,11 @@ class Reported:
     """The disk usage of each member."""
     planned: frozenset[int] | None
     """Nodes that the last `up` asked for; None before the first."""
+    inodes: Mapping[int, int]
+    """The used inodes of each member that reports them."""
+
+    def files_of(self, one: Sequence[int | None]) -> int:
+        return files_in_set(self.inodes.get(node or 0) for node in one)
 
     def disks_of(self, one: Sequence[int | None]) -> list[Disk]:
         return [self.disks.get(node or 0, Disk(None, None)) for node in one]
@@ -50,6 +53,7 @@ class Reported:
 def reported(maps: Sequence[Object]) -> Reported:
     """Parses the ConfigMaps. Raises ValueError or one of `kubectl.NONSENSE` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
+    inodes = dict[int, int]()
     for item in maps:
         data = item.get("data") or {}
         match item["metadata"]["labels"][KIND_LABEL]:
@@ -63,7 +67,9 @@ def reported(maps: Sequence[Object]) -> Reported:
             case Kind.MEMBER:
                 used, free = (int(data.get(key) or -1) for key in (MemberKey.USED, MemberKey.FREE))
                 disks[int(data[MemberKey.NODE])] = Disk(*(None if n < 0 else n for n in (used, free)))
-    return Reported([*sets.values()], disks, planned)
+                if data.get(MemberKey.INODES_USED):
+                    inodes[int(data[MemberKey.NODE])] = int(data[MemberKey.INODES_USED])
+    return Reported([*sets.values()], disks, planned, inodes)
 
 
 def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
@@ -89,8 +95,9 @@ def _of_growth(now: Reported, wanted: set[int], added: int, disk: int) -> Cost:
         return Cost(f"How much data moves to new nodes {new} {_UNKNOWN}.")
     whole = sum(one or 0 for one in held)
     share = whole * added // (len(now.sets) + added)
+    files = sum(map(now.files_of, now.sets)) * added // (len(now.sets) + added)
     return Cost(
-        f"About {size(share)} of {size(whole)} will move to new nodes {new}: {_time(share)}."
+        f"About {size(share)} of {size(whole)} will move to new nodes {new}: {_time(share, files)}."
         f" Their disks add {size(added * disk)} of room. `up` does not wait for the move."
     )
 
@@ -107,8 +114,9 @@ def _of_shrink(now: Reported, going: set[int]) -> Cost:
             " room and delete nothing. Keep nodeCount, delete files, or raise diskSizeGb (not counted here).",
             possible=False,
         )
+    files = sum(now.files_of(now.sets[i]) for i in going)
     return Cost(
-        f"{size(found.needed)} will move off leaving nodes {nodes}: {_time(found.needed)}."
+        f"{size(found.needed)} will move off leaving nodes {nodes}: {_time(found.needed, files)}."
         f" The other nodes have room for {size(int(found.room))}. `up` waits for the move."
     )
 
@@ -116,5 +124,6 @@ def _of_shrink(now: Reported, going: set[int]) -> Cost:
 _UNKNOWN: Final = "is not known: a node has yet to report how full its disk is"
 
 
-def _time(moved: int) -> str:
-    return f"{about(moved / (MEGABYTES_A_SECOND * 10**6))} at {MEGABYTES_A_SECOND} MB/s"
+def _time(moved: int, files: int) -> str:
+    counted = f" and, for about {coarse(files):,} files, {FILES_A_SECOND} a second" if files else ""
+    return f"{about(seconds_for(size=moved, files=files))} at {MEGABYTES_A_SECOND} MB/s{counted}"

@@ -154,6 +154,7 @@ class Written:
 def notes_data(notes: Notes) -> dict[str, str]:
     named = {
         StatusKey.BALANCED: notes.balanced,
+        StatusKey.REBALANCE_BRICKS: notes.rebalance_bricks,
         StatusKey.IN_SYNC: notes.in_sync,
         StatusKey.UNPROVEN: notes.unproven,
         StatusKey.REPLACED: notes.replaced,

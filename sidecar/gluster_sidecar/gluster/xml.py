@@ -173,9 +173,9 @@ def _result(
     idle = sum(states.get(host) is not TaskState.DONE for host in hosts)
     moved = int(_text(total, "files"))
     if TaskState.RUNNING in states.values():
-        return replace(task, state=TaskState.RUNNING, moved=moved)
+        return replace(task, state=TaskState.RUNNING, moved=moved, scanned=int(_text(total, "lookups")))
     failed = sum(int(_text(total, count)) for count in counts)
-    return replace(task, state=TaskState.DONE, failures=failed + idle, moved=moved)
+    return replace(task, state=TaskState.DONE, failures=failed + idle, moved=moved, partial=idle > 0)
 
 
 def heals(root: ET.Element) -> dict[str, int | None]:

@@ -39,13 +39,13 @@ class Service:
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """The bytes of a running rebalance or removal. Each set counts once."""
+    """The bytes or files of a running rebalance or removal. Each set counts once."""
 
     total: int
     """The highest value of `left` that this leader has seen."""
     left: int
     an_hour: int
-    """Bytes moved per hour; 0 if `left` does not shrink or the rate is unknown."""
+    """By how much `left` shrinks per hour; 0 if it does not, or the rate is unknown."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +59,9 @@ class Pace:
     hours: int = 0
     """For how many hours that was observed."""
     move: Move | None = None
+    """The bytes that have to move."""
+    scan: Move | None = None
+    """The files that have to be looked at, and moved if they belong elsewhere."""
 
 
 class Standing(StrEnum):

@@ -34,6 +34,10 @@ class Task:
     """The number of files moved; None if not queried."""
     disputed: bool = False
     """Whether GlusterFS counts failed files although the nodes found none left on the bricks."""
+    scanned: int | None = None
+    """While it runs, the files that the nodes have looked at. Each looks at all files of its set."""
+    partial: bool = False
+    """Whether it has ended although a node has not done its share."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from gluster_sidecar.contract import removal
+from gluster_sidecar.contract.moving import files_in_set
 from gluster_sidecar.model import Brick, Cluster, Task, Volume
 
 
@@ -34,6 +35,15 @@ def left_to_move(cluster: Cluster, volume: Volume, task: Task) -> int | None:
         return None
     share = 0 if task.bricks else sum(filter(None, held)) // len(held)
     return sum(max(0, used - share) for used in filter(None, held))
+
+
+def files_to_scan(cluster: Cluster, volume: Volume, task: Task) -> int:
+    """Estimates the files of the sets that a task goes through."""
+    return sum(
+        files_in_set(holder.inodes_used for holder in map(cluster.holder, one) if holder)
+        for one in volume.sets
+        if not task.bricks or one[0].id in task.bricks
+    )
 
 
 def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, ...], ...]) -> str:

@@ -74,11 +74,11 @@ def awaits_spread(cluster: Cluster, volume: Volume) -> bool:
 
 
 def spread_is_due(cluster: Cluster, volume: Volume) -> bool:
-    """Whether new bricks wait for their first rebalance. Repetitions do not count: beside busy applications
-    they may go on for good. Without a record of an earlier spread, no brick is known to be new."""
-    notes = cluster.notes
-    is_first = bool(notes.balanced) and notes.rebalance_bricks != volume.brick_ids
-    return is_first and awaits_spread(cluster, volume)
+    """Whether new bricks wait for a rebalance that all nodes take to its end. Only such a one has an id in
+    the status. The pauses after it do not count: beside busy applications, repetitions may go on for good.
+    Without a record of an earlier spread, no brick is known to be new."""
+    has_ended = bool(volume.rebalance and volume.rebalance.id) and judges_rebalance(cluster, volume)
+    return bool(cluster.notes.balanced) and not has_ended and awaits_spread(cluster, volume)
 
 
 def late_clients(cluster: Cluster, volume: Volume) -> str:

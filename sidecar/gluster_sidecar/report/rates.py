@@ -13,8 +13,8 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from gluster_sidecar.contract.amounts import coarse
-from gluster_sidecar.model import Cluster, Move, Pace, TaskState, Volume
-from gluster_sidecar.planner.capacity import left_to_move, room_of
+from gluster_sidecar.model import Cluster, Move, Pace, Task, TaskState, Volume
+from gluster_sidecar.planner.capacity import files_to_scan, left_to_move, room_of
 from gluster_sidecar.planner.safety import entries_lacked
 
 HOUR: Final = timedelta(hours=1)
@@ -67,6 +67,10 @@ def _of_move() -> Trend:
     return Trend(timedelta(minutes=1), timedelta(minutes=1), timedelta(minutes=15))
 
 
+def _of_scan() -> Trend:
+    return Trend(timedelta(seconds=15), timedelta(seconds=15), timedelta(minutes=5))
+
+
 def _of_use() -> Trend:
     return Trend(timedelta(minutes=15), HOUR, 6 * HOUR)
 
@@ -82,9 +86,11 @@ class Paces:
     _bricks: frozenset[str] = frozenset()
     """The bricks that `_used` describes."""
     _task: str = ""
-    """The id of the task that `_left` and `_total` describe."""
+    """The id of the task that the fields below describe."""
     _left: Trend = field(default_factory=_of_move)
     _total: int = 0
+    _scanned: Trend = field(default_factory=_of_scan)
+    _files: int = 0
 
     def see(self, cluster: Cluster, volume: Volume) -> None:
         """To be called for each observation, in order."""
@@ -93,21 +99,37 @@ class Paces:
         healed = {node: coarse(-(trend.an_hour or 0)) for node, trend in sorted(self._lacks.items())}
         filled = self._used.an_hour or 0
         grows = (self._used.change or 0) >= LEAST_FILLED
+        task = self._see_task(volume)
         self.last = Pace(
             healed={node: fewer for node, fewer in healed.items() if fewer > 0},
             filled=coarse(filled) if grows else 0,
             hours=round(self._used.lasts / HOUR) if grows else 0,
-            move=self._see_move(cluster, volume),
+            move=self._see_move(cluster, volume, task) if task else None,
+            scan=self._see_scan(cluster, volume, task) if task else None,
         )
 
-    def _see_move(self, cluster: Cluster, volume: Volume) -> Move | None:
-        """The numbers change at most once a minute, because each change is sent to every sidecar."""
+    def _see_task(self, volume: Volume) -> Task | None:
         tasks = (volume.removal, volume.rebalance)
         task = next((task for task in tasks if task and task.state is TaskState.RUNNING), None)
-        if task is None or (left := left_to_move(cluster, volume, task)) is None:
-            return None
-        if task.id != self._task:
+        if task and task.id != self._task:
             self._task, self._left, self._total = task.id, _of_move(), 0
+            self._scanned, self._files = _of_scan(), 0
+        return task
+
+    def _see_scan(self, cluster: Cluster, volume: Volume, task: Task) -> Move | None:
+        """Small files hardly show in the disks' usage, but decide the time."""
+        if task.scanned is None:
+            return None
+        gone = (task.moved or 0) if task.bricks else 0
+        self._files = self._files or files_to_scan(cluster, volume, task) + gone
+        self._scanned.add(cluster.at, task.scanned // volume.replica)
+        left = max(1, self._files - self._scanned.latest)  # the total is an estimate
+        return Move(self._files, left, max(0, coarse(self._scanned.an_hour or 0))) if self._files else None
+
+    def _see_move(self, cluster: Cluster, volume: Volume, task: Task) -> Move | None:
+        """The numbers change at most once a minute, because each change is sent to every sidecar."""
+        if (left := left_to_move(cluster, volume, task)) is None:
+            return None
         self._left.add(cluster.at, left)
         self._total = max(self._total, self._left.latest)
         rate = max(0, coarse(-(self._left.an_hour or 0)))
@@ -144,6 +166,7 @@ def text(pace: Pace) -> str:
         **({"healed": dict(pace.healed)} if pace.healed else {}),
         **({"filled": pace.filled, "hours": pace.hours} if pace.filled else {}),
         **({"move": astuple(pace.move)} if pace.move else {}),
+        **({"scan": astuple(pace.scan)} if pace.scan else {}),
     }
     return json.dumps(said) if said else ""
 
@@ -160,8 +183,8 @@ def parse(said: str) -> Pace:
         found = json.loads(said)
         healed = {int(node): int(fewer) for node, fewer in found.get("healed", {}).items()}
         filled, hours = int(found.get("filled", 0)), int(found.get("hours", 0))
-        move = Move(*map(int, found["move"])) if "move" in found else None
+        move, scan = (Move(*map(int, found[key])) if key in found else None for key in ("move", "scan"))
     except (ValueError, TypeError, AttributeError, OverflowError):
         return Pace()
-    numbers = (filled, hours, *healed.values(), *(astuple(move) if move else ()))
-    return Pace(healed, filled, hours, move) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()
+    numbers = (filled, hours, *healed.values(), *(n for one in (move, scan) if one for n in astuple(one)))
+    return Pace(healed, filled, hours, move, scan) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()

@@ -66,6 +66,8 @@ def shape(volume: Volume | None) -> str:
         **{"replica": volume.replica, "arbiter": volume.arbiter},
         **{kind: str(task.state) if task else "" for kind, task in tasks.items()},
     }
+    if (last := volume.rebalance) and last.failures is not None and not last.partial:
+        said["rebalanceEnded"] = last.id
     return json.dumps(said, sort_keys=True)
 
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from gluster_sidecar.contract import STATUS_NAME, MemberKey, StatusKey, member_name
+from gluster_sidecar.contract.moving import seconds_for
 from gluster_sidecar.model import Brick, Member, Pace, Volume
 from gluster_sidecar.planner.capacity import room_of
 from gluster_sidecar.report.rates import parse
@@ -92,11 +93,19 @@ def forecast(picture: Picture, room: Room | None) -> Forecast | None:
 
 
 def progress(picture: Picture) -> Progress | None:
-    move = pace(picture).move
-    if move is None or not 0 < move.left <= move.total:
+    """Goes by the bytes or by the files, whichever take longer."""
+    seen = pace(picture)
+    move, scan = (one if one and 0 < one.left <= one.total else None for one in (seen.move, seen.scan))
+    if move and scan and seconds_for(size=move.total) > seconds_for(files=scan.total):
+        scan = None
+    if (slower := scan or move) is None:
         return None
-    seconds = 3600 * move.left // move.an_hour if move.an_hour else None
-    return Progress(100 * (move.total - move.left) // move.total, move.left, seconds)
+    return Progress(
+        percent=100 * (slower.total - slower.left) // slower.total,
+        bytes_left=move.left if move else 0,
+        seconds_left=3600 * slower.left // slower.an_hour if slower.an_hour else None,
+        files_left=scan.left if scan else None,
+    )
 
 
 def idle(picture: Picture, volume: Volume | None) -> tuple[Idle, ...]:

@@ -123,7 +123,9 @@ def progress_words(progress: Progress | None) -> str:
     if progress is None:
         return "the progress is not known"
     time = "no estimate yet" if progress.seconds_left is None else about(progress.seconds_left)
-    return f"{progress.percent} % done, {size(progress.bytes_left)} to go, {time}"
+    files = progress.files_left
+    left = f"about {count(coarse(files), 'file', 'files')}" if files else size(progress.bytes_left)
+    return f"{progress.percent} % done, {left} to go, {time}"
 
 
 def forecast_words(full: Forecast) -> str:

@@ -177,14 +177,15 @@ def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Vol
         bricks=tuple(brick for _, brick in sorted(bricks, key=lambda pair: pair[0])),
         arbiter=shape["arbiter"] is True,
         options=plan.options if plan else {},
-        rebalance=_task(shape["rebalance"]),
+        rebalance=_task(shape["rebalance"], str(shape.get("rebalanceEnded", ""))),
         removal=_task(shape["removal"]),
         detailed=True,
     )
 
 
-def _task(word: str) -> Task | None:
-    return Task("", TaskState(word)) if word else None
+def _task(word: str, ended: str = "") -> Task | None:
+    """The leader names a task only once all nodes have ended it."""
+    return Task(ended, TaskState(word)) if word else None
 
 
 def _host(pod: Object, machines: Mapping[str, Object], at: datetime) -> Host:

@@ -147,6 +147,8 @@ class Progress:
     bytes_left: int
     seconds_left: int | None
     """None until the leader has seen the rest shrink."""
+    files_left: int | None = None
+    """The files that are yet to be looked at; None if the bytes decide the time."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -166,9 +166,9 @@ def test_the_result_of_a_rebalance_is_parsed(folder: Path) -> None:
     assert parse.with_rebalance(ASKED, answer, SPREAD, host(1)) == ended(answer, 0), "they stay"
     set_text(answer, "volRebalance/aggregate/failures", "3")
     assert parse.with_rebalance(ASKED, answer, SPREAD, host(1)) == ended(answer, 3)
-    assert parse.with_rebalance(ASKED, answer, {*SPREAD, host(5)}, host(1)) == ended(answer, 4), (
-        "one is missing"
-    )
+    assert parse.with_rebalance(ASKED, answer, {*SPREAD, host(5)}, host(1)) == replace(
+        ended(answer, 4), partial=True
+    ), "one is missing"
 
 
 @pytest.mark.parametrize("which", ["gluster-3.default.svc.cluster.local", "localhost"])

@@ -174,3 +174,19 @@ def test_a_move_shows_its_progress_and_changes_once_a_minute(kind: str, said: st
     assert said in see(10 * MINUTE, 30)
     assert said in see(MINUTE / 2, 35)
     assert ": 0 % done" in see(MINUTE, 40, "second")
+
+
+def test_a_move_of_small_files_shows_its_progress_by_files() -> None:
+    world, paces = formed(), rates.Paces()
+    world.used = dict.fromkeys(range(1, 5), 0)
+    for scanned in (0, 20_000):  # by both copies
+        world.now += MINUTE
+        cluster = world.cluster(1)
+        members = {node: replace(member, inodes_used=45_700) for node, member in cluster.members.items()}
+        assert world.volume
+        task = Task("first", TaskState.RUNNING, scanned=scanned)
+        paces.see(replace(cluster, members=members), replace(world.volume, rebalance=task))
+    objects = states.shrink()
+    (item,) = (item for item in objects.maps if item["metadata"]["name"] == STATUS_NAME)
+    item["data"][StatusKey.PACE] = rates.text(paces.last)
+    assert "Moving data: 20 % done, about 40000 files to go, about 4 minutes" in screen(status(objects), 100)

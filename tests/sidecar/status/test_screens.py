@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract import STATUS_NAME, StatusKey
-from gluster_sidecar.model import Blame, Move, Pace, Service
+from gluster_sidecar.model import Blame, Move, Pace, Service, Task, TaskState
 from gluster_sidecar.planner import actions as do
 from gluster_sidecar.report.rates import text
 from gluster_sidecar.status.objects import Objects
@@ -177,6 +177,28 @@ def test_a_grown_volume_is_working_until_its_data_has_been_spread():
     assert grown.summary.endswith("Data is about to be spread over all sets.")
     world.run()
     assert status(written.objects()).level is Level.HEALTHY
+
+
+@pytest.mark.parametrize(
+    ("last", "level"),
+    [
+        (None, Level.WORKING),
+        (Task("new", TaskState.STOPPED), Level.WORKING),
+        (Task("new", TaskState.DONE), Level.WORKING),
+        (Task("new", TaskState.DONE, failures=1, partial=True), Level.WORKING),
+        (Task("new", TaskState.DONE, failures=1), Level.HEALTHY),
+    ],
+    ids=["not seen yet", "stopped", "done on the leader", "forgotten by a node", "a busy file is left"],
+)
+def test_a_requested_spread_is_work_until_all_nodes_have_ended_it(last: Task | None, level: Level) -> None:
+    written = cluster(2)
+    world = written.world
+    world.add_nodes(3, 4)
+    world.want(1, 2, 3, 4)
+    run_until(world, do.StartRebalance)
+    assert world.volume
+    world.volume = replace(world.volume, rebalance=last)
+    assert status(written.objects()).level is level
 
 
 def test_a_volume_with_no_record_of_a_spread_is_not_working_for_good():

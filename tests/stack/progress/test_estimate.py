@@ -133,3 +133,13 @@ def test_a_preview_without_cluster_access_reports_it_and_continues(
     assert news.startswith(
         "How much data a change of nodeCount moves, and whether there is room, is not known: "
     )
+
+
+@pytest.mark.parametrize(("count", "time", "files"), [(6, "2 hours", "800,000"), (2, "3 hours", "1,200,000")])
+def test_small_files_take_their_time(count: int, time: str, files: str) -> None:
+    found = maps((1, 2), (3, 4), used=1)
+    for member in found[-4:]:
+        member["data"][str(MemberKey.INODES_USED)] = "1265536"
+    estimate = of(found, count)
+    assert estimate
+    assert f"about {time} at 50 MB/s and, for about {files} files, 100 a second." in estimate.text
