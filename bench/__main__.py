@@ -1,6 +1,6 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
-    python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles]
+    python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
 
@@ -31,6 +31,7 @@ from bench import (
     limits,
     many,
     many_claims,
+    moves,
     observation,
     pauses,
     pool,
@@ -122,6 +123,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "sidecars": lambda: sidecars.report(say),
     "many": lambda: many.report(say),
     "repairs": lambda: repairs.report(say),
+    "moves": lambda: moves.report(say),
     "recovery": lambda: recovery.report(say),
     "preview": preview,
     "deploy": lambda: deploy.report(say),

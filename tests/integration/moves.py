@@ -6,7 +6,7 @@ import os
 import signal
 import stat
 import subprocess
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,9 +14,11 @@ from pathlib import Path
 from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import bare, become_peers, mount, power_on, remount, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 
 MIGRATE = "setfattr -n trusted.distribute.migrate-data -v force -h $F"
+REBALANCE = ("volume", "rebalance", "data")
 LINK_FILE = 0o1000
 """The mode of a DHT link file."""
 AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups"
@@ -96,3 +98,13 @@ def cut_one_set(pool: Pool, cut: tuple[int, ...]) -> None:
 def data_files(folder: Folder) -> list[Path]:
     """Returns the files on all bricks of `two_sets`, without DHT's link files."""
     return [file for node in NODES for file in folder.on(node).iterdir() if not is_link_file(file)]
+
+
+def has_ended(pool: Pool, task: Sequence[str]) -> bool:
+    """`task` is the command of a rebalance or a removal, without `start`."""
+    return "in progress" not in pool.gluster(1, *task, "status")
+
+
+def run_to_end(pool: Pool, task: Sequence[str], *how: str) -> None:
+    pool.gluster(1, *task, "start", *how)
+    wait_for("the files have moved", lambda: has_ended(pool, task))

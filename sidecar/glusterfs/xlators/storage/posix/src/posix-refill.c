@@ -12,7 +12,7 @@
 #include <glusterfs/refill.h>
 #include <glusterfs/syscall.h>
 
-#include "posix.h"
+#include "posix-move.h"
 #include "posix-handle.h"
 
 /* A file with more is healed by itself. */
@@ -80,7 +80,7 @@ posix_is_plain_xattr(const char *key)
 }
 
 /* Returns false if the file has a mark, or needs a heal of its own. */
-static gf_boolean_t
+gf_boolean_t
 posix_read_xattrs(int fd, dict_t *xattrs)
 {
     char keys[MOST_XATTR_BYTES];
@@ -107,7 +107,7 @@ posix_read_xattrs(int fd, dict_t *xattrs)
 }
 
 /* It has one name and its handle, and is neither a link file nor moving. */
-static gf_boolean_t
+gf_boolean_t
 posix_is_plain_file(struct stat *seen)
 {
     return S_ISREG(seen->st_mode) && !(seen->st_mode & S_ISVTX) &&

@@ -1,0 +1,66 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _POSIX_MOVE_H
+#define _POSIX_MOVE_H
+
+#include <glusterfs/moves.h>
+
+#include "posix.h"
+
+/* A file that nobody had open, and whose opens wait until its batch ends. */
+typedef struct {
+    struct list_head list;
+    struct list_head opens; /* the stubs that wait */
+    char *mover;            /* its connection */
+    uint64_t expires;       /* never during a step */
+    inode_t *inode;
+    int fd;
+    /* Of a copy: counts as an open, so no lookup removes the link file. */
+    fd_t *guard;
+    mode_t mode;    /* that of the file when it does not move */
+    dict_t *xattrs; /* likewise */
+} posix_hold_t;
+
+/* posix-holds.c */
+
+posix_hold_t *
+posix_hold_new(call_frame_t *frame, inode_t *inode);
+
+posix_hold_t *
+posix_hold_resume(call_frame_t *frame, inode_t *inode);
+
+void
+posix_hold_pause(posix_hold_t *hold);
+
+void
+posix_hold_end(posix_hold_t *hold);
+
+int32_t
+posix_open_unless_held(call_frame_t *frame, xlator_t *this, loc_t *loc,
+                       int32_t flags, fd_t *fd, dict_t *xdata);
+
+/* posix-move.c */
+
+void
+posix_note_demand(call_frame_t *frame);
+
+int
+posix_move(call_frame_t *frame, inode_table_t *table, dict_t *xdata,
+           dict_t *reply);
+
+/* posix-refill.c */
+
+gf_boolean_t
+posix_is_plain_file(struct stat *seen);
+
+gf_boolean_t
+posix_read_xattrs(int fd, dict_t *xattrs);
+
+#endif /* _POSIX_MOVE_H */
