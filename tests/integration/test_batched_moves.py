@@ -6,12 +6,17 @@ The tests fail without sidecar/patches/rebalance-batches.patch, or guard what it
 from __future__ import annotations
 
 import os
+import random
 import signal
+import stat
 import struct
 import subprocess
+import threading
 import time
 import xml.etree.ElementTree as ET
+from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -22,6 +27,7 @@ from tests.integration.bare import await_bricks, bare, heal, remount, slow_disk
 from tests.integration.commands import PATIENCE, wait_for
 from tests.integration.moves import (
     AS_USER,
+    CLIENTS,
     NODES,
     REBALANCE,
     Folder,
@@ -105,6 +111,43 @@ def test_small_files_move_whole_and_with_few_requests(tmp_path: Path, kind: str)
         assert {file.name: file.stat().st_mtime_ns for file in folder.iterdir()} == times
 
 
+@pytest.mark.thorough
+def test_files_that_are_in_use_lose_nothing(tmp_path: Path) -> None:
+    """Two machines append to files and read them, while a shrink and a growth move them without rests."""
+    names, stop = [str(number) for number in range(1000)], threading.Event()
+
+    def use(folder: Path) -> Counter[str]:
+        appended = Counter[str]()
+        while not stop.is_set():
+            written, read, seen = random.sample(names, 3)
+            with (folder / written).open("a") as file:
+                file.write("x")
+            appended[written] += 1
+            assert (folder / read).read_text().rstrip("x") == read
+            assert stat.S_IMODE((folder / seen).stat().st_mode) == 0o644
+        return appended
+
+    with (
+        two_sets(tmp_path, {"cluster.rebal-throttle": "aggressive"}) as pool,
+        ThreadPoolExecutor() as threads,
+    ):
+        folders = [pool.files(client) / "m" for client in CLIENTS]
+        for name in names:
+            (folders[0] / name).write_text(name)
+        users = [threads.submit(use, folder) for folder in folders * 2]
+        removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in COPY))
+        try:
+            run_to_end(pool, removal)
+            pool.gluster(1, *removal, "stop")
+            run_to_end(pool, REBALANCE, "force")
+        finally:
+            stop.set()
+        appended = sum((user.result() for user in users), Counter[str]())
+        for name in names:
+            assert (folders[0] / name).read_text() == name + "x" * appended[name]
+        assert sorted(os.listdir(folders[0])) == sorted(names)
+
+
 @pytest.fixture(scope="module")
 def slow(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     """Each step of a batch is a getxattr. The delay lets a test stop the mover between two."""
@@ -151,11 +194,11 @@ def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[N
     try:
         yield
     finally:
-        if then == signal.SIGKILL:
-            command.wait()  # glusterd does not notice an earlier death
         send(then)
         command.wait()
-        wait_for("the rebalance has ended", lambda: has_ended(pool, REBALANCE))
+        wait_for("the rebalance has ended", lambda: not any(movers_on(pool, node) for node in NODES))
+        if not has_ended(pool, REBALANCE):  # glusterd can miss the death of a mover
+            pool.gluster(1, *REBALANCE, "stop")
 
 
 @pytest.mark.thorough

@@ -72,6 +72,11 @@ posix_file_departs(int fd)
     ssize_t at = 0;
     uuid_t folder;
 
+    /* No listing has a link file. */
+    if (!sys_fstat(fd, &seen) && seen.st_mode == (S_IFREG | S_ISVTX)) {
+        GF_FREE(keys);
+        return;
+    }
     for (at = 0; at < length; at += strlen(keys + at) + 1) {
         if (strncmp(keys + at, GFID2PATH_XATTR_KEY_PREFIX,
                     SLEN(GFID2PATH_XATTR_KEY_PREFIX)))
