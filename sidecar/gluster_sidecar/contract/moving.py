@@ -30,6 +30,6 @@ def files_in_set(used_inodes: Iterable[int | None]) -> int:
     inodes = min((used for used in used_inodes if used is not None), default=0)
     return bisect_left(
         range(inodes),
-        inodes,
+        float(inodes),
         key=lambda files: files - _HANDLE_FOLDERS * math.expm1(-files / _HANDLE_FOLDERS),
     )
