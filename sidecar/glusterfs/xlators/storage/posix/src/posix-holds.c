@@ -39,20 +39,26 @@ __posix_hold_of(inode_t *inode)
     return NULL;
 }
 
-void
-posix_hold_end(posix_hold_t *hold)
+static void
+posix_retry_opens(struct list_head *opens)
 {
     call_stub_t *stub = NULL;
     call_stub_t *later = NULL;
 
+    list_for_each_entry_safe(stub, later, opens, list)
+    {
+        call_resume(stub);
+    }
+}
+
+void
+posix_hold_end(posix_hold_t *hold)
+{
     pthread_mutex_lock(&mutex);
     list_del(&hold->list);
     pthread_mutex_unlock(&mutex);
 
-    list_for_each_entry_safe(stub, later, &hold->opens, list)
-    {
-        call_resume(stub);
-    }
+    posix_retry_opens(&hold->opens);
     if (hold->fd >= 0)
         sys_close(hold->fd);
     if (hold->guard)
@@ -135,8 +141,9 @@ posix_hold_new(call_frame_t *frame, inode_t *inode)
     return NULL;
 }
 
-/* Returns NULL if the hold has expired, or if the mover has reconnected and so
- * lost its locks. Pause or end the hold afterwards. */
+/* Returns NULL if the hold has expired, or if the mover has lost its connection
+ * and so its locks: a step may have been queued until after a client has undone
+ * the move. Pause or end the hold afterwards. */
 posix_hold_t *
 posix_hold_resume(call_frame_t *frame, inode_t *inode)
 {
@@ -145,6 +152,7 @@ posix_hold_resume(call_frame_t *frame, inode_t *inode)
     pthread_mutex_lock(&mutex);
     hold = __posix_hold_of(inode);
     if (hold && hold->expires != NEVER &&
+        GF_ATOMIC_GET(frame->root->client->bind) &&
         !strcmp(hold->mover, frame->root->client->client_uid))
         hold->expires = NEVER;
     else
@@ -156,9 +164,13 @@ posix_hold_resume(call_frame_t *frame, inode_t *inode)
 void
 posix_hold_pause(posix_hold_t *hold)
 {
+    struct list_head opens = {&opens, &opens};
+
     pthread_mutex_lock(&mutex);
     hold->expires = gf_moves_now_ms() + HOLD_MS;
+    list_splice_init(&hold->opens, &opens);
     pthread_mutex_unlock(&mutex);
+    posix_retry_opens(&opens);
 }
 
 /* An open that has waited at the source finds no file, and DHT follows it. */
@@ -171,8 +183,10 @@ posix_open_unless_held(call_frame_t *frame, xlator_t *this, loc_t *loc,
     call_stub_t *stub = NULL;
 
     pthread_mutex_lock(&mutex);
-    /* Whoever heals the file or settles its move has the mover's locks. */
-    hold = frame->root->pid < 0 ? NULL : __posix_hold_of(fd->inode);
+    /* Whoever heals the file or settles its move waits only for a step. */
+    hold = __posix_hold_of(fd->inode);
+    if (hold && frame->root->pid < 0 && hold->expires != NEVER)
+        hold = NULL;
     if (!hold)
         ++*running;
     else if ((stub = fop_open_stub(frame, posix_open_unless_held, loc, flags,
