@@ -15,9 +15,9 @@ import threading
 import time
 import xml.etree.ElementTree as ET
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -163,30 +163,32 @@ def folder(slow: Pool, request: pytest.FixtureRequest) -> Iterator[Folder]:
     slow.shell(CLIENT, f"rm -r /m/{name}")
 
 
-def movers_on(pool: Pool, node: int) -> list[int]:
-    machine = ("--ns", str(pool.host_pid(node, "glusterd")), "--nslist", "pid")
-    found = subprocess.run(["pgrep", *machine, "-f", "process-name rebalance"], capture_output=True)
-    return [int(pid) for pid in found.stdout.split()]
+def movers_on(machines: Iterable[Path]) -> list[Path]:
+    """Returns their folders in /proc. A program that searched for them would miss a step on a busy host."""
+    found = []
+    for process in (process for root in machines for process in (root / "proc").glob("[0-9]*")):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            if b"process-name\0rebalance" in (process / "cmdline").read_bytes():
+                found.append(process)
+    return found
 
 
 @contextmanager
 def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[None]:
     """Stops the movers after that step; they may have sent the next. Sends them `then` after the block."""
     pool, reached = folder.pool, after(folder, step)
+    sources = [pool.files(node) for node in SOURCE]
     # The command returns seconds after the movers have begun.
     command = subprocess.Popen(["nsenter", *pool.into(1), "gluster", *REBALANCE, "start", "force"])
-    copy = folder.on(COPY[0]) / folder.file
     deadline = time.monotonic() + PATIENCE
 
     def send(what: signal.Signals) -> None:
-        for mover in movers:
-            with suppress(ProcessLookupError):
-                os.kill(mover, what)
+        for mover in movers_on(sources):
+            with suppress(FileNotFoundError, ProcessLookupError), ExitStack() as later:
+                process = os.open(mover, os.O_DIRECTORY)
+                later.callback(os.close, process)
+                signal.pidfd_send_signal(process, what)
 
-    movers = list[int]()
-    while not copy.stat().st_size:  # afterwards, a busy machine would miss the step
-        assert time.monotonic() < deadline
-        movers = [pid for node in SOURCE for pid in movers_on(pool, node)]
     while not reached():
         assert time.monotonic() < deadline
         time.sleep(0.005)
@@ -196,7 +198,7 @@ def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[N
     finally:
         send(then)
         command.wait()
-        wait_for("the rebalance has ended", lambda: not any(movers_on(pool, node) for node in NODES))
+        wait_for("the rebalance has ended", lambda: not movers_on(map(pool.files, NODES)))
         if not has_ended(pool, REBALANCE):  # glusterd can miss the death of a mover
             pool.gluster(1, *REBALANCE, "stop")
 
