@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from gluster_sidecar.contract import CLUSTER_LABEL, TEMPLATE_ANNOTATION
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.connection import Object
-from gluster_stack.connection.kubectl import NONSENSE, Kubectl, Unreadable
+from gluster_stack.connection.kubectl import Kubectl, Unreadable
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,12 +36,12 @@ def read_placements(namespace: str, cluster_name: str, context: str | None = Non
         kubectl, within = Kubectl.find(context), f"/api/v1/namespaces/{namespace}"
         controllers = kubectl.items(f"{within}/replicationcontrollers", query)
         return placements(controllers, kubectl.items(f"{within}/pods", query) if controllers else ())
-    except (Unreadable, *NONSENSE):
+    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
         return {}
 
 
 def placements(controllers: Sequence[Object], pods: Sequence[Object]) -> dict[str, Placement]:
-    """Raises one of `NONSENSE`."""
+    """Raises one of `MALFORMED_OBJECT_ERRORS`."""
     machines = {
         owner["name"]: pod["spec"]["nodeName"]
         for pod in sorted(pods, key=lambda pod: pod["metadata"]["creationTimestamp"])

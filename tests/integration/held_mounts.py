@@ -8,6 +8,7 @@ from tests.simulation.pool import host
 PLACE = "/held"
 HOLDER = f"""
 from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.csi import session
 from gluster_sidecar.csi.holder.fuse_client import Client
 
 losses = []
@@ -29,6 +30,13 @@ def replace():
 def crash():
     serving.kill()
     return replace()
+
+def kill():
+    serving.kill()
+
+def is_given_up_in_the_end():
+    session.ORPHAN_SECONDS = -1
+    return client.is_given_up()
 
 def pid():
     return serving.pid

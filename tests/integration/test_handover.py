@@ -225,3 +225,27 @@ def test_a_hand_over_while_a_copy_is_away(claims, holder, start, other):
         wait_for("a new client serves", lambda: holder.replace() is None)
         assert application.use_many(fds) == ["before after"]
     assert not any(is_free(other, f"open-{number}") for number in range(10))
+
+
+def test_two_holders_of_a_shared_flock_get_the_exclusive_one_in_turn(claims, start, other):
+    first = start()
+    fds = {one: one.call("open", "shared", CREATE) for one in (first, other)}
+    for one, fd in fds.items():
+        one.lock("flock", fd, "LOCK_SH")
+    first.begin("lock", "flock", fds[first], "LOCK_EX")
+    await_waiter(claims.pool)
+    other.begin("lock", "flock", fds[other], "LOCK_EX")
+    wait_for("one has the lock", lambda: any(one.has_answered() for one in fds))
+    for one in sorted(fds, key=lambda one: not one.has_answered()):
+        one.end()
+        assert not is_free(one, "shared")
+        one.call("close", fds[one])
+
+
+def test_a_mount_is_given_up_only_without_a_client(holder):
+    holder.set_version(99)
+    assert holder.replace()
+    holder.set_version(1)
+    assert not holder.is_given_up_in_the_end()
+    holder.kill()
+    wait_for("the client's death is noticed", holder.is_given_up_in_the_end)

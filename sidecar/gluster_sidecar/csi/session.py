@@ -23,6 +23,8 @@ FETCH: Final = "session"
 # The layout of `fuse_session_t`, in fuse-session.h.
 _VERSION: Final = 1
 _HEADER: Final = struct.Struct("=II")
+_SERVER: Final = struct.Struct("=160xI")
+_FUTEX_TID_MASK: Final = 0x3FFFFFFF
 _REQUESTS_START: Final = 4096
 _REQUEST: Final = struct.Struct("=8xQ112x")
 _ANSWER: Final = struct.Struct("=IiQ")
@@ -75,6 +77,12 @@ class Offer:
     sessions: dict[str, str]
     """For each client's key, a text that changes when the session must be fetched again."""
     is_leaving: bool = False
+
+
+def has_server(record: int) -> bool:
+    """Whether a client of any pod serves the session. The kernel clears a dead owner of a robust mutex."""
+    (futex,) = _SERVER.unpack(os.pread(record, _SERVER.size, 0).ljust(_SERVER.size, b"\0"))
+    return bool(futex & _FUTEX_TID_MASK)
 
 
 def offer_at(socket: Path) -> Offer:

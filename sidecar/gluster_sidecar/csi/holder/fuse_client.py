@@ -202,8 +202,11 @@ class Client:
 
     def is_given_up(self) -> bool:
         """For a mount without a process: whether its calls have waited long enough for the next."""
+        if self.mount is None or session.has_server(self.mount.record):
+            self._orphaned_at = 0.0
+            return False
         self._orphaned_at = self._orphaned_at or time.monotonic()
-        return self.mount is not None and time.monotonic() > self._orphaned_at + session.ORPHAN_SECONDS
+        return time.monotonic() > self._orphaned_at + session.ORPHAN_SECONDS
 
     def withdraw(self) -> None:
         """Leaves the mount to another holder. A process that still serves it ends when it has handed over."""

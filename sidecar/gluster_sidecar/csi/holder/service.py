@@ -77,8 +77,7 @@ class Holder:
     def pause(self) -> bool:
         """Changes nothing until `start`. Returns whether all changes under way have ended."""
         is_quiet = self._targets.freeze(PUBLISH_SECONDS)
-        self._clients.is_paused = True
-        return is_quiet
+        return self._clients.pause() and is_quiet
 
     def adopt(self, socket: Path) -> None:
         """Fetches the mounts that are in use from that process, and pauses. Raises Refusal or OSError."""

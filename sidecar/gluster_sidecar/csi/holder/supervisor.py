@@ -185,6 +185,12 @@ class Clients:
 
     # -- hand-overs
 
+    def pause(self) -> bool:
+        """Returns False while a client starts: it could take a mount back from the next holder."""
+        with self._lock:
+            self.is_paused = True
+            return not self._starts
+
     def sessions(self) -> dict[str, str]:
         return {client.key: mount.edition for client in self._all() if (mount := client.mount)}
 

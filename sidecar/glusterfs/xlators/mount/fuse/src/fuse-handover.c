@@ -159,19 +159,19 @@ static gf_boolean_t
 fuse_ask_for_offer(xlator_t *this)
 {
     xlator_t *top = fuse_active_subvol(this);
-    gf_boolean_t has_asked = _gf_false;
 
-    if (fuse_acquire(&fuse_session->server))
-        return _gf_false;
-    fuse_await_bricks(top, NULL);
-    /* The server must first notice that an earlier successor has ended. */
-    while (!has_asked) {
+    for (;; gf_nanosleep(MILLISECOND)) {
+        /* First, or a server that leaves to another would seem to have died. */
+        if (!fuse_acquire(&fuse_session->successor))
+            continue;
         if (fuse_acquire(&fuse_session->server))
             return _gf_false;
-        has_asked = fuse_session->phase == FUSE_SERVING &&
-                    fuse_acquire(&fuse_session->successor);
-        gf_nanosleep(MILLISECOND);
+        if (fuse_session->phase == FUSE_SERVING)
+            break;
+        /* The server has yet to notice that an earlier successor has ended. */
+        pthread_mutex_unlock(&fuse_session->successor);
     }
+    fuse_await_bricks(top, NULL);
     fuse_session->successor_bricks = fuse_reached_bricks(top);
     fuse_session->phase = FUSE_WANTED;
     return !fuse_await_server(this);
@@ -255,6 +255,5 @@ fuse_take_over(xlator_t *this)
     if (fuse_session->agreed.major)
         priv->switched_at = fuse_now();
     fuse_session->phase = FUSE_SERVING;
-    /* A robust mutex ignores this from a thread that does not have it. */
     pthread_mutex_unlock(&fuse_session->successor);
 }

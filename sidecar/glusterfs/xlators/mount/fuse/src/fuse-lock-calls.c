@@ -26,6 +26,12 @@ static struct list_head calls = {&calls, &calls};
 static void
 fuse_lock_send(fuse_state_t *state);
 
+static struct fuse_lk_in *
+fuse_asked_lock(fuse_state_t *state)
+{
+    return (struct fuse_lk_in *)(state->finh + 1);
+}
+
 static void
 fuse_lock_unlist(fuse_state_t *state)
 {
@@ -73,9 +79,11 @@ fuse_lock_failed(fuse_state_t *state, int error)
 {
     gf_boolean_t may_wait = state->finh->opcode == FUSE_SETLKW;
 
-    if (error == EAGAIN && may_wait && !state->call.is_waiting) {
-        /* A brick drops what a call replaces before it lets it wait. */
-        fuse_record_lock(state, F_UNLCK);
+    /* As on a local disk, flock() gives its old lock up before it waits, and
+     * fcntl() keeps it. A brick would drop it, so that call polls. */
+    if (error == EAGAIN && may_wait && !state->call.is_waiting &&
+        fuse_asked_lock(state)->lk_flags & FUSE_LK_FLOCK) {
+        state->lk_lock.l_type = F_UNLCK;
         fuse_lock_send(state);
     } else if ((error == EXDEV || error == EBADFD) && !state->tries++) {
         if (synctask_new(state->this->ctx->env, fuse_lock_follow,
@@ -98,7 +106,10 @@ fuse_lock_done(fuse_state_t *state)
 {
     fd_lk_insert_and_merge(state->fd, F_SETLK, &state->lk_lock);
     if (state->lk_lock.l_type == F_UNLCK) {
-        fuse_lock_answer(state, fuse_handle_flushed(state));
+        if (fuse_asked_lock(state)->lk.type == F_UNLCK)
+            fuse_lock_answer(state, fuse_handle_flushed(state));
+        else
+            fuse_lock_later(state);
         return;
     }
     fuse_record_lock(state, state->lk_lock.l_type);

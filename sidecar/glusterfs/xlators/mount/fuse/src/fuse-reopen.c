@@ -64,7 +64,7 @@ fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)
 int
 fuse_flush_writes(fd_t *fd)
 {
-    dict_t *xdata = fuse_keys(GF_NEVER_LOCKED, NULL);
+    dict_t *xdata = fuse_keys(GF_NEVER_LOCKED, GF_ONLY_WRITES);
     int ret = syncop_flush(fuse_top_of(fd), fd, xdata, NULL);
 
     if (xdata)
@@ -96,7 +96,6 @@ int
 fuse_settle_handle(xlator_t *this, fd_t *base)
 {
     fuse_handle_record_t *record = fuse_handle_record(base);
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
     fd_t *fd = fuse_active_fd(base);
 
     if (record->is_dirty && !record->is_broken) {
@@ -105,8 +104,8 @@ fuse_settle_handle(xlator_t *this, fd_t *base)
         else
             record->is_dirty = 0;
     }
-    if (record->has_locks &&
-        fuse_last_change(fd->inode->gfid) >= fdctx->followed)
+    /* Even without news: a lock on what a move has left proves nothing. */
+    if (record->has_locks)
         fuse_follow_file(fd);
     if (fd->lk_ctx->is_lost)
         fuse_break_handle(this, base);
@@ -176,12 +175,16 @@ fuse_move_handle(xlator_t *this, fd_t *base)
 {
     fd_t *former = fuse_active_fd(base);
     int ret = fuse_reopen(this, base);
+    fd_t *fd = fuse_active_fd(base);
 
     if (fuse_handle_record(base)->has_locks) {
         ret = ret ?: fuse_retake_locks(base, former);
-        if (fuse_release_locks(base, former) || ret)
+        if (fuse_release_locks(base, former) || ret) {
+            fuse_release_locks(base, fd);
             fuse_break_handle(this, base);
+        }
     }
+    fd_unref(fd);
     fd_unref(former);
     return 0;
 }

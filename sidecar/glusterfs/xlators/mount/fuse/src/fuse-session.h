@@ -112,6 +112,7 @@ typedef struct {
 
 _Static_assert(sizeof(fuse_session_t) == 4135587840,
                "another layout needs another version");
+_Static_assert(offsetof(fuse_session_t, server) == 160, "see csi/session.py");
 
 extern fuse_session_t *fuse_session;
 
