@@ -173,3 +173,10 @@ def test_with_acls_a_file_that_avoids_a_full_set_has_its_contents(claims, claim)
     on_full_set = (claims.pool.files(1) / "data/brick" / directory(claim.id)).iterdir()
     assert 0 in [file.stat().st_size for file in on_full_set]
     assert [(claims.path(claim, B) / name).read_text() for name in names] == names
+
+
+@pytest.mark.parametrize("mode", ["3775", "1000"])
+def test_the_chmod_command_reports_a_reserved_mode(claims, claim, mode):
+    """It takes EOPNOTSUPP for success."""
+    script = f"cd {claims.inside(claim)}; touch f; chmod 640 f; chmod {mode} f || echo refused; stat -c %a f"
+    assert claims.pool.shell(CLIENTS[0], script).split() == ["refused", "640"]
