@@ -140,6 +140,11 @@ def removexattr(target, name):
     os.removexattr(_file(target), name)
 
 
+def set_mtime(target):
+    omit, now = (0, 2**30 - 2), (0, 2**30 - 1)
+    utimens(target, omit, now)
+
+
 def set_ctime(target):
     setxattr(target, "trusted.ctime", "", 0)
     removexattr(target, "trusted.ctime")

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from gluster_sidecar.claims.meter import NAME_BYTES
 
-from tests.differential.allowed import ALLOWED, Step, refusal
+from tests.differential.allowed import ALLOWED, PUNCH_HOLE, Step, refusal
 
 ROOT = [0]
 TIMES = ("atime", "mtime", "ctime")
@@ -110,12 +110,18 @@ class Comparison:
         if succeeded and name in ("setxattr", "removexattr") and self._reaches_bricks(*arguments[:2]):
             self.allow("same attribute")
             self.ask(self.local, ROOT, "set_ctime", arguments[0])
+        elif succeeded and name == "fallocate" and self._punches_past_the_end(*arguments[:3]):
+            self.ask(self.local, ROOT, "set_mtime", arguments[0])
         elif succeeded and name == "open_slot":
             self.slots[self.machine].append(arguments[1])
         elif name == "close":
             self.slots[self.machine].remove(arguments[0])
         self.observe()
         return succeeded
+
+    def _punches_past_the_end(self, slot, mode, offset):
+        """Today's ext4 sets the times for that, as a claim does. That of Linux 6.1 does not."""
+        return mode & PUNCH_HOLE and offset >= self.state[str(slot)]["size"]
 
     def _reaches_bricks(self, target, xattr):
         """The kernel knows that only a folder has a default ACL."""
