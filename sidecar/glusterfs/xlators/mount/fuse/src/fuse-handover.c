@@ -171,7 +171,7 @@ fuse_ask_for_offer(xlator_t *this)
         /* The server has yet to notice that an earlier successor has ended. */
         pthread_mutex_unlock(&fuse_session->successor);
     }
-    fuse_await_bricks(top, NULL);
+    fuse_await_bricks(top);
     fuse_session->successor_bricks = fuse_reached_bricks(top);
     fuse_session->phase = FUSE_WANTED;
     return !fuse_await_server(this);

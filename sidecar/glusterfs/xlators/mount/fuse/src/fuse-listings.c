@@ -237,7 +237,15 @@ fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
     fuse_listing_t *listing = fuse_listing_of(state);
     gf_boolean_t is_seeking = state->off && !fuse_entry_at(listing, state->off);
     int error = op_ret < 0 ? (op_errno ?: EIO) : 0;
+    glusterfs_graph_t *latest = this->ctx->active;
 
+    /* This graph may lack a set. */
+    if (error == ESTALE && latest->used &&
+        latest != state->active_subvol->graph) {
+        STACK_DESTROY(frame->root);
+        fuse_park(state);
+        return 0;
+    }
     if (!error) {
         listing->is_complete = list_empty(&entries->list);
         error = fuse_list_keep(state, listing, entries);

@@ -17,6 +17,8 @@
 #define TICK (100 * MILLISECOND)
 /* For a brick that may be down, and for requests that may hang on one. */
 #define PATIENCE (10 * (uint64_t)GF_SEC_IN_NS)
+/* For a brick that the old graph reaches. Its glusterd may be restarting. */
+#define LONG_PATIENCE (120 * (uint64_t)GF_SEC_IN_NS)
 /* AFR clears its marks and frees its own locks a little later. */
 #define LINGER_SECONDS 3
 
@@ -69,28 +71,31 @@ fuse_reached_bricks(xlator_t *top)
     return count;
 }
 
+/* Whether a graph from that time should still wait for a brick. It waits for
+ * none that the former graph, if any, cannot reach either. */
 static gf_boolean_t
-fuse_misses_brick(xlator_t *top, xlator_t *former)
+fuse_misses_brick(xlator_t *top, xlator_t *former, uint64_t since)
 {
+    uint64_t waited = fuse_now() - since;
     xlator_t *same = NULL;
 
     for (xlator_t *each = top->graph->first; each; each = each->next) {
         if (each->is_connected || strcmp(each->type, "protocol/client"))
             continue;
         same = former ? xlator_search_by_name(former, each->name) : NULL;
-        if (!same || same->is_connected)
+        if (same ? same->is_connected && waited < LONG_PATIENCE
+                 : waited < PATIENCE)
             return _gf_true;
     }
     return _gf_false;
 }
 
-/* Does not wait for those that the former graph, if any, cannot reach either. */
 void
-fuse_await_bricks(xlator_t *top, xlator_t *former)
+fuse_await_bricks(xlator_t *top)
 {
-    uint64_t until = fuse_now() + PATIENCE;
+    uint64_t since = fuse_now();
 
-    while (fuse_misses_brick(top, former) && fuse_now() < until)
+    while (fuse_misses_brick(top, NULL, since))
         gf_nanosleep(5 * MILLISECOND);
 }
 
@@ -100,6 +105,13 @@ static void
 fuse_retire_graph(void *top)
 {
     fuse_unpin_graph(((xlator_t *)top)->ctx->root, top);
+}
+
+static void
+fuse_skip_graph(xlator_t *top)
+{
+    if (top)
+        xlator_notify(top, GF_EVENT_PARENT_DOWN, top, NULL);
 }
 
 /* Keeps all threads from beginning work on a graph. */
@@ -118,7 +130,6 @@ fuse_switch_graph(xlator_t *this, xlator_t *top)
     fuse_private_t *priv = this->private;
     xlator_t *former = priv->active_subvol;
 
-    fuse_await_bricks(top, former);
     if (!fuse_pause(this, PATIENCE))
         gf_log(this->name, GF_LOG_WARNING, "requests stay on the old graph");
     fuse_pin_graph(this);
@@ -165,20 +176,30 @@ static void *
 fuse_maintenance_thread(void *data)
 {
     xlator_t *this = THIS = data;
+    fuse_private_t *priv = this->private;
+    xlator_t *pending = NULL; /* has yet to reach its bricks */
     xlator_t *top = NULL;
+    uint64_t since = 0;
 
     if (fuse_session_is_kept())
         fuse_take_over(this);
     fuse_resume(this);
     fuse_session_report("serving");
     for (;;) {
-        top = fuse_next_graph(this->private);
-        if (top && top->graph->id > fuse_active_subvol(this)->graph->id)
-            fuse_switch_graph(this, top);
-        else if (top)
-            xlator_notify(top, GF_EVENT_PARENT_DOWN, top, NULL);
-        else if (fuse_session->phase == FUSE_WANTED)
+        top = fuse_next_graph(priv);
+        if (top && top->graph->id > (pending ?: priv->active_subvol)->graph->id) {
+            fuse_skip_graph(pending);
+            pending = top;
+            since = fuse_now();
+        } else {
+            fuse_skip_graph(top);
+        }
+        if (pending && !fuse_misses_brick(pending, priv->active_subvol, since)) {
+            fuse_switch_graph(this, pending);
+            pending = NULL;
+        } else if (fuse_session->phase == FUSE_WANTED) {
             fuse_hand_over(this);
+        }
         fuse_end_lock_waits(_gf_false);
         fuse_review_locks(this);
         fuse_unpark(this);

@@ -251,7 +251,7 @@ fuse_resume(xlator_t *this);
 int
 fuse_reached_bricks(xlator_t *top);
 void
-fuse_await_bricks(xlator_t *top, xlator_t *former);
+fuse_await_bricks(xlator_t *top);
 
 /* fuse-handover.c */
 void
