@@ -33,6 +33,7 @@ from gluster_sidecar.planner.backoff import (
     trial,
 )
 from gluster_sidecar.planner.rebalance import awaits_spread, late_machines
+from gluster_sidecar.planner.rollout import absent_machines
 from gluster_sidecar.report.rates import Paces
 
 from .resync import LOOK_SECONDS
@@ -100,8 +101,8 @@ class Memory:
             self._judge(volume, cluster.at)
             self._count_heals(volume, cluster.at)
             self._paces.see(cluster, volume)
-            late = awaits_spread(cluster, volume) and (
-                volume.clients is None or late_machines(cluster, volume)
+            late = bool(absent_machines(volume)) or (
+                awaits_spread(cluster, volume) and (volume.clients is None or late_machines(cluster, volume))
             )
             self._late_since = (self._late_since or cluster.at) if late else None
         own = replace(

@@ -146,8 +146,7 @@ class Own:
     resting: Mapping[str, datetime] = field(default_factory=dict)
     """Steps (`planner.backoff.trial`) in backoff, and when to retry each."""
     clients_late_since: datetime | None = None
-    """Since when some clients may be unaware of new bricks (`planner.rebalance.late_clients`); None if none
-    are."""
+    """Since when some clients have not reached a new or restarted brick; None if all have."""
     heals_wait_since: datetime | None = None
     """Since when the heal backlog has not shrunk; None if no backlog is known."""
     away_seen: Mapping[int, datetime] = field(default_factory=dict)

@@ -89,7 +89,7 @@ def late_clients(cluster: Cluster, volume: Volume) -> str:
     answered). An informed client is connected to the new bricks. An idle one also keeps its old connections,
     and so looks like two clients of which one is late. That case gets the shorter timeout.
     """
-    waited = cluster.at - (cluster.own.clients_late_since or cluster.at)
+    waited = waited_for_clients(cluster)
     if waited >= LATE_MACHINES:
         return ""
     if volume.clients is None:
@@ -98,6 +98,10 @@ def late_clients(cluster: Cluster, volume: Volume) -> str:
     if waited >= LATE_CLIENTS:
         late = {machine: known for machine, known in late.items() if known == 0}
     return f"clients at {', '.join(sorted(late))} do not know of the new bricks yet" if late else ""
+
+
+def waited_for_clients(cluster: Cluster) -> timedelta:
+    return cluster.at - (cluster.own.clients_late_since or cluster.at)
 
 
 def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:

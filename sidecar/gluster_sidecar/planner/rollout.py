@@ -13,6 +13,7 @@ from gluster_sidecar.model import Cluster, Volume
 from .actions import DeletePod, Step, Wait
 from .encryption import renewing
 from .queries import is_ready, said_lost, volume_of
+from .rebalance import LATE_CLIENTS, waited_for_clients
 from .safety import why_unsafe
 
 SUCCESSOR_AFTER: Final = timedelta(seconds=60)
@@ -55,8 +56,29 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"to replace the pod of node {first.node}: node {unready[0]} is not ready")
     elif volume and (unsafe := why_unsafe(cluster, volume)):
         yield Wait(f"to replace the pod of node {first.node}: {unsafe}")
+    elif volume and (absent := absent_machines(volume)) and waited_for_clients(cluster) < LATE_CLIENTS:
+        yield Wait(
+            f"to replace the pod of node {first.node}: clients at {', '.join(absent)} have not reconnected"
+            " to all copies"
+        )
     else:
         yield DeletePod(first.name, first.uid)
+
+
+def may_roll(cluster: Cluster) -> bool:
+    """Whether a pod is to be replaced, and all are ready."""
+    pods, renewed = [*map(cluster.pod, cluster.members)], renewing(cluster)
+    is_due = any(pod and (cluster.outdated(pod) or pod.node in renewed) for pod in pods)
+    return is_due and all(map(is_ready, pods))
+
+
+def absent_machines(volume: Volume) -> list[str]:
+    """Returns the addresses that reach only some copies of a set. A restart could cost them their locks."""
+    absent = set[str]()
+    for copies in volume.sets:
+        reached = [set((volume.clients or {}).get(brick.id, ())) for brick in copies]
+        absent |= set.union(*reached) - set.intersection(*reached)
+    return sorted(absent)
 
 
 def _beside_a_lost_disk(cluster: Cluster, volume: Volume | None) -> set[int | None]:

@@ -1,4 +1,4 @@
-"""Data moves to new bricks once the clients know of them."""
+"""Data moves, and pods roll, once the clients reach the new bricks."""
 
 from __future__ import annotations
 
@@ -94,3 +94,13 @@ def test_the_wait_resets_once_all_clients_know_the_new_bricks() -> None:
     assert memory.added_to(world.cluster(1)).own.clients_late_since == world.now
     world.clients = {name: {"y": 1} for name in (*OLD, *NEW)}
     assert memory.added_to(world.cluster(1)).own.clients_late_since is None
+
+
+def test_a_roll_waits_a_minute_for_a_client_that_reaches_only_one_copy() -> None:
+    world = formed(1, 2)
+    world.retemplate("new")
+    world.clients = {brick(1): {"x": 2}, brick(2): {"x": 1, "y": 1}}
+    world.late_since = Memory(gap=timedelta(days=1)).added_to(world.cluster(1)).own.clients_late_since
+    assert "clients at y have not reconnected" in world.decide().waits_for
+    world.now += LATE_CLIENTS
+    assert any(isinstance(step, do.DeletePod) for step in world.decide().steps)

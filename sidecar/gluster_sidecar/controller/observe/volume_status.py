@@ -14,6 +14,7 @@ from gluster_sidecar.gluster import xml
 from gluster_sidecar.gluster.cli import Gluster
 from gluster_sidecar.model import Cluster, Peer, TaskState, Volume
 from gluster_sidecar.planner.rebalance import awaits_spread, judges_rebalance
+from gluster_sidecar.planner.rollout import may_roll
 from gluster_sidecar.planner.shrink import with_found
 
 from .cache import Last
@@ -105,8 +106,8 @@ class Details:
         return replace(volume, rebalance=task)
 
     def _with_clients(self, cluster: Cluster, volume: Volume) -> Volume:
-        """Adds the connected clients while a rebalance is pending. They stay unknown if the query fails."""
-        if not awaits_spread(cluster, volume):
+        """Adds the connected clients before a rebalance or a roll. They stay unknown if the query fails."""
+        if not (awaits_spread(cluster, volume) or may_roll(cluster)):
             return volume
         try:
             answer = self.gluster.ask("volume", "status", volume.name, "clients")
