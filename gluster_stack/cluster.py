@@ -10,6 +10,7 @@ from gluster_sidecar.codec import camel_case
 
 from gluster_stack import disks
 from gluster_stack.admission.deletion import abandon_command, declare_guard
+from gluster_stack.admission.running_clients import declare_client_guard
 from gluster_stack.admission.sidecar_limits import declare_sidecar_limits
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.backup import declare_backup
@@ -129,7 +130,7 @@ class GlusterCluster(pulumi.ComponentResource):
         self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], child)
         self.settled = settled = declare_settled(name, args, mark, self.plan, child)
         last: list[pulumi.Resource] = [settled, *clients]
-        driver = declare_driver(name, args, shared, child)
+        driver = declare_driver(name, args, [*shared, *declare_client_guard(name, args, child)], child)
         self.reference = ClusterReference(
             namespace=args.namespace,
             cluster_name=args.cluster_name,

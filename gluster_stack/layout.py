@@ -136,6 +136,10 @@ def pods_policy(namespace: str) -> str:
     return f"{namespace}-gluster-pods"
 
 
+def clients_policy(namespace: str) -> str:
+    return f"{namespace}-gluster-clients"
+
+
 def preemption_policy(namespace: str) -> str:
     return f"{namespace}-gluster-preemption"
 

@@ -4,6 +4,8 @@ import subprocess
 
 import pytest
 
+from chaos.faults import KUBELET
+from gluster_stack.admission.running_clients import KEPT
 from lab.images import PRODUCT
 from tests import postgres
 from tests.e2e.applications import applications, upgrade
@@ -76,9 +78,17 @@ def test_an_option_and_new_clients(cluster, team):
 
 @pytest.mark.thorough
 def test_status_says_why_the_old_clients_go_on(cluster, team):
-    with applications(team, free_machines(cluster)[:2]) as running:
+    machine, other = free_machines(cluster)[:2]
+    with applications(team, (machine, other)) as running:
         cluster.kubectl("set", "image", "daemonset/gluster-client", "holder=gluster-stack:never-built")
         wait_for("status says why", lambda: "Image" in str(cluster.status()["clients"]["outdated"]))
+        cluster.lab.node_exec(machine, ["pkill", "-STOP", *KUBELET])
+        try:
+            wait_for(
+                "Kubernetes wants to delete the old pod", lambda: KEPT in cluster.kubectl("get", "events")
+            )
+        finally:
+            cluster.lab.node_exec(machine, ["pkill", "-CONT", *KUBELET])
         running.check()
         cluster.kubectl("rollout", "undo", "daemonset/gluster-client")
         wait_for("the new pods are gone", lambda: cluster.status()["clients"]["outdated"] == [])
