@@ -1,7 +1,7 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
-                    [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits]
+                    [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
@@ -28,6 +28,7 @@ from bench import (
     durability,
     encryption,
     fio,
+    handover,
     limits,
     many,
     many_claims,
@@ -124,6 +125,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "many": lambda: many.report(say),
     "repairs": lambda: repairs.report(say),
     "moves": lambda: moves.report(say),
+    "handover": lambda: handover.report(say),
     "recovery": lambda: recovery.report(say),
     "preview": preview,
     "deploy": lambda: deploy.report(say),

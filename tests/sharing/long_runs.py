@@ -4,6 +4,7 @@ import fcntl
 import itertools
 import mmap
 import os
+import resource
 import threading
 import time
 import traceback
@@ -120,11 +121,13 @@ def finish():
     return {name: state for name, (state, _) in runs.items()}
 
 
-def open_many(count):
-    """Each is locked, and has a write that is not synced."""
+def open_many(count, is_locked=True):
+    """Each has a write that is not synced."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, resource.getrlimit(resource.RLIMIT_NOFILE)[1:] * 2)
     fds = [os.open(f"open-{number}", os.O_RDWR | os.O_CREAT) for number in range(count)]
     for fd in fds:
-        fcntl.flock(fd, fcntl.LOCK_EX)
+        if is_locked:
+            fcntl.flock(fd, fcntl.LOCK_EX)
         os.write(fd, b"before")
     return fds
 
