@@ -55,7 +55,7 @@ def upgrade(stack, image):
     """Rolls out the product's image under that name, and waits until all clients have followed the nodes."""
     old_pods = set(stack.pods(CLIENTS))
     for machine in stack.lab.ready() if image != PRODUCT else ():
-        names = (f"docker.io/library/{name}" for name in (PRODUCT, image))
+        names = (PRODUCT, f"docker.io/library/{image}")
         stack.lab.node_exec(machine, ["ctr", "--namespace", NAMESPACE, "images", "tag", "--force", *names])
     stack.set(image=image)
     stack.up()

@@ -251,5 +251,11 @@ def test_a_batch_survives_a_power_cut(folder: Folder, cut: tuple[int, ...]) -> N
     run_to_end(folder.pool, REBALANCE, "force")
     assert data_files(folder) == [folder.on(node) / folder.file for node in COPY]
     cut_one_set(folder.pool, cut)
-    assert folder.run(CLIENT, "ls && cat $F") == f"{folder.file}\ndata\n"
+
+    def is_unmarked() -> bool:
+        """The last step is not synced. A listing repeats it once it gets the mover's locks."""
+        assert folder.run(CLIENT, "ls && cat $F") == f"{folder.file}\ndata\n"
+        return ".dht." not in str([*map(os.listxattr, data_files(folder))])
+
+    wait_for("the marks are gone", is_unmarked)
     assert_one_plain_file(folder, "data\n")

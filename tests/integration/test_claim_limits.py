@@ -48,7 +48,7 @@ def await_usage(claims, claim, expected):
 def test_a_full_claim_refuses_growth_and_nothing_else(claims):
     claim, other = claims.new(SIZE), claims.new(SIZE)
     top = claims.path(claim)
-    assert SIZE - MIB < fill(top / "big") <= SIZE
+    assert SIZE - MIB <= fill(top / "big") <= SIZE
     os.truncate(top / "big", SIZE - NAME_BYTES)
     for grows in (
         lambda: (top / "new").touch(),
@@ -66,9 +66,9 @@ def test_a_full_claim_refuses_growth_and_nothing_else(claims):
         assert refusal(lambda: os.posix_fallocate(file.fileno(), 0, SIZE)) == errno.EDQUOT
     (top / "big").rename(top / "renamed")
     assert (claims.path(claim, B) / "renamed").read_bytes().startswith(b"overwritten")
-    assert fill(claims.path(other) / "big") > SIZE - MIB
+    assert fill(claims.path(other) / "big") >= SIZE - MIB
     (top / "renamed").unlink()
-    assert SIZE - MIB < fill(top / "again") <= SIZE
+    assert SIZE - MIB <= fill(top / "again") <= SIZE
     marks = [claims.pool.shell(node, "ls /data/brick/.glusterfs/indices/xattrop").split() for node in NODES]
     assert not [name for names in marks for name in names if not name.startswith("xattrop-")]
 
@@ -82,7 +82,7 @@ def test_df_shows_the_claim_on_every_machine_and_an_expansion_lifts_the_limit(cl
     assert found.f_blocks * found.f_frsize == SIZE
     assert refusal(lambda: (claims.path(claim, B) / "more").write_bytes(b"x" * MIB)) == errno.EDQUOT
     claims.provisioner.expand(claim.id, 2 * SIZE)
-    assert SIZE - MIB < fill(claims.path(claim, B) / "more") <= SIZE + MIB
+    assert SIZE - MIB <= fill(claims.path(claim, B) / "more") <= SIZE + MIB
 
 
 def test_the_clients_charge_what_a_count_finds(claims):

@@ -73,12 +73,11 @@ def test_a_listing_fails_while_a_set_is_away(pool: Pool, away: str) -> None:
     assert sorted(os.listdir(many(pool))) == NAMES
 
 
-def test_a_listing_fails_if_it_was_opened_while_a_set_was_away(pool: Pool) -> None:
+def test_a_listing_is_whole_if_it_was_opened_while_a_set_was_away(pool: Pool) -> None:
     with ExitStack() as later:
         with bricks_away(pool, CLIENT, NODES, "b"):
             entries = later.enter_context(os.scandir(many(pool)))
-        with pytest.raises(OSError, match="not connected"):
-            list(entries)
+        assert sorted(entry.name for entry in entries) == NAMES
 
 
 def test_a_listing_goes_on_if_its_copy_goes_away(pool: Pool) -> None:

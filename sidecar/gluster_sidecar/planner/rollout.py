@@ -77,7 +77,7 @@ def absent_machines(volume: Volume) -> list[str]:
     absent = set[str]()
     for copies in volume.sets:
         reached = [set((volume.clients or {}).get(brick.id, ())) for brick in copies]
-        absent |= set.union(*reached) - set.intersection(*reached)
+        absent |= reached[0].union(*reached) - reached[0].intersection(*reached)
     return sorted(absent)
 
 

@@ -229,6 +229,30 @@ fuse_list_keep(fuse_state_t *state, fuse_listing_t *listing,
 static void
 fuse_list_on(fuse_state_t *state);
 
+/* The folder may have been opened while the only copy that runs now was away. */
+static int
+fuse_list_reopen(void *data)
+{
+    fuse_state_t *state = data;
+    fd_t *fd = NULL;
+
+    fuse_reopen(state->this, state->resolve.fd);
+    fd = fuse_active_fd(state->resolve.fd);
+    if (fd->inode->table == state->itable) {
+        fd_unref(state->fd);
+        state->fd = fd_ref(fd);
+    }
+    fd_unref(fd);
+    return 0;
+}
+
+static int
+fuse_list_reopened(int ret, call_frame_t *frame, void *state)
+{
+    fuse_list_on(state);
+    return 0;
+}
+
 static int
 fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
               int32_t op_errno, gf_dirent_t *entries, dict_t *xdata)
@@ -259,7 +283,9 @@ fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
         return listing->reply(frame, cookie, this, error ? -1 : op_ret, error,
                               entries, xdata);
     STACK_DESTROY(frame->root);
-    fuse_list_on(state);
+    if (op_ret >= 0 || synctask_new(this->ctx->env, fuse_list_reopen,
+                                    fuse_list_reopened, NULL, state))
+        fuse_list_on(state);
     return 0;
 }
 
