@@ -126,7 +126,8 @@ def test_busy_and_locked_files_go_through_a_growth_and_a_shrink(pool, start):
     await_move(pool, "rebalance", "data")
     holder.each([["write", f"file-{number}", ""] for number in range(40)])
     leaving = pool.shell(1, f"cd /data/second/{start.name}; ls file-*").split()
-    written, appended, counted, idle, unlocked = leaving[:5]
+    written, appended, counted, idle, unlocked, sparse = leaving[:6]
+    holder.pwrite(with_hole := holder.call("open", sparse, CREATE), "data", 1 << 20)
     holder.run("lock_holder", written)
     holder.run("appender", appended)
     holder.lock("flock", holder.call("open", idle, CREATE), "LOCK_EX")
@@ -140,6 +141,7 @@ def test_busy_and_locked_files_go_through_a_growth_and_a_shrink(pool, start):
     pool.gluster(1, "volume", *removal, "start")
     await_move(pool, *removal)
     assert pool.shell(1, f"find /data/second/{start.name} -type f ! -perm 1000") == ""
+    assert holder.call("lseek", with_hole, 1 << 20, os.SEEK_DATA) == 1 << 20
     holder.lock("flock", early, "LOCK_EX")
     other.run("rival", unlocked, 0.05)
     assert holder.errors() + other.errors() == ""

@@ -51,6 +51,9 @@
 #define GF_DROP_WRITE_TIME(attr) ((attr)->ia_btime_nsec = 0)
 #define GF_HAS_WRITE_TIME(attr) ((attr)->ia_btime_nsec != 0)
 
+/* In ia_attributes: the file has only GlusterFS's own extended attributes. */
+#define GF_HAS_NO_XATTRS (1ULL << 62)
+
 /* In an fxattrop, with a domain as the value: try to lock the whole file first,
  * or unlock it afterwards. */
 #define GF_LOCK_FIRST "glusterfs.lock-first"

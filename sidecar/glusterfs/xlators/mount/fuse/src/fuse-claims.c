@@ -36,6 +36,8 @@
 #define SEND_BYTES (16 * GF_UNIT_MB)
 /* A hold that the controller does not renew ends by itself. */
 #define HOLD_TIME MILLISECONDS(5000)
+/* So does the wait for room, if the controller makes none. */
+#define ROOM_TIME MILLISECONDS(60000)
 #define TICK MILLISECONDS(200)
 
 typedef struct fuse_claim {
@@ -47,6 +49,8 @@ typedef struct fuse_claim {
     int error;        /* why there has never been a reading, or 0 */
     uint64_t read_at; /* when the last finished exchange began */
     uint64_t held_at;
+    uint64_t short_since; /* when a request first waited for more than is backed */
+    int64_t wanted;       /* by such requests, and not sent yet */
 
     fuse_counters_t unsent;
     uint64_t sent_at;
@@ -245,6 +249,7 @@ fuse_claim_exchange(void *opaque)
     xlator_t *top = NULL;
     fuse_counters_t sent = {0};
     fuse_reading_t reading = {0};
+    int64_t wanted = 0;
     int ret = 0;
 
     while (!(top = fuse_pin_graph(this)))
@@ -256,11 +261,15 @@ fuse_claim_exchange(void *opaque)
         sent = claim->unsent;
         claim->sent_at = claim->asked_at;
     }
+    wanted = claim->wanted;
+    claim->wanted = 0;
     pthread_mutex_unlock(&mutex);
 
     ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
     if (ret == -ESTALE)
         ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
+    if (!ret && reading.backed && wanted > reading.backed)
+        fuse_meter_want(top, claim->meter, wanted);
     /* Charges are sent once: a count finds what is lost, and the claim may be
      * gone. But with a meter in split-brain, they alone keep the limit. */
     if (!ret && (sent.taken || sent.freed) &&
@@ -275,6 +284,8 @@ fuse_claim_exchange(void *opaque)
     if (!ret) {
         if (reading.hold != claim->reading.hold)
             claim->held_at = fuse_now();
+        if (reading.backed != claim->reading.backed)
+            claim->short_since = 0;
         claim->reading = reading;
         claim->error = 0;
     } else if (claim->error) {
@@ -336,14 +347,31 @@ fuse_claims_flush(xlator_t *this)
 
 /* -- requests that wait */
 
+/* A truncation takes no room. */
+static gf_boolean_t
+__fuse_awaits_room(fuse_request_t *request, uint64_t now)
+{
+    fuse_claim_t *claim = request->member->claim;
+    int64_t growth = __fuse_growth(request->finh, request->member);
+    int64_t usage = __fuse_claim_used(claim) + growth;
+
+    if (!claim->reading.backed || !growth || usage <= claim->reading.backed ||
+        usage > claim->reading.limit || request->finh->opcode == FUSE_SETATTR)
+        return _gf_false;
+    claim->wanted = max(claim->wanted, usage);
+    claim->short_since = claim->short_since ?: now;
+    return now < claim->short_since + ROOM_TIME;
+}
+
 static gf_boolean_t
 __fuse_must_wait(fuse_request_t *request)
 {
     fuse_claim_t *claim = request->member->claim;
     uint64_t now = fuse_now();
-    gf_boolean_t is_held = claim->reading.hold &&
-                           now < claim->held_at + HOLD_TIME &&
-                           fuse_is_change(request->finh);
+    gf_boolean_t is_held = (claim->reading.hold &&
+                            now < claim->held_at + HOLD_TIME &&
+                            fuse_is_change(request->finh)) ||
+                           __fuse_awaits_room(request, now);
     /* Before a refusal, see whether the claim has grown or others have freed. */
     gf_boolean_t is_due = __fuse_growth(request->finh, request->member) >
                                   __fuse_claim_room(claim)
@@ -496,7 +524,8 @@ fuse_claim_charge(fuse_state_t *state)
     if (growth && finh->opcode == FUSE_FALLOCATE &&
         (state->flags & FALLOC_FL_KEEP_SIZE)) {
         error = EOPNOTSUPP; /* no count would see blocks past the end */
-    } else if (growth > __fuse_claim_room(claim)) {
+    } else if (growth > __fuse_claim_room(claim) ||
+               (claim->reading.no_names && fuse_adds_name(finh))) {
         error = claim->error ?: EDQUOT;
     } else {
         state->charge.member = member;

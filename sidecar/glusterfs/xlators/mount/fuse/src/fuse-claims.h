@@ -13,14 +13,16 @@
 #include "fuse-coherence.h"
 
 /* The files of a claim are in /.gluster-claims/NAME/data. Beside that folder is
- * the claim's meter: an empty file with two attributes. */
+ * the claim's meter: an empty file with these attributes. */
 #define FUSE_CLAIMS_FOLDER ".gluster-claims"
 #define FUSE_METER "meter"
-/* "LIMIT BASE HOLD" in decimal, written by the claims' controller. */
+/* "LIMIT BASE HOLD [BACKED NO_NAMES]" in decimal, written by the claims' controller. */
 #define FUSE_METER_TERMS "user.claim.terms"
 /* Two big-endian numbers of 64 bits to which the clients add: the bytes that
  * they have taken and freed. Their difference plus BASE is the usage. */
 #define FUSE_METER_COUNTERS "user.claim.counters"
+/* The usage in decimal for which a request waits, because it is above BACKED. */
+#define FUSE_METER_WANTED "user.claim.wanted"
 
 typedef struct {
     uint64_t taken;
@@ -31,6 +33,8 @@ typedef struct {
     int64_t limit;
     int64_t base;
     uint64_t hold; /* while it is not 0, changes wait */
+    int64_t backed; /* unless 0: beyond this usage, the trash must make room */
+    int no_names;   /* the other claims need the free inodes */
     fuse_counters_t counters;
 } fuse_reading_t;
 
@@ -53,14 +57,10 @@ typedef struct fuse_member {
     gf_boolean_t is_deleted; /* and still open */
 } fuse_member_t;
 
-/* A controller that copies a claim must see each change at once. Files are
- * checked when they are opened; the kernel may cache nothing else. */
-static inline gf_boolean_t
-fuse_is_uncached(xlator_t *this, ia_type_t type)
-{
-    return ((fuse_private_t *)this->private)->claims == FUSE_CLAIMS_MANAGED &&
-           !IA_ISREG(type);
-}
+/* fuse-bulk-files.c */
+
+gf_boolean_t
+fuse_is_uncached(xlator_t *this, ia_type_t type);
 
 /* fuse-coherence.c */
 
@@ -117,6 +117,8 @@ fuse_claim_leave(fuse_member_t *member);
 
 int
 fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
+int
+fuse_meter_want(xlator_t *top, inode_t *meter, int64_t usage);
 int
 fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
                 fuse_reading_t *reading);

@@ -61,13 +61,14 @@ fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
     data_t *terms = dict_get_sizen(answer, FUSE_METER_TERMS);
     data_t *counters = dict_get_sizen(answer, FUSE_METER_COUNTERS);
     uint64_t numbers[2] = {0};
-    char text[80] = "";
+    char text[128] = "";
 
     if (!terms || terms->len >= sizeof(text))
         return -EIO;
     memcpy(text, terms->data, terms->len);
-    if (sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNu64, &reading->limit,
-               &reading->base, &reading->hold) != 3)
+    if (sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNd64 " %d",
+               &reading->limit, &reading->base, &reading->hold, &reading->backed,
+               &reading->no_names) < 3)
         return -EIO;
 
     if (counters && counters->len == sizeof(numbers))
@@ -133,4 +134,21 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters)
         dict_unref(change);
     loc_wipe(&loc);
     return min(ret, 0);
+}
+
+int
+fuse_meter_want(xlator_t *top, inode_t *meter, int64_t usage)
+{
+    dict_t *change = dict_new();
+    loc_t loc = {.inode = inode_ref(meter)};
+    int ret = -ENOMEM;
+
+    gf_uuid_copy(loc.gfid, meter->gfid);
+    if (change && inode_path(meter, NULL, (char **)&loc.path) > 0 &&
+        !dict_set_int64(change, FUSE_METER_WANTED, usage))
+        ret = syncop_setxattr(top, &loc, change, 0, NULL, NULL);
+    if (change)
+        dict_unref(change);
+    loc_wipe(&loc);
+    return ret;
 }

@@ -91,6 +91,8 @@ typedef struct fuse_node {
     uint64_t pages_at;
     uint64_t pages_good; /* when they were last known to be right */
 
+    uint64_t bare_at; /* see fuse-xattr-lists.c */
+
     gf_boolean_t was_changed; /* by this client */
 
     int opens;
@@ -121,6 +123,14 @@ fuse_node_save(fuse_node_t *node);
 #define WITH_NODE(node, this, inode)                                           \
     for (fuse_node_t *node = fuse_node_lock(this, inode); node;                \
          pthread_mutex_unlock(&node->lock), node = NULL)
+
+/* fuse-xattr-lists.c */
+void
+fuse_xattrs_set(void);
+void
+fuse_xattrs_listed(fuse_state_t *state, inode_t *inode, struct iatt *attr);
+gf_boolean_t
+fuse_has_no_xattrs(fuse_state_t *state);
 
 /* fuse-coherence.c */
 

@@ -63,4 +63,7 @@ posix_is_plain_file(struct stat *seen);
 gf_boolean_t
 posix_read_xattrs(int fd, dict_t *xattrs);
 
+int
+posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd);
+
 #endif /* _POSIX_MOVE_H */

@@ -242,11 +242,10 @@ posix_draft(xlator_t *this, record_t *record)
     return fd;
 }
 
-/* In the order of a create: the name, then the handle. */
-static void
-posix_publish(xlator_t *this, int folder, record_t *record, int fd)
+/* In the order of a create: the name, then the handle. Returns 0 or -1. */
+int
+posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd)
 {
-    unsigned char *gfid = record->head->gfid;
     char path[NAME_MAX + 32];
     char *handle = NULL;
     struct stat seen;
@@ -255,15 +254,16 @@ posix_publish(xlator_t *this, int folder, record_t *record, int fd)
     MAKE_HANDLE_ABSPATH_FD(handle, this, gfid, handles);
     if (!sys_fstatat(handles, handle, &seen, AT_SYMLINK_NOFOLLOW) ||
         errno != ENOENT || sys_fstat(fd, &seen))
-        return;
+        return -1;
 
-    posix_record(this, gfid);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    if (linkat(AT_FDCWD, path, folder, record->name, AT_SYMLINK_FOLLOW))
-        return;
-    snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", folder, record->name);
-    if (posix_handle_hard(this, path, gfid, &seen))
-        sys_unlinkat(folder, record->name);
+    if (linkat(AT_FDCWD, path, folder, name, AT_SYMLINK_FOLLOW))
+        return -1;
+    snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", folder, name);
+    if (!posix_handle_hard(this, path, gfid, &seen))
+        return 0;
+    sys_unlinkat(folder, name);
+    return -1;
 }
 
 /* Returns 0 or an error, and leaves out the files that it cannot create. No mark
@@ -289,8 +289,10 @@ posix_refill_set(xlator_t *this, const char *path, uuid_t gfid, data_t *batch)
     }
     error = syncfs(folder) ? errno : 0;
     for (i = 0; i < count; i++) {
+        posix_record(this, records[i].head->gfid);
         if (!error)
-            posix_publish(this, folder, &records[i], drafts[i]);
+            posix_publish(this, folder, records[i].name, records[i].head->gfid,
+                          drafts[i]);
         sys_close(drafts[i]);
     }
     sys_close(folder);

@@ -1,0 +1,217 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Virtual attributes of a folder, for the claims' controller and for restores.
+ * Their names begin with PREFIX, for which the kernel checks no rights.
+ *
+ *   get bricks/                  their names, a line for each set
+ *   get room/                    "SIZE FREE" in bytes, a line for each set
+ *   get journal/BRICK/POSITION   see bulk.h
+ *   get sync/BRICK               nothing, once its disk has all
+ *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known and fits
+ *   set create/                  creates such files */
+
+#include "fuse-bulk.h"
+
+#define PREFIX "system.gluster."
+#define SCRATCH_CLAIM ".restores"
+
+static int __attribute__((format(printf, 2, 3)))
+fuse_bulk_print(fuse_bulk_t *call, const char *format, ...)
+{
+    va_list values;
+
+    va_start(values, format);
+    call->length += vsnprintf(call->reply + call->length,
+                              GF_BULK_BYTES - call->length, format, values);
+    va_end(values);
+    return call->length < GF_BULK_BYTES ? 0 : -E2BIG;
+}
+
+/* Returns the first translator of that type from `each` on, or NULL. */
+static xlator_t *
+fuse_find_type(xlator_t *each, const char *type)
+{
+    while (each && strcmp(each->type, type))
+        each = each->next;
+    return each;
+}
+
+static int
+fuse_bulk_bricks(fuse_bulk_t *call)
+{
+    int ret = 0;
+
+    for (xlator_list_t *set = call->dht->children; set; set = set->next) {
+        xlator_list_t alone = {set->xlator};
+        xlator_list_t *copy = set->xlator->children ?: &alone;
+
+        for (; copy && !ret; copy = copy->next)
+            ret = fuse_bulk_print(call, "%s%c", copy->xlator->name,
+                                  copy->next ? ' ' : '\n');
+    }
+    return ret;
+}
+
+static int
+fuse_bulk_room(fuse_bulk_t *call)
+{
+    loc_t root = {.path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
+    struct statvfs room;
+    int ret = 0;
+
+    for (xlator_list_t *set = call->dht->children; set && !ret; set = set->next)
+        ret = syncop_statfs(set->xlator, &root, &room, NULL, NULL)
+                  ?: fuse_bulk_print(call, "%" PRIu64 " %" PRIu64 "\n",
+                                     room.f_blocks * room.f_frsize,
+                                     room.f_bavail * room.f_frsize);
+    return ret;
+}
+
+/* Takes its name from the arguments. Returns NULL if it has left the volume. */
+static xlator_t *
+fuse_bulk_brick(fuse_bulk_t *call)
+{
+    xlator_t *brick = xlator_search_by_name(call->dht,
+                                            strsep(&call->arguments, "/"));
+
+    return brick && !brick->children ? brick : NULL;
+}
+
+static int
+fuse_bulk_journal(fuse_bulk_t *call)
+{
+    xlator_t *brick = fuse_bulk_brick(call);
+    dict_t *request = call->state->xdata;
+    dict_t *reply = NULL;
+    data_t *bytes = NULL;
+    int ret = 0;
+
+    if (!brick)
+        return -ENOTCONN;
+    ret = dict_set_uint64(request, GF_JOURNAL,
+                          strtoull(call->arguments ?: "0", NULL, 10))
+              ?: syncop_ipc(brick, GF_IPC_JOURNAL, request, &reply);
+    if (!ret && reply && (bytes = dict_get_sizen(reply, GF_JOURNAL))) {
+        call->length = min(bytes->len, GF_BULK_BYTES);
+        memcpy(call->reply, bytes->data, call->length);
+    }
+    if (reply)
+        dict_unref(reply);
+    return ret ?: (bytes ? 0 : -EOPNOTSUPP);
+}
+
+static int
+fuse_bulk_sync(fuse_bulk_t *call)
+{
+    loc_t root = {.path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
+    xlator_t *brick = fuse_bulk_brick(call);
+
+    if (!brick)
+        return -ENOTCONN;
+    return syncop_setxattr(brick, &root, call->state->xdata, 0, call->state->xdata,
+                           NULL);
+}
+
+static const struct {
+    const char *name;
+    uint32_t opcode;
+    int (*run)(fuse_bulk_t *call);
+} commands[] = {
+    {"bricks", FUSE_GETXATTR, fuse_bulk_bricks},
+    {"room", FUSE_GETXATTR, fuse_bulk_room},
+    {"journal", FUSE_GETXATTR, fuse_bulk_journal},
+    {"sync", FUSE_GETXATTR, fuse_bulk_sync},
+    {"read", FUSE_GETXATTR, fuse_bulk_read},
+    {"create", FUSE_SETXATTR, fuse_bulk_create},
+};
+
+static int
+fuse_bulk_run(void *data)
+{
+    fuse_bulk_t *call = data;
+    fuse_state_t *state = call->state;
+    xlator_t *first = state->active_subvol->graph->first;
+    char *command = NULL;
+
+    /* The commands go past these, which would then be wrong. */
+    if (fuse_find_type(first, "features/shard") ||
+        fuse_find_type(first, "performance/nl-cache") ||
+        !(call->dht = fuse_find_type(first, "cluster/distribute")))
+        return -EOPNOTSUPP;
+    if ((!state->xdata && !(state->xdata = dict_new())) ||
+        dict_set_int8(state->xdata, GF_BULK, 1))
+        return -ENOMEM;
+    call->arguments = strdupa(state->name + SLEN(PREFIX));
+    command = strsep(&call->arguments, "/");
+    for (int i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+        if (call->arguments && !strcmp(commands[i].name, command) &&
+            commands[i].opcode == state->finh->opcode)
+            return commands[i].run(call);
+    }
+    return -EOPNOTSUPP;
+}
+
+static int
+fuse_bulk_answer(int ret, call_frame_t *unused, void *data)
+{
+    fuse_bulk_t *call = data;
+    fuse_state_t *state = call->state;
+
+    if (ret < 0)
+        send_fuse_err(state->this, state->finh, -ret);
+    else
+        send_fuse_xattr(state->this, state->finh, call->reply, call->length,
+                        GF_BULK_BYTES);
+    free_fuse_state(state);
+    if (call->frame)
+        STACK_DESTROY(call->frame->root);
+    GF_FREE(call);
+    return 0;
+}
+
+/* Pods must neither pass a claim's limit nor see the names of other claims. */
+static gf_boolean_t
+fuse_bulk_is_allowed(fuse_state_t *state)
+{
+    fuse_private_t *priv = state->this->private;
+    fuse_member_t *member = fuse_member(state->this, state->loc.inode);
+
+    return !state->finh->uid && IA_ISDIR(state->loc.inode->ia_type) &&
+           (priv->claims == FUSE_CLAIMS_MANAGED ||
+            (member && !strcmp(fuse_claim_name(member), SCRATCH_CLAIM)));
+}
+
+/* Returns true if it answers this GETXATTR or SETXATTR. */
+gf_boolean_t
+fuse_bulk_serves(fuse_state_t *state)
+{
+    fuse_bulk_t *call = NULL;
+    int error = ENOMEM;
+
+    if (!state->name || strncmp(state->name, PREFIX, SLEN(PREFIX)))
+        return _gf_false;
+    if (!fuse_bulk_is_allowed(state))
+        error = EOPNOTSUPP;
+    else if (state->finh->opcode == FUSE_GETXATTR && state->size < GF_BULK_BYTES)
+        error = ERANGE;
+    else
+        call = GF_CALLOC(1, sizeof(*call), gf_fuse_mt_char);
+    if (!call) {
+        send_fuse_err(state->this, state->finh, error);
+        free_fuse_state(state);
+        return _gf_true;
+    }
+    call->state = state;
+    if (!(call->frame = create_frame(state->this, state->pool)) ||
+        synctask_new(state->this->ctx->env, fuse_bulk_run, fuse_bulk_answer, NULL,
+                     call))
+        fuse_bulk_answer(-ENOMEM, NULL, call);
+    return _gf_true;
+}

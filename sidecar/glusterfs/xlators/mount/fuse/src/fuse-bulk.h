@@ -1,0 +1,41 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_BULK_H_
+#define _GF_FUSE_BULK_H_
+
+#include <glusterfs/bulk.h>
+
+#include "fuse-claims.h"
+
+typedef struct {
+    fuse_state_t *state;
+    call_frame_t *frame;
+    xlator_t *dht;
+    char *arguments;
+    size_t length; /* of the reply */
+    char reply[GF_BULK_BYTES];
+} fuse_bulk_t;
+
+/* fuse-bulk.c */
+gf_boolean_t
+fuse_bulk_serves(fuse_state_t *state);
+
+/* fuse-bulk-files.c. For synctasks. They return 0 or a negative errno. */
+int
+fuse_bulk_read(fuse_bulk_t *call);
+int
+fuse_bulk_create(fuse_bulk_t *call);
+
+/* fuse-bridge.c */
+void
+send_fuse_xattr(xlator_t *this, fuse_in_header_t *finh, const char *value,
+                size_t size, size_t expected);
+
+#endif /* _GF_FUSE_BULK_H_ */
