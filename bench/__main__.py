@@ -23,6 +23,7 @@ from gluster_sidecar.contract.volume_options import COMMON, LATENCY
 from bench import (
     backup,
     claim,
+    copies,
     deploy,
     driver,
     durability,
@@ -138,7 +139,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "driver": lambda: driver.report(DRIVER_ROUNDS, say),
     "claim": lambda: claim.report(DRIVER_ROUNDS, say),
     "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
-    "snapshots": lambda: limits.snapshots(say),
+    "snapshots": lambda: copies.report(say),
     "many-claims": lambda: many_claims.report(say),
     "backup": lambda: backup.report(say),
     "peers": lambda: peers.report(say),

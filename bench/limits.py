@@ -1,4 +1,4 @@
-"""What a claim's limit costs and how exactly it holds, and how long a snapshot holds the writers."""
+"""What a claim's limit costs and how exactly it holds."""
 
 from __future__ import annotations
 
@@ -14,10 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.claims import recount, tree
-from gluster_sidecar.claims.copier import Copier
-from gluster_sidecar.claims.instant import PointInTimeCopy
-from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.claims import recount
 from gluster_sidecar.contract.amounts import count, size
 
 from bench import table
@@ -26,9 +23,6 @@ from tests.integration import claims as harness
 MIB: Final = 1 << 20
 LARGE: Final = 128 * MIB
 SMALL_FILES: Final = 300
-FOLDERS: Final = 100
-FILES: Final = 10_000
-SNAPSHOTS: Final = 5
 
 
 @contextlib.contextmanager
@@ -105,61 +99,3 @@ def _fill(path: Path) -> int:
         for _ in range(2 * LARGE // MIB):
             file.write(b"x" * MIB)
     return path.stat().st_size
-
-
-def snapshots(say: Callable[[str], None]) -> None:
-    """Raises LabError."""
-    with _claims("1x3") as claims:
-        claim, other = claims.new(2 * LARGE), claims.new(LARGE)
-        top = claims.path(claim, harness.B)
-        with ThreadPoolExecutor(8) as pool:
-            list(pool.map(_populate, [top / str(number) for number in range(FOLDERS)]))
-        began = time.monotonic()
-        tree.usage(claims.provisioner.store.folder(claim.id) / "data")
-        say(f"a count of {FILES} files in {FOLDERS} folders: {time.monotonic() - began:.1f} s")
-        changing = [top / str(number) / "0" for number in range(FOLDERS)]
-        folder, target = claims.provisioner.store.folder(claim.id), claims.provisioner.store.root / "copy"
-        target.mkdir()
-        instant = PointInTimeCopy(
-            Copier(folder / "data", target), Meter(folder), 10, harness.now, _unpaced, _unpaced
-        )
-        for number in range(SNAPSHOTS):  # an update of that copy ends like a new snapshot
-            with _writer(changing) as held, _writer([claims.path(other, harness.B) / "file"]) as beside:
-                began = time.monotonic()
-                instant.copy()
-                took = time.monotonic() - began
-            say(
-                f"{'an update' if number else 'a snapshot'} while {len(changing)} change: {took:.0f} s;"
-                f" the longest write took {max(held):.1f} s, and {max(beside):.2f} s in another claim"
-            )
-
-
-def _unpaced(amount: int) -> None:
-    """Sets no rate limit."""
-
-
-def _populate(folder: Path) -> None:
-    folder.mkdir()
-    for number in range(FILES // FOLDERS):
-        (folder / str(number)).write_bytes(b"x" * 4096)
-
-
-@contextlib.contextmanager
-def _writer(files: list[Path]) -> Iterator[list[float]]:
-    """Overwrites the files in turn, a hundred a second. Yields the seconds that each write took."""
-    seconds, stop = list[float](), threading.Event()
-
-    def run() -> None:
-        while not stop.wait(0.01):
-            began = time.monotonic()
-            handle = os.open(files[len(seconds) % len(files)], os.O_WRONLY | os.O_CREAT)
-            os.write(handle, os.urandom(4096))
-            os.close(handle)
-            seconds.append(time.monotonic() - began)
-
-    (thread := threading.Thread(target=run)).start()
-    try:
-        yield seconds
-    finally:
-        stop.set()
-        thread.join()

@@ -22,3 +22,11 @@ AMCHECK = "pg_amcheck --heapallindexed --parent-check 2>&1"
 
 def programs():
     return builder.toolchain(print, _PROGRAMS)
+
+
+def postgres(pool, client, script, folder="/m/pg"):
+    """Runs the script on a machine of a pool that has the `programs`."""
+    user = "setpriv --reuid nobody --regid nogroup --clear-groups"
+    places = f"PATH=$(echo /usr/lib/postgresql/*/bin):$PATH PGDATA={folder} PGHOST=/tmp PGDATABASE=postgres"
+    (pool.files(client) / "tmp/script").write_text(script)
+    return pool.shell(client, f"cd /tmp && {places} {user} sh -e /tmp/script")

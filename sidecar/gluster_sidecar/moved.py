@@ -59,7 +59,12 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.backup.save": {"lacks": "describe_missing"},
     "gluster_sidecar.backup.turn": {"Turn": "BackupLock"},
     "gluster_sidecar.claims.housekeeping": {"tidy": "remove_expired"},
-    "gluster_sidecar.claims.instant": {"Unsteady": "SourceChangedError", "Instant": "PointInTimeCopy"},
+    "gluster_sidecar.claims.instant": {
+        "Unsteady": "SourceChangedError",
+        "Instant": "PointInTimeCopy",
+        "MOST_PASSES": "FUTILE_HOLDS",
+        "TICK_SECONDS": "gluster_sidecar.claims.steps:TICK_SECONDS",
+    },
     "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
     "gluster_sidecar.cli.arguments": {"CODES": "status.CODES", "JOB_CODES": "backup.JOB_CODES"},
     "gluster_sidecar.cli.commands.backup": {"everything": "select_all_backups"},
@@ -96,6 +101,9 @@ RENAMED: dict[str, dict[str, str]] = {
         "Progress": "HealWatchdog",
         "unknown": "find_orphans",
         "end_useless": "kill_orphaned_and_stuck",
+    },
+    "gluster_sidecar.csi.plugin.node_server": {
+        "READ_ONLY_MODES": "gluster_sidecar.csi.messages:READ_ONLY_MODES"
     },
     "gluster_sidecar.daemon.stranded": {"Stranded": "StrandedFileReporter"},
     "gluster_sidecar.daemon.tls_required": {"Closed": "TlsRequiredMarker"},

@@ -32,6 +32,21 @@ for number in itertools.count():
         open("in-order.runs", "w").close()
 """
 """The second file has the first's number, or the one before."""
+PAGES = """
+import os, random, time
+file = os.open("db", os.O_RDWR)
+open("pages.runs", "w").close()
+while not time.sleep(0.1):
+    os.pwrite(file, os.urandom(4096), 4096 * random.randrange(os.fstat(file).st_size // 4096))
+    os.fsync(file)
+"""
+SCRIBBLER = """
+import os, random
+file = os.open("db", os.O_RDWR)
+open("scribbler.runs", "w").close()
+while True:
+    os.pwrite(file, os.urandom(1 << 16), random.randrange(16 << 20))
+"""
 
 
 @contextmanager

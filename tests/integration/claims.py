@@ -73,7 +73,7 @@ def mount_for(pool, client, directory, place, bricks, options=()):
 
 
 def _await_bricks(pool, client, place, bricks):
-    connections = f"cat {place}/.meta/graphs/active/*-client-*/private"
+    connections = f"cat {place}/.meta/graphs/active/*-client-*/private || true"
     wait_for(
         "it reaches all bricks", lambda: pool.shell(client, connections).count("connected = 1") == bricks
     )

@@ -5,7 +5,7 @@ import threading
 from functools import partial
 
 import pytest
-from gluster_sidecar.claims import copier, tree
+from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.contract.claims import FOLDER, Parameters, directory
 from gluster_sidecar.contract.refusal import Code, Refusal
@@ -43,9 +43,7 @@ def test_a_snapshot_its_restore_and_a_clone_keep_everything(claims):
     assert claims.used(restored) == claims.used(clone) > 30 * MIB
 
 
-@pytest.mark.parametrize("memory", [copier.STAGE_BYTES, 0], ids=["staged", "too-large-for-memory"])
-def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path, monkeypatch, memory):
-    monkeypatch.setattr(copier, "STAGE_BYTES", memory)
+def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):
     claim, numbers = claims.new(SIZE), []
     with (
         writing(claims.pool, A, claims.inside(claim), BANK, "bank"),
@@ -112,7 +110,7 @@ def test_an_overwrite_that_changes_no_time_changes_the_stamp(claims):
 
 
 @pytest.mark.thorough
-def test_a_snapshot_is_taken_while_a_copy_is_down_but_waits_for_its_heal(claims):
+def test_a_snapshot_is_taken_while_a_copy_is_down_and_before_its_heal(claims):
     claim = claims.new(SIZE)
     (claims.path(claim) / "file").write_text("old")
     claims.pool.gluster(1, "volume", "heal", "data", "disable")
@@ -121,13 +119,13 @@ def test_a_snapshot_is_taken_while_a_copy_is_down_but_waits_for_its_heal(claims)
         assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
     top = claims.provisioner.store.folder(claim.id) / "data"
     wait_for("the stamps are not trusted", lambda: not tree.survey(top).is_sure)
+    assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
     claims.pool.gluster(1, "volume", "heal", "data", "enable")
     heal(claims.pool, 1, 2, 3, 4)
-    assert (claims.path(claims.snapshot(claim)) / "file").read_text() == "new"
 
 
 @pytest.mark.thorough
-def test_the_mark_of_a_deleted_file_keeps_no_snapshot_waiting(claims):
+def test_the_mark_of_a_deleted_file_voids_no_stamp(claims):
     # A pod's client would also report to the meter, whose mark only the heal daemon removes.
     top = claims.provisioner.store.folder(claims.new(SIZE).id) / "data"
     for name in ("file", "deleted"):

@@ -7,7 +7,7 @@ import pytest
 from lab import rootfs
 from tests.integration.commands import wait_for
 from tests.integration.sharing import CLIENTS, LAYOUTS, shared_volume
-from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, programs
+from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, postgres, programs
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -52,13 +52,6 @@ def test_rsync_and_tar_read_what_the_other_machine_wrote(pool):
     assert pool.shell(A, "tar --compare --directory /m/unpacked --file /m/tree.tar 2>&1") == ""
     pool.shell(B, "cd / && echo changed > /tmp/new && rsync --inplace /tmp/new /m/unpacked/__init__.py")
     assert pool.shell(A, "cat /m/unpacked/__init__.py") == "changed\n"
-
-
-def postgres(pool, client, script):
-    user = "setpriv --reuid nobody --regid nogroup --clear-groups"
-    places = "PATH=$(echo /usr/lib/postgresql/*/bin):$PATH PGDATA=/m/pg PGHOST=/tmp PGDATABASE=postgres"
-    (pool.files(client) / "tmp/script").write_text(script)
-    return pool.shell(client, f"cd /tmp && {places} {user} sh -e /tmp/script")
 
 
 def test_postgresql_is_killed_and_starts_on_the_other_machine(pool):

@@ -1,8 +1,9 @@
 """The folders of provisioned claims and their snapshots. All state is in the volume (docs/architecture.md).
 
 `provisioner` has the operations. `store` keeps the `records`, and `housekeeping` removes what has expired.
-`meter` and `recount` keep the usage. `copies` runs the jobs in which `instant` drives a `copier`
-of `files`.
+`meter` and `recount` keep the usage. `space` keeps room for what is promised.
+`copies` runs the jobs in which `instant` drives a `tree_copy`. That follows the bricks' `journal`, and its
+`steps` turn a `backlog` into a `manifest`, through the `writer`.
 
 Everything here works through a mount, and raises OSError if that fails. Pods write in the folders that it
 reads, so it never follows a symbolic link there.

@@ -3,25 +3,26 @@
 from __future__ import annotations
 
 import logging
-import secrets
-import shutil
+import sqlite3
 import threading
 import time
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import replace
 from datetime import datetime
 from typing import Final
 
-from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import SidecarError
 
-from . import records, tree
-from .copier import Copier
+from . import drafts, records, tree
 from .instant import PointInTimeCopy, SourceChangedError
 from .meter import Meter
+from .progress import Progress
 from .records import Record
 from .store import Store
+from .tree_copy import TreeCopy
 
 log = logging.getLogger(__name__)
 
@@ -30,7 +31,9 @@ FIRST_PAUSE: Final = 1.0
 LAST_PAUSE: Final = 60.0
 REST: Final = 10
 """After a hold in vain, the writers get this many times as long."""
-_WORK: Final = "copy-"
+STILL_PASSES: Final = 5
+QUEUED: Final = "the copy is queued, or is listing the files"
+FAILED: Final = "cannot be copied yet"
 
 
 class Cancelled(Exception):
@@ -51,39 +54,26 @@ class Throttle:
 
 
 class Job:
-    """Fills a folder of its own, and renames it to `data` when it is complete and synced. So `data` is never
-    partial, and a former leader that wakes up cannot write into it."""
+    """Fills a draft, and takes `data` out of it when that is complete and synced. So it is never partial."""
 
     def __init__(self, record: Record, copies: Copies, *, is_still: bool) -> None:
         self.ended, self.cancelled = threading.Event(), threading.Event()
         self.trouble = ""
         """Why the last attempt has failed, until the next begins."""
         self._record, self._copies, self._is_still = record, copies, is_still
-        self._folder, origin = copies.store.folder(record.id), copies.store.folder(record.origin)
-        self._copier = Copier(origin / DATA, self._folder / f"{_WORK}{secrets.token_hex(4)}")
-        hold = record.parameters.hold_seconds
-        self._instant = PointInTimeCopy(
-            self._copier, Meter(origin), hold, copies.clock, self._paced, self._unpaced
-        )
-        self._bytes = 0
-        self._lock = threading.Lock()
+        self._folder, self._origin = copies.store.folder(record.id), copies.store.folder(record.origin)
+        self._progress = Progress(record.copied)
+        self._progress_due = self._held = 0.0
 
     def progress(self) -> str:
-        if self.trouble or (found := self._instant.latest) is None:
-            return self.trouble or "the copy is queued, or is listing the files"
-        files, left = (
-            sum(len(one.files) for one in found.folders.values()),
-            sum(1 for _ in self._copier.behind(found)),
-        )
-        amount = f"{size(self._bytes)} of about {size(self._record.copied)}"
-        return f"copied {files - left} of {count(files, 'file', 'files')}, {amount}"
+        return self.trouble or (str(self._progress) if self._progress.first else QUEUED)
 
     def run(self) -> None:
         pause = FIRST_PAUSE
         try:
             while not self._attempt():
                 log.warning("copy %s: %s", self._record.id, self.trouble)
-                self.cancelled.wait(max(pause, REST * self._instant.held))
+                self.cancelled.wait(max(pause, REST * min(self._held, self._record.parameters.hold_seconds)))
                 pause = min(2 * pause, LAST_PAUSE)
         except Cancelled:
             log.info("copy %s is cancelled", self._record.id)
@@ -92,58 +82,64 @@ class Job:
 
     def _attempt(self) -> bool:
         """Returns whether the copy is complete."""
-        self.trouble = ""
+        self.trouble, self._held = "", 0.0
         try:
             with self._copies.turns:
                 self._unpaced(0)
-                self._prepare()
-                self._complete(self._copy_still() if self._is_still else self._instant.copy())
-        except (OSError, SidecarError) as error:
-            self.trouble = f"{self._record.source} cannot be copied yet: {error}"
+                if not self._is_still and not tree.has_stamps(self._origin):
+                    raise SourceChangedError(
+                        "the controller's machine runs an old client: drain that machine"
+                    )
+                drafts.reuse(self._copies.store, self._record)
+                with (
+                    drafts.locked(self._folder, lambda: self._unpaced(0)) as draft,
+                    closing(
+                        TreeCopy(self._origin / DATA, draft / DATA, draft, is_still=self._is_still)
+                    ) as copier,
+                ):
+                    self._complete(copier, self._copy(copier))
+        except (OSError, sqlite3.Error, SidecarError) as error:
+            self.trouble = f"{self._record.source} {FAILED}: {error}"
         return not self.trouble
 
-    def _prepare(self) -> None:
-        for other in self._folder.glob(f"{_WORK}*"):
-            if other != self._copier.target:
-                shutil.rmtree(other)
-        self._copier.target.mkdir(0o700, exist_ok=True)
-        if not self._is_still and not tree.has_stamps(self._instant.meter.folder):
-            raise SourceChangedError(
-                "the controller's machine runs an old client: delete its gluster-client pod"
-            )
+    def _copy(self, copier: TreeCopy) -> datetime:
+        copier.after_step = lambda: self._note_progress(copier)
+        if self._is_still:
+            if not any(copier.make_pass(self._paced) for _ in range(STILL_PASSES)):
+                raise SourceChangedError("its files keep changing, or are listed but not found")
+            return self._copies.clock()
+        hold, clock = self._record.parameters.hold_seconds, self._copies.clock
+        instant = PointInTimeCopy(copier, Meter(self._origin), hold, clock, self._paced, self._unpaced)
+        try:
+            return instant.copy()
+        except SourceChangedError:
+            copier.checkpoint()
+            raise
+        finally:
+            self._held = instant.held
 
-    def _copy_still(self) -> datetime:
-        found = tree.survey(self._copier.source, is_still=True)
-        while True:
-            self._instant.latest = found
-            self._copier.update(found, self._paced)
-            if not self._copier.has(found):
-                raise SourceChangedError(
-                    f"{next(self._copier.behind(found), 'a folder')!r} is listed, but not found"
-                )
-            # A listing can omit a file that moves between replica sets. The next one has it.
-            found = tree.survey(self._copier.source, is_still=True)
-            if not any(self._copier.behind(found)):
-                return self._copies.clock()
+    def _note_progress(self, copier: TreeCopy) -> None:
+        """Takes a fiftieth of the time."""
+        if (now := time.monotonic()) >= self._progress_due:
+            self._progress.note(copier.manifest.usage() - copier.backlog.bytes(), now)
+            self._progress_due = now + 50 * (time.monotonic() - now)
 
-    def _complete(self, instant: datetime) -> None:
-        self._copier.finish(self._unpaced)
-        used, store = tree.usage(self._copier.target), self._copies.store
+    def _complete(self, copier: TreeCopy, instant: datetime) -> None:
+        copier.finish(self._unpaced)
+        used, store = copier.manifest.usage(), self._copies.store
         with store.locked(self._record.id) as record:
             self._unpaced(0)
             if record is None or record.state is not State.CREATING or (self._folder / DATA).exists():
                 raise Cancelled
             store.write(replace(record, created=instant, copied=used))
             Meter(self._folder).set(limit=record.size, base=used)
-            self._copier.target.rename(self._folder / DATA)
+            copier.target.rename(self._folder / DATA)
             records.sync(self._folder)
-        log.info("copy %s has %s; writers were held for %.1f s", record.id, size(used), self._instant.held)
+        log.info("copy %s has %s; writers were held for %.1f s", record.id, size(used), self._held)
 
     def _unpaced(self, amount: int) -> None:
         if self.cancelled.is_set() or not self._copies.leads():
             raise Cancelled
-        with self._lock:
-            self._bytes += amount
 
     def _paced(self, amount: int) -> None:
         self._unpaced(amount)
@@ -170,6 +166,9 @@ class Copies:
 
     def running(self, identity: str) -> Job | None:
         return self._jobs.get(identity)
+
+    def are_writing(self) -> bool:
+        return bool(self._jobs)
 
     def _run(self, identity: str, job: Job) -> None:
         try:

@@ -15,12 +15,16 @@ from .records import Record
 
 log = logging.getLogger(__name__)
 
+REUSE_DAYS: Final = 8
+"""How long the snapshot of a backup waits for the next, which may be a weekly one."""
 ABANDONED_SECONDS: Final = 900.0
 """Kubernetes asks for an unfinished claim or snapshot several times a minute, for as long as it wants it."""
 
 
 def expiry(record: Record, trash_days: int) -> datetime | None:
-    return record.trashed and record.trashed + timedelta(days=trash_days)
+    return record.trashed and record.trashed + timedelta(
+        days=REUSE_DAYS if record.is_snapshot else trash_days
+    )
 
 
 def remove_expired(
@@ -45,6 +49,10 @@ def _is_over(provisioner: Provisioner, record: Record, trash_days: int, abandone
     if record.state is State.CREATING:
         asked = provisioner.asked.setdefault(record.id, time.monotonic())
         return time.monotonic() - asked >= abandoned_seconds
+    if record.is_snapshot and record.state is State.TRASHED:
+        live = {other.id for other in provisioner.store.all() if other.state is State.READY}
+        if record.origin not in live:
+            return True
     end = expiry(record, trash_days)
     return end is not None and provisioner.clock() >= end
 

@@ -1,8 +1,7 @@
 """Makes a copy show one instant of a claim whose pods keep writing.
 
-The proof is a survey that begins after all reading and finds each stamp as it was before its file was read.
-Holding the writers only makes such a survey likely. So a writer that ignores the hold, such as an old client,
-can delay a snapshot but cannot tear it.
+The proof is that no brick reports a change of anything after it was read. Holding the writers only makes that
+likely. So a writer that ignores the hold, such as an old client, can delay a snapshot but cannot tear it.
 """
 
 from __future__ import annotations
@@ -11,28 +10,30 @@ import math
 import secrets
 import threading
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 
-from .copier import Copier, Stage
 from .files import Pace
 from .locks import Locks
 from .meter import Meter
-from .tree import Survey, survey
+from .tree_copy import TreeCopy
 
 NOTICE_SECONDS: Final = 0.5
-"""A client that keeps writing learns of a hold within this time."""
+"""A client that keeps writing learns within this time that a hold begins or ends."""
+FIRST_HOLD_SECONDS: Final = 1.4
+FUTILE_HOLDS: Final = 4
+"""After so many in which the backlog has not shrunk, the holds get twice as long."""
 RENEW_SECONDS: Final = 2.0
-TICK_SECONDS: Final = 0.02
-"""More than a tick of a brick's clock, so that a write after the copy cannot get the surveyed time."""
-MOST_PASSES: Final = 8
+QUIET_SECONDS: Final = 0.1
+"""For the next request of a call that needs several, such as a rename between replica sets."""
+SHORT_PASS_SECONDS: Final = 0.3
 PROGRESS: Final = 0.7
-"""Passes go on while each takes less than this share of the one before."""
+"""The writers run freely while each pass takes less than this share of the one before."""
 _HOLDS: Final = Locks()
 
 
@@ -42,90 +43,80 @@ class SourceChangedError(SidecarError):
 
 @dataclass(slots=True)
 class PointInTimeCopy:
-    copier: Copier
+    copier: TreeCopy
     meter: Meter
     """The source's."""
     hold_seconds: float
     clock: Callable[[], datetime]
     paced: Pace
     unpaced: Pace
-    """For the pass in which writers wait."""
-    latest: Survey | None = None
+    """For the passes in which writers wait."""
     held: float = 0.0
-    """How long the writers were held in the last call."""
+    """How long the writers were held in the last call, in all."""
 
     def copy(self) -> datetime:
         """Returns the instant that the copy shows. Raises SourceChangedError; another call goes on from
         there."""
         before, self.held = math.inf, 0.0
-        for number in range(1, MOST_PASSES + 1):
+        while True:
             began = time.monotonic()
-            instant, found = self._survey()
-            if self.copier.has(found):
+            if instant := self._pass(hurries=False):
                 return instant
-            self.copier.update(found, self.paced)
             took = time.monotonic() - began
-            if number > 1 and (took > PROGRESS * before or took < self.hold_seconds / 10):
+            if before < math.inf and not SHORT_PASS_SECONDS < took < PROGRESS * before:
                 break
             before = took
-        if took + NOTICE_SECONDS > self.hold_seconds:
+        if not self.copier.has_journal and took + NOTICE_SECONDS > self.hold_seconds:
             raise SourceChangedError(f"a pass over its changes takes {took:.0f} s, {self._ways()}")
-        instant, stage = self._last_pass()
-        if stage:
-            self.copier.update(stage.survey, self.paced, stage)
-            if not self.copier.has(stage.survey):
-                raise SourceChangedError("a part of the copy has vanished")
-        return instant
-
-    def _last_pass(self) -> tuple[datetime, Stage | None]:
-        """Returns the instant, and what is yet to be written. The writers need not wait for that."""
-        stage = None
-        with self._hold() as end:
-            time.sleep(NOTICE_SECONDS)
-            while time.monotonic() < end:
-                instant, found = self._survey()
-                if self.copier.has(found):
-                    return instant, None
-                if stage and stage.survey == found:
-                    return instant, stage
-                if not (stage := self.copier.stage(found)):
-                    self.copier.update(found, self.unpaced)
+        done = threading.Event()
+        with _HOLDS.of(self.meter), ThreadPoolExecutor(1, "hold") as thread:
+            holds = thread.submit(self._slow_writers, done)
+            try:
+                while not holds.done():
+                    if instant := self._pass(hurries=True):
+                        return instant
+            finally:
+                done.set()
+        holds.result()
         raise SourceChangedError(f"it kept changing while its writers were held, {self._ways()}")
 
-    def _survey(self) -> tuple[datetime, Survey]:
-        instant, self.latest = self.clock(), survey(self.copier.source)
-        if not self.latest.is_sure:
-            raise SourceChangedError(
-                "the volume is being healed or upgraded, so changes may be missed; waiting"
-            )
-        time.sleep(TICK_SECONDS)
-        return instant, self.latest
+    def _pass(self, *, hurries: bool) -> datetime | None:
+        began = self.clock()
+        is_equal = self.copier.make_pass(self.unpaced if hurries else self.paced, hurries=hurries)
+        if self.copier.is_unsure:
+            raise SourceChangedError("the volume is being upgraded, so changes may be missed; waiting")
+        if not is_equal:
+            return None
+        instant = self.clock() if self.copier.has_journal else began
+        time.sleep(QUIET_SECONDS)
+        return None if self.copier.has_news() else instant
 
     def _ways(self) -> str:
         return (
-            f"and holdSeconds is {self.hold_seconds:.0f}: raise that parameter of the class, pause the"
-            " writers, or replace the old clients that `kubectl gluster status` names"
+            f"and holdSeconds is {self.hold_seconds:.0f}: replace the old clients that `kubectl gluster"
+            " status` names, pause the writers, or raise that parameter of the class"
         )
 
-    @contextmanager
-    def _hold(self) -> Iterator[float]:
-        """Holds the writers until the block ends, and at most until the time that it yields."""
-        done = threading.Event()
+    def _slow_writers(self, done: threading.Event) -> None:
+        """Holds them again and again, until the copy is done or no longer gains on them."""
+        if not self.copier.has_journal:
+            self._hold(self.hold_seconds, done)
+            return
+        seconds, least, futile = min(FIRST_HOLD_SECONDS, self.hold_seconds), math.inf, 0
+        while True:
+            self._hold(seconds, done)
+            weight = self.copier.backlog.weight()
+            least, futile = (weight, 0) if weight < least else (least, futile + 1)
+            if done.wait(NOTICE_SECONDS) or (futile == FUTILE_HOLDS and seconds == self.hold_seconds):
+                return
+            if futile == FUTILE_HOLDS:
+                seconds, least = min(2 * seconds, self.hold_seconds), math.inf
 
-        def renew(end: float) -> None:
-            with suppress(OSError):  # the clients end the hold by themselves
-                while not done.wait(min(RENEW_SECONDS, end - time.monotonic())) and time.monotonic() < end:
-                    self.meter.set(hold=secrets.randbits(62) + 1)
-                self.meter.set(hold=0)
-
-        with _HOLDS.of(self.meter):
-            began = time.monotonic()
+    def _hold(self, seconds: float, done: threading.Event) -> None:
+        """After an error, the clients end the hold by themselves."""
+        began = time.monotonic()
+        while not done.is_set() and time.monotonic() < began + seconds:
             self.meter.set(hold=secrets.randbits(62) + 1)
-            renewer = threading.Thread(target=renew, args=[began + self.hold_seconds], name="hold")
-            renewer.start()
-            try:
-                yield began + self.hold_seconds
-            finally:
-                done.set()
-                renewer.join()
-                self.held = min(time.monotonic() - began, self.hold_seconds)
+            done.wait(min(RENEW_SECONDS, began + seconds - time.monotonic()))
+        self.meter.set(hold=0)
+        self.held += time.monotonic() - began

@@ -20,6 +20,7 @@ NAME_BYTES: Final = 4096
 """What each name costs, besides the length of a file."""
 _TERMS: Final = "user.claim.terms"
 _COUNTERS: Final = "user.claim.counters"
+_WANTED: Final = "user.claim.wanted"
 _FORMAT: Final = struct.Struct(">QQ")
 _WRITERS: Final = Locks()
 
@@ -33,6 +34,10 @@ class QuotaSettings:
     """The usage that the counters do not have."""
     hold: int = 0
     """Each new value but 0 makes the clients hold their changes for five seconds."""
+    backed: int = 0
+    """Unless 0: a request for more than this usage waits for the trash to make room, for up to a minute."""
+    no_names: int = 0
+    """Unless 0, the claim gets no new names."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,10 +67,10 @@ class Meter:
     def terms(self) -> QuotaSettings:
         """A meter that is missing or damaged has the limit 0."""
         try:
-            limit, base, hold = map(int, self._get(_TERMS).split())
+            limit, base, hold, *more = map(int, self._get(_TERMS).split())
         except ValueError:
             return QuotaSettings()
-        return QuotaSettings(limit, base, hold)
+        return QuotaSettings(limit, base, hold, *more[:2])
 
     def counters(self) -> Counters:
         found = self._get(_COUNTERS)
@@ -74,6 +79,12 @@ class Meter:
     def used(self) -> int:
         return max(0, self.terms().base + self.counters().net)
 
+    def take_wanted(self) -> int:
+        """Returns the usage for which a request has waited since the last call, or 0."""
+        if text := self._get(_WANTED):
+            os.removexattr(self.folder / FILE, _WANTED)
+        return int(text.rstrip(b"\0") or 0)
+
     def set(self, **values: int) -> None:
         """Changes these fields of the terms, and creates the meter if need be."""
         with _WRITERS.of(self.folder):
@@ -81,7 +92,8 @@ class Meter:
             if not before.limit:
                 (self.folder / FILE).touch(0o600)
             if (terms := replace(before, **values)) != before:
-                os.setxattr(self.folder / FILE, _TERMS, " ".join(map(str, astuple(terms))).encode())
+                text = " ".join(map(str, astuple(terms))).removesuffix(" 0 0")  # 0.2.0 reads three numbers
+                os.setxattr(self.folder / FILE, _TERMS, text.encode())
 
     def recreate(self, terms: QuotaSettings) -> None:
         """Replaces a meter that cannot be read, such as one in split-brain."""

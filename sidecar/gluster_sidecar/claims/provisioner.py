@@ -13,18 +13,22 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
+from typing import Final
 
 from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, OnDelete, State
 from gluster_sidecar.contract.refusal import Code, Refusal
 
-from . import records
+from . import drafts, records
 from .copies import Copies, Job
 from .locks import Locks
 from .meter import Meter
 from .records import Record
 from .store import LOCK_SECONDS, Store
 
+NOT_PROMISED: Final = "cannot be promised"
+GOES_ON: Final = " (this call has timed out, and the copy goes on)"
+"""CloudNativePG gives a backup up at any error without the words "timed out"."""
 _LIVE = (State.CREATING, State.READY)
 
 
@@ -63,7 +67,9 @@ class Provisioner:
         if isinstance(found, Record):
             return found
         # Kubernetes lets a user delete a snapshot in the making only after an error that is final.
-        raise Refusal(Code.FAILED_PRECONDITION if found.trouble else Code.ABORTED, found.progress())
+        if trouble := found.trouble:
+            raise Refusal(Code.FAILED_PRECONDITION, trouble)
+        raise Refusal(Code.ABORTED, f"{found.progress()}{GOES_ON}")
 
     def _add(self, wanted: Record) -> Record:
         if not wanted.source:
@@ -91,7 +97,7 @@ class Provisioner:
             if more and allowed is not None and (promised := self.promised()) + more > allowed:
                 raise Refusal(
                     Code.RESOURCE_EXHAUSTED,
-                    f"{size(more)} more cannot be promised: {size(promised)} of {size(allowed)} are, with"
+                    f"{size(more)} more {NOT_PROMISED}: {size(promised)} of {size(allowed)} are, with"
                     f" overcommitPercent {self._overcommit}; delete claims or snapshots, add nodes or disk"
                     " space, or raise that setting",
                 )
@@ -112,6 +118,8 @@ class Provisioner:
                 records.sync(data)
             elif not record.is_view and not data.exists():
                 return self.copies.start(record, is_still=record.origin.startswith("snapshot-"))
+            elif not record.is_for_backup:
+                drafts.remove(data.parent)
             Meter(data.parent).set(limit=record.size)
             return self.store.move(record, State.READY)
 
@@ -128,8 +136,8 @@ class Provisioner:
         with self.store.locked(identity) as record:
             if record is None or record.is_snapshot != is_snapshot or record.state not in _LIVE:
                 return
-            has_files = record.state is State.READY and not (record.is_snapshot or record.is_view)
-            if has_files and record.parameters.on_delete is OnDelete.TRASH:
+            is_kept = record.is_for_backup if record.is_snapshot else not record.is_view
+            if is_kept and record.state is State.READY and record.parameters.on_delete is OnDelete.TRASH:
                 self.store.move(record, State.TRASHED, self.clock())
             else:
                 self.store.move(record, State.REMOVING)
@@ -143,7 +151,7 @@ class Provisioner:
     def restore(self, identity: str, title: str) -> Record:
         """Takes a claim out of the trash. The bound on overcommit does not keep anybody from their files."""
         with self.store.locked(identity) as record:
-            if record is not None and record.state is State.TRASHED:
+            if record is not None and record.state is State.TRASHED and not record.is_snapshot:
                 record = self.store.move(record, State.READY)
             record = _ready(identity, record, is_snapshot=False)
             return record if record.title == title else self.store.write(replace(record, title=title))

@@ -24,6 +24,7 @@ from .tree import GONE
 
 ID: Final = re.compile(r"(pvc|snapshot)-[-a-z0-9]{1,80}")
 _NAME: Final = re.compile(r"\.record\.(creating|ready|trashed|removing)(?:-([0-9]{1,11}))?")
+BACKUP_PREFIX: Final = "gluster-backup-"
 _DRAFT: Final = ".record.draft"
 
 
@@ -67,6 +68,11 @@ class Record:
     def shown(self) -> str:
         """The ID of the folder with the files that its pods see."""
         return self.origin if self.is_view else self.id
+
+    @property
+    def is_for_backup(self) -> bool:
+        """Such a snapshot goes to the trash, and the next one of its claim starts from it."""
+        return self.is_snapshot and self.title.partition("/")[2].startswith(BACKUP_PREFIX)
 
     @property
     def promised(self) -> int:

@@ -87,11 +87,16 @@ class Recount:
         self._counts: dict[str, _Count] = {}
         self.used: dict[str, int] = {}
         """By ID. A claim whose meter cannot be read is absent."""
+        self.names: dict[str, int] = {}
+        """By the last count."""
+        self.is_urgent = False
+        """While inodes are scarce, claims that change are counted more often."""
 
     def round(self) -> None:
         known = self._store.all()
         for gone in self.used.keys() - {record.id for record in known}:
             del self.used[gone]
+            self.names.pop(gone, None)
             self._counts.pop(gone, None)
         idle = max(IDLE_SECONDS, REST_WHILE_IDLE * sum(count.took for count in self._counts.values()))
         for record in known:
@@ -120,7 +125,7 @@ class Recount:
             log.info("%s uses %d bytes, not %d", record.id, used + correction, used)
             meter.set(base=terms.base + correction)
             used += correction
-        if count is None or self._clock() - count.ended >= _rest(count, counters, idle):
+        if count is None or self._clock() - count.ended >= _rest(count, counters, idle, self.is_urgent):
             self._counts[record.id] = self._count(meter, counters, count.unconfirmed if count else 0)
         else:
             count.seen = counters
@@ -142,7 +147,9 @@ class Recount:
     def _count(self, meter: Meter, counters: Counters, unconfirmed: int) -> _Count:
         began, usage = self._clock(), None
         try:
-            usage = tree.usage(meter.folder / DATA)
+            usage = tree.usage(
+                meter.folder / DATA, lambda names: self.names.update({meter.folder.name: names})
+            )
         except OSError as error:
             log.warning("the files of %s cannot be counted: %s", meter.folder.name, error)
         return _Count(
@@ -150,9 +157,9 @@ class Recount:
         )
 
 
-def _rest(count: _Count, counters: Counters, idle: float) -> float:
+def _rest(count: _Count, counters: Counters, idle: float, is_urgent: bool) -> float:
     if counters == count.before:
         return idle
-    if counters == count.seen:
+    if counters == count.seen or is_urgent:
         return REST_AFTER_CHANGE * count.took
     return max(IDLE_SECONDS, REST_WHILE_CHANGING * count.took)

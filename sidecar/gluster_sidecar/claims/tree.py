@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import errno
 import os
 import stat
@@ -23,6 +24,8 @@ GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
 """The errors of a name that has been removed or replaced."""
 UNSURE: Final = 1
 """The stamp of a file of which the client cannot tell whether it has changed."""
+_LIBC: Final = ctypes.CDLL(None, use_errno=True)
+_FORCE_SYNC_ON_HANDLE, _BASIC_STATS = 0x3000, 0x7FF
 
 
 @contextmanager
@@ -32,6 +35,18 @@ def unless_gone() -> Iterator[None]:
     except OSError as error:
         if error.errno not in GONE:
             raise
+
+
+def path_of(handle: int) -> str:
+    """For the calls that take no descriptor with O_PATH."""
+    return f"/proc/self/fd/{handle}"
+
+
+def fresh_stat(handle: int) -> os.stat_result:
+    """Goes past the kernel's cache."""
+    if _LIBC.statx(handle, b"", _FORCE_SYNC_ON_HANDLE, _BASIC_STATS, ctypes.create_string_buffer(256)):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return os.fstat(handle)
 
 
 def opened(top: Path, names: Names, flags: int = os.O_PATH) -> AbstractContextManager[int]:
@@ -88,7 +103,7 @@ def _list(names: Names, handle: int, look: Callable[[os.DirEntry[str]], T]) -> L
     return listing
 
 
-def usage(top: Path) -> int:
+def usage(top: Path, on_names: Callable[[int], None] = lambda count: None) -> int:
     """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once."""
     linked = set[int]()
 
@@ -100,10 +115,12 @@ def usage(top: Path) -> int:
             linked.add(found.st_ino)
         return found.st_size
 
-    return sum(
-        NAME_BYTES * (len(listing.files) + len(listing.folders)) + sum(listing.files.values())
-        for listing in walk(top, length)
-    )
+    names = lengths = 0
+    for listing in walk(top, length):
+        names += len(listing.files) + len(listing.folders)
+        lengths += sum(listing.files.values())
+    on_names(names)
+    return NAME_BYTES * names + lengths
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,6 +139,12 @@ class Attributes:
     def of(cls, found: os.stat_result) -> Attributes:
         times = (found.st_mtime_ns, found.st_ctime_ns, found.st_atime_ns)
         return cls(found.st_ino, found.st_mode, found.st_uid, found.st_gid, *times)
+
+
+def stamp(entry: os.DirEntry[str]) -> int:
+    """Changes with each change of the file. The controller's client lists it in place of the inode number
+    (sidecar/patches/fuse-listed-stamps.patch)."""
+    return entry.inode()
 
 
 @dataclass(slots=True)
@@ -143,10 +166,9 @@ class Survey:
 
 
 def survey(top: Path, *, is_still: bool = False) -> Survey:
-    """Lists all stamps. The controller's client gives them in place of the inode numbers of a listing
-    (sidecar/patches/fuse-listed-stamps.patch). Files that are known to be still all get the same."""
+    """Lists all stamps at once. Files that are known to be still all get the same."""
     folders, expected = dict[Names, Folder](), 1
-    for listing in walk(top, (lambda _: UNSURE + 1) if is_still else os.DirEntry.inode):
+    for listing in walk(top, (lambda _: UNSURE + 1) if is_still else stamp):
         # After the listing, so that the times cover a rename that it has missed.
         folders[listing.names] = Folder(Attributes.of(os.fstat(listing.handle)), listing.files)
         expected += len(listing.folders)

@@ -1,189 +1,153 @@
-"""Copies a tree, and then only what has changed."""
+"""Copies a tree, and then only what the bricks report as changed.
+
+Without their journals, it lists all files again and compares their stamps. A checkpoint saves the manifest,
+the backlog and the journals' positions. What is written after it answers changes that a successor finds too.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import os
-import shutil
-import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+import stat
+import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field, replace
+from contextlib import ExitStack, closing
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
-from . import files
-from .files import File, Pace
-from .locks import Locks
-from .tree import Folder, Names, Survey, opened, unless_gone
-
-T = TypeVar("T")
+from . import ranges, tree
+from .backlog import Backlog, Task, Work
+from .database import Database
+from .files import Pace
+from .folders import Folders
+from .journal import Change, Journal, Kind
+from .manifest import Inode, Manifest, key
+from .steps import MOST_INODES, Steps
+from .target import Target
+from .writer import Writer
 
 THREADS: Final = 8
-BATCH: Final = 8
-"""How many files of a folder a thread takes in a row."""
-STAGE_BYTES: Final = 128 << 20
-_FILE_BYTES: Final = 1024
-"""What a staged file takes in memory besides its contents."""
-_UNFINISHED: Final = 0
-"""In place of a stamp: the target may have anything under that name."""
-
-Batch = tuple[Names, Sequence[tuple[str, int]]]
-"""A folder, and names in it with their stamps."""
+CHECKPOINT: Final = "manifest-1"
+"""Other tables need another name. Without its checkpoint, a copy starts over."""
+CHECKPOINT_SECONDS: Final = 30.0
+CHECKPOINT_REST: Final = 20
+"""The least time between two checkpoints, as a multiple of the time that saving the last one took."""
 
 
-@dataclass(slots=True)
-class Stage:
-    """The changes up to one survey, in memory. Reading takes a fraction of the time of copying."""
+class TreeCopy:
+    """Nobody else changes `target`, or `draft`, which is for its own files. After an error, make another.
 
-    survey: Survey
-    files: dict[tuple[Names, str], File] = field(default_factory=dict)
-    xattrs: dict[Names, dict[str, bytes]] = field(default_factory=dict)
-    """Of the folders whose attributes have changed."""
+    Methods raise OSError, sqlite3.Error, BricksChangedError, or what their `Pace` raises.
+    """
 
+    def __init__(self, source: Path, target: Path, draft: Path, *, is_still: bool = False) -> None:
+        self.source, self.target, self.draft = source, target, draft
+        self.after_step: Callable[[], None] = lambda: None
+        with ExitStack() as stack:
+            self._database = stack.enter_context(closing(Database(draft / CHECKPOINT)))
+            self.manifest, self.backlog = Manifest(self._database), Backlog(self._database)
+            # Each name of a path costs a request, and the journals are read often.
+            writer = Writer(Path(tree.path_of(stack.enter_context(tree.opened(draft, ())))))
+            top = key(source.lstat().st_ino)
+            self.manifest.put(Inode(top, stat.S_IFDIR, 0))
+            sources, copy = (
+                Folders(self.manifest, {top: source}, is_source=True),
+                Target(target, draft / "attic", self.manifest, top),
+            )
+            stack.callback(sources.trim, 0)
+            stack.callback(copy.folders.trim, 0)
+            pool = stack.enter_context(ThreadPoolExecutor(THREADS, "copy"))
+            stamp = _same_stamp if is_still else tree.stamp
+            self._steps = Steps(self.manifest, self.backlog, sources, copy, writer, pool, stamp)
+            self._journal = Journal(writer.bricks, self.manifest.noted("positions") or {})
+            self.close = stack.pop_all().close
+        self.has_journal = writer.is_fast
+        self._is_reconciled = self._has_news = False
+        self._checkpoint_due = time.monotonic() + CHECKPOINT_SECONDS
 
-class Copier:
-    """`target` exists, and nobody else changes it. After an error, `update` can be called again."""
+    @property
+    def is_unsure(self) -> bool:
+        """Whether the last pass had neither a journal nor all stamps."""
+        return not self.has_journal and self._steps.is_unsure
 
-    def __init__(self, source: Path, target: Path) -> None:
-        self.source, self.target = source, target
-        self._have: dict[Names, Folder] = {}
-        self._xattrs: dict[Names, dict[str, bytes]] = {}
-        self._links: dict[tuple[int, int], tuple[Names, str]] = {}
-        """Where the copy of a file with several names is, by its inode and stamp."""
-        self._linking = Locks()
+    def make_pass(self, pace: Pace, *, hurries: bool = False) -> bool:
+        """Returns True if the copy equals the source: at the end of the pass, or without a
+        journal, at its start."""
+        steps = self._steps
 
-    def has(self, found: Survey) -> bool:
-        """Whether each entry was read after it got the stamp that it has now."""
-        return found.is_whole and found.folders == self._have
-
-    def behind(self, found: Survey) -> Iterator[str]:
-        """Yields the paths that `update` would copy."""
-        return ("/".join((*names, name)) for names, some in self._batches(found) for name, _ in some)
-
-    def stage(self, found: Survey) -> Stage | None:
-        """Reads what `update` would. Returns None if that is too much, or if any of it has vanished."""
-        stage, batches = Stage(found), list(self._batches(found))
-        room, lock = STAGE_BYTES, threading.Lock()
-
-        def fits(file: File) -> bool:
-            nonlocal room
-            with lock:
-                room -= _FILE_BYTES + file.found.st_size
-                return room >= 0
-
-        def read(batch: Batch) -> None:
-            with unless_gone(), opened(self.source, batch[0]) as folder:
-                for name, _ in batch[1]:
-                    with files.read(name, folder) as file:
-                        if not fits(file):
-                            return
-                        stage.files[batch[0], name] = replace(file, blocks=list(file.blocks))
-
-        _in_parallel(lambda batch: read(batch) if room >= 0 else None, batches)
-        changed = [
-            names for names, one in found.folders.items() if one.attributes != self._known(names).attributes
-        ]
-        for names in changed:
-            with unless_gone():
-                stage.xattrs[names] = self._folder_xattrs(names)
-        is_whole = len(stage.files) == sum(len(some) for _, some in batches) and len(stage.xattrs) == len(
-            changed
-        )
-        return stage if is_whole and found.is_whole else None
-
-    def update(self, found: Survey, pace: Pace, stage: Stage | None = None) -> None:
-        """With the survey's `stage`, it reads nothing from the source."""
-        for names in sorted(self._have.keys() - found.folders.keys(), reverse=True):
+        def between_steps() -> None:
             pace(0)
-            self._remove_folder(names)
-        for names, folder in found.folders.items():
-            if folder != self._have.get(names):
-                pace(0)
-                self._prepare(names, folder, stage)
-        _in_parallel(lambda batch: self._copy(batch, pace, stage), list(self._batches(found)))
+            self.after_step()
+
+        if not self._is_reconciled:
+            for folder, name in steps.target.reconcile(between_steps):
+                self.backlog.add(Task(Work.NAME, folder, name), is_due=True)
+            self._is_reconciled = True
+        if not hurries:
+            steps.target.clear_attic(keeps_recent=True)
+        if steps.has_deferred:
+            steps.source.trim(0)
+        if not self.has_journal:
+            self._note(Change(Kind.GAP))
+        self.has_news()
+        self.backlog.begin_pass()
+        steps.has_changed = steps.has_deferred = steps.is_unsure = self._has_news = False
+        pace(0)
+        while steps.step(pace):
+            between_steps()
+            # Only between steps: a change of an unknown file is dropped, because that is read later.
+            self.has_news()
+            if time.monotonic() > self._checkpoint_due:
+                self.checkpoint()
+        return not (steps.has_deferred or (self._has_news if self.has_journal else steps.has_changed))
+
+    def has_news(self) -> bool:
+        """Whether the bricks have reported a change of the source since the last pass began."""
+        for change in self._journal.changes() if self.has_journal else ():
+            self._note(change)
+        return self._has_news
+
+    def _note(self, change: Change) -> None:
+        if change.kind == Kind.GAP:
+            self.manifest.suspect_all()
+            self.backlog.list_all()
+        elif (inode := self.manifest.inode(key(change.inode))) is None:
+            return
+        elif inode.is_folder:
+            self.backlog.add(Task(Work.FOLDER, inode.id, value=change.kind == Kind.MISSED), is_due=False)
+            if change.kind == Kind.NAME:
+                self.backlog.add(Task(Work.NAME, inode.id, os.fsdecode(change.name)), is_due=False)
+        else:
+            self.backlog.add_range(
+                inode.id, change.start, ranges.END if change.kind == Kind.MISSED else change.end
+            )
+            self.backlog.add(Task(Work.FILE, inode.id), is_due=False)
+        self._has_news = True
+
+    def checkpoint(self) -> None:
+        self._steps.writer.sync()
+        began = time.monotonic()
+        self.manifest.note("positions", self._journal.positions if self.has_journal else {})
+        self._database.save(self.draft / CHECKPOINT)
+        rest = max(CHECKPOINT_SECONDS, CHECKPOINT_REST * (time.monotonic() - began))
+        self._checkpoint_due = time.monotonic() + rest
 
     def finish(self, pace: Pace) -> None:
-        """Gives the folders their attributes, and syncs them. The files are synced already."""
-
-        def finish_one(names: Names) -> None:
+        """Gives the folders their attributes, and syncs everything."""
+        steps = self._steps
+        steps.target.clear_attic(keeps_recent=False)
+        for folders in self.manifest.unfinished(MOST_INODES):
             pace(0)
-            attributes = self._have[names].attributes
-            assert attributes is not None
-            with opened(self.target, names, os.O_RDONLY) as handle:
-                files.finish(handle, os.fstat(handle), attributes, self._xattrs[names])
+            steps.target.folders.trim()
+            list(steps.pool.map(self._finish_folder, folders, map(steps.target.folders.open, folders)))
+        self.checkpoint()
 
-        _in_parallel(finish_one, self._have)
-
-    def _known(self, names: Names) -> Folder:
-        return self._have.get(names) or Folder()
-
-    def _batches(self, found: Survey) -> Iterator[Batch]:
-        for names, folder in found.folders.items():
-            have = self._known(names).files
-            missing = [(name, stamp) for name, stamp in folder.files.items() if have.get(name) != stamp]
-            yield from ((names, missing[at : at + BATCH]) for at in range(0, len(missing), BATCH))
-
-    def _folder_xattrs(self, names: Names) -> dict[str, bytes]:
-        with opened(self.source, names, os.O_RDONLY) as folder:
-            return files.xattrs_of(folder)
-
-    def _remove_folder(self, names: Names) -> None:
-        self._have[names] = Folder(None, dict.fromkeys(self._have[names].files, _UNFINISHED))
-        with contextlib.suppress(FileNotFoundError), opened(self.target, names[:-1]) as parent:
-            shutil.rmtree(names[-1], dir_fd=parent)
-        del self._have[names]
-        self._xattrs.pop(names, None)
-
-    def _prepare(self, names: Names, wanted: Folder, stage: Stage | None) -> None:
-        """Creates the folder, and removes its outdated files."""
-        have = self._have.setdefault(names, Folder())
-        if names and have.attributes is None:
-            with contextlib.suppress(FileExistsError), opened(self.target, names[:-1]) as parent:
-                os.mkdir(names[-1], 0o700, dir_fd=parent)
-        if outdated := [name for name, stamp in have.files.items() if wanted.files.get(name) != stamp]:
-            with opened(self.target, names) as folder:
-                for name in outdated:
-                    have.files[name] = _UNFINISHED
-                    with contextlib.suppress(FileNotFoundError):
-                        os.unlink(name, dir_fd=folder)
-                    del have.files[name]
-        if have.attributes != wanted.attributes:
-            with unless_gone():
-                self._xattrs[names] = stage.xattrs[names] if stage else self._folder_xattrs(names)
-                have.attributes = wanted.attributes
-
-    def _copy(self, batch: Batch, pace: Pace, stage: Stage | None) -> None:
-        """What has vanished stays behind, until the next survey lacks it too."""
-        pace(0)
-        names, some = batch
-        with unless_gone(), opened(self.target, names) as target:
-            if stage:
-                for name, stamp in some:
-                    self._write(names, name, stamp, target, stage.files[names, name], pace)
-                return
-            with opened(self.source, names) as source:
-                for name, stamp in some:
-                    with unless_gone(), files.read(name, source) as file:
-                        self._write(names, name, stamp, target, file, pace)
-
-    def _write(self, names: Names, name: str, stamp: int, target: int, file: File, pace: Pace) -> None:
-        """If another name of the file has been copied with this stamp, links to that copy."""
-        have, key = self._have[names].files, (file.found.st_ino, stamp)
-        have[name] = _UNFINISHED
-        with self._linking.of(key):
-            there, other = self._links.get(key, ((), ""))
-            if self._known(there).files.get(other) == stamp:
-                with opened(self.target, there) as folder:
-                    os.link(other, name, src_dir_fd=folder, dst_dir_fd=target, follow_symlinks=False)
-            else:
-                files.write(name, target, file, pace)
-            have[name] = stamp
-            if file.found.st_nlink > 1:
-                self._links[key] = names, name
+    def _finish_folder(self, folder: int, handle: int) -> None:
+        attributes = self.manifest.attributes(folder)
+        assert attributes is not None
+        self._steps.writer.finish(handle, *attributes)
+        self.manifest.set_finished(folder, True)
 
 
-def _in_parallel(work: Callable[[T], None], items: Iterable[T]) -> None:
-    """Raises the first error, after the work that is under way has ended."""
-    with ThreadPoolExecutor(THREADS, "copy") as pool:
-        list(pool.map(work, items))
+def _same_stamp(entry: os.DirEntry[str]) -> int:
+    return tree.UNSURE + 1

@@ -145,7 +145,7 @@ def test_a_long_copy_says_how_far_it_is_and_goes_when_nobody_asks(tmp_path):
     gate = threading.Event()
     provisioner.copies.throttle.take = lambda _: gate.wait()
     record = wanted(MIB, source=snapshot.id)
-    with pytest.raises(Refusal, match=r"copied 0 of 2 files|is queued") as caught:
+    with pytest.raises(Refusal, match=r"(copied .* % of|is queued).*timed out") as caught:
         provisioner.create(record, 0.1)
     assert caught.value.code is Code.ABORTED
     housekeeping.remove_expired(provisioner, 7)

@@ -1,0 +1,76 @@
+"""Asks the bricks through a mount: sidecar/glusterfs has the other side in fuse-bulk.c. Raises OSError."""
+
+from __future__ import annotations
+
+import errno
+import os
+import struct
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final, NamedTuple
+
+PREFIX: Final = "system.gluster."
+UNKNOWN: Final = (errno.EOPNOTSUPP, errno.ENODATA)
+"""What a client or a brick before 0.3.0 answers."""
+_PAGE: Final = struct.Struct(">QQQ")
+
+
+class Page(NamedTuple):
+    """A part of a brick's journal."""
+
+    run: int
+    position: int
+    end: int
+    records: bytes
+
+
+class Room(NamedTuple):
+    size: int
+    free: int
+
+
+@dataclass(frozen=True, slots=True)
+class Bricks:
+    folder: Path
+    """Any of the controller's mount, or of the restores' scratch space."""
+
+    def sets(self) -> list[list[str]]:
+        return [line.split() for line in self._get("bricks/").decode().splitlines()]
+
+    def rooms(self) -> list[Room]:
+        """Of each replica set; from an old client, of the volume."""
+        try:
+            return [Room(*map(int, line.split())) for line in self._get("room/").splitlines()]
+        except OSError as error:
+            if error.errno not in UNKNOWN:
+                raise
+        volume = os.statvfs(self.folder)
+        return [Room(volume.f_blocks * volume.f_frsize, volume.f_bavail * volume.f_frsize)]
+
+    def page(self, brick: str, position: int) -> Page | None:
+        """Returns None for a brick that is down. Position 0 starts no journal."""
+        try:
+            reply = self._get(f"journal/{brick}/{position}")
+        except OSError as error:
+            if error.errno != errno.ENOTCONN:
+                raise
+            return None
+        return Page._make((*_PAGE.unpack_from(reply), reply[_PAGE.size :]))
+
+    def runs(self) -> dict[str, int] | None:
+        """Returns a number for each brick that runs, new at each start; None if any part is too old."""
+        try:
+            pages = {brick: self.page(brick, 0) for copies in self.sets() for brick in copies}
+        except OSError as error:
+            if error.errno not in UNKNOWN:
+                raise
+            return None
+        return {brick: page.run for brick, page in pages.items() if page}
+
+    def sync(self, bricks: list[str]) -> None:
+        with ThreadPoolExecutor(thread_name_prefix="sync") as pool:
+            list(pool.map(self._get, (f"sync/{brick}" for brick in bricks)))
+
+    def _get(self, command: str) -> bytes:
+        return os.getxattr(self.folder, PREFIX + command)
