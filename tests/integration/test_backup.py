@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.backup import catalog, merge
+from gluster_sidecar.backup import catalog, merge, portions
 from gluster_sidecar.backup.cluster import LiveClaim
 from gluster_sidecar.backup.restic import Failed
 
@@ -17,6 +17,7 @@ from tests.integration.backups import site_on
 from tests.integration.bare import bricks_away
 from tests.integration.claims import A, B, now
 from tests.integration.commands import wait_for
+from tests.integration.sharing import requests
 
 pytestmark = pytest.mark.lab
 
@@ -247,3 +248,35 @@ def test_restic_names_what_only_an_earlier_backup_has(backups):
     backups.run()
     removed = backups.repository.removed(*(one.id for one in backups.of(claim)))
     assert sorted(removed) == ["data/folder", "data/folder/goes ü"]
+
+
+@pytest.mark.parametrize("room", [portions.MOST_BYTES, pytest.param(600_000, marks=pytest.mark.thorough)])
+def test_many_small_files_are_restored_in_portions(backups, monkeypatch, room):
+    monkeypatch.setattr(portions, "MOST_BYTES", room)
+    (claim, files), (new, restored) = backups.claim("files"), backups.claim("new", wish="false")
+    fill(files)
+    for folder in ("a", "a/b", "empty"):
+        for number in range(30):
+            for prefix in ("[x]*", "y"):
+                (files / folder / f"{prefix}{number}").write_bytes(os.urandom(200 * number))
+    (files / "z").hardlink_to(files / "a/y1")
+    os.setxattr(files / "empty/y1", "user.empty", b"")
+    backups.run()
+    backups.restore(*backups.of(claim), new)
+    assert f"part 1 of {2 if room == 600_000 else 1}" in str(backups.said)
+    await_alike(restored, backups.described(claim))
+
+
+def test_a_listing_tells_which_files_have_no_attributes(site, backups):
+    claim, files = backups.claim("files")
+    for number in range(50):
+        (files / str(number)).touch()
+    os.setxattr(files / "0", "user.colour", b"blue")
+    site.claims.pool.gluster(1, "volume", "profile", "data", "start")
+    top, names = site.volume.root / claim.folder, []
+    counts = requests(site.claims.pool, lambda: names.extend(map(os.listxattr, top.iterdir())))
+    assert [*filter(None, names)] == [["user.colour"]]
+    assert counts.get("GETXATTR", 0) < 5
+    os.listdir(top)
+    os.setxattr(top / "1", "user.colour", b"red")
+    assert os.listxattr(top / "1") == ["user.colour"]

@@ -1,20 +1,22 @@
-"""A snapshot that loses files while it is backed up. `SNAPSHOT_FILES` sets its size."""
+"""Backups from snapshots. `SNAPSHOT_FILES` sets the size of those that lose files meanwhile."""
 
 import os
 import shutil
 import signal
-from contextlib import nullcontext
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 
 import pytest
 from gluster_sidecar.backup import catalog, restic
 from gluster_sidecar.backup.repository import Repository
 from gluster_sidecar.claims import housekeeping
+from gluster_sidecar.claims.manifest import Manifest
 from gluster_sidecar.cli.commands.backup import select_all_backups
 from gluster_sidecar.contract.claims import DATA, directory
 
 from tests.files import fill
 from tests.integration.backups import site_on
+from tests.integration.commands import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 FILES = int(os.environ.get("SNAPSHOT_FILES", "250"))
@@ -62,7 +64,7 @@ def failure_of_run(backups):
     """Also checks that `restore --all` still gets all files."""
     failure = ""
     try:
-        backups.run()
+        backups.run(reread=True)
     except restic.Failed as error:
         failure = str(error)
     chosen, _ = select_all_backups(catalog.overview(backups.repository.backups()), None)
@@ -108,3 +110,50 @@ def test_links_holes_and_special_files_do_not_look_like_a_loss(site):
     backups.cluster.of = lambda _: nullcontext(directory(snapshot.id))
     backups.run()
     assert [backup.is_complete for backup in backups.of(claim)] == [True]
+
+
+def test_a_second_run_neither_copies_nor_reads_unchanged_files(site, monkeypatch):
+    backups, provisioner, copied, summaries = site.backups(), site.claims.provisioner, [], []
+    claim, files = backups.claim("nightly", wish="snapshot")
+    fill(files)
+
+    @contextmanager
+    def snapshot_of(_):
+        snapshot = site.claims.new(
+            256 << 20, is_snapshot=True, source=claim.uid, title="team/gluster-backup-1"
+        )
+        yield directory(snapshot.id)
+        provisioner.delete(snapshot.id, is_snapshot=True)
+        housekeeping.remove_expired(provisioner, trash_days=0)
+
+    backups.cluster.of, note = snapshot_of, Repository._note
+    backups.run()
+    (files / "--delete").write_text("changed")
+    # By the next night, the journals are gone.
+    monkeypatch.setattr(Manifest, "noted", lambda *_: None)
+    monkeypatch.setattr(provisioner.copies.throttle, "take", copied.append)
+    monkeypatch.setattr(Repository, "_note", lambda *given: summaries.append(given[1]) or note(*given))
+    backups.run()
+    assert sum(copied) == len("changed")
+    assert (summaries[-1]["files_new"], summaries[-1]["files_changed"]) == (0, 1)
+    new, _ = backups.claim("new")
+    backups.restore(backups.of(claim)[-1], new)
+    assert backups.described(new) == backups.described(claim)
+
+
+def test_a_claim_without_a_snapshot_holds_up_neither_the_backup_nor_the_retention_of_another(site):
+    backups = site.backups(keep={"last": 1})
+    backups.claim("hopeless", 1 << 20, wish="snapshot")
+    other, _ = backups.claim("other")
+
+    @contextmanager
+    def snapshot_of(_):
+        wait_for("the other has its backup", lambda: "team/other: backup" in str(backups.said))
+        raise restic.Failed("its snapshot is not ready")
+        yield
+
+    backups.cluster.of = snapshot_of
+    for _ in range(2):
+        with pytest.raises(restic.Failed, match="no complete backup of team/hopeless,"):
+            backups.run()
+    assert len(backups.of(other)) == 1

@@ -17,7 +17,7 @@ from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from . import catalog
 from .catalog import COMPLETE, INCOMPLETE, OURS, RUNS, Backup
-from .restic import Failed, Locked, Restic, Say, Unusable, kind
+from .restic import PASSWORD, Failed, Locked, Restic, Say, Unusable, kind
 
 T = TypeVar("T")
 
@@ -62,6 +62,13 @@ class Repository:
         self._first_contact("cat", "config", "--no-lock")
 
     def create(self) -> None:
+        password = self.restic.variables.get(PASSWORD, "")
+        if re.fullmatch(r"""(['"]).*\1|[\u2018\u201c].*[\u2019\u201d]""", password, re.DOTALL):
+            raise Unusable(
+                f"{PASSWORD} in Secret {self.restic.settings.secret} is in quotes, which kubectl keeps and a"
+                f" shell drops, so it may not open the backups after a disaster: create the Secret again"
+                f" without them"
+            )
         self._first_contact("init")
 
     def _first_contact(self, *words: str) -> None:
@@ -190,7 +197,14 @@ class Repository:
         return whole.count("/") in {one["path"].count("/") for one in self.entries(backup, whole)}
 
     def load(
-        self, backup: Backup, title: str, target: Path, paths: Sequence[str], *, verify: bool = False
+        self,
+        backup: Backup,
+        title: str,
+        target: Path,
+        paths: Sequence[str],
+        *,
+        verify: bool = False,
+        filters: Sequence[str] = (),
     ) -> int:
         """Restores these paths of a claim, or all, into `target`, and returns the number of their bytes. What
         is there already is compared and completed.
@@ -201,6 +215,7 @@ class Repository:
             *("restore", "--no-lock", "--sparse", f"--target={target}", *(["--verify"] if verify else [])),
             *(f"--include-xattr={name}" for name in XATTRS),
             *(f"--include={pattern(f'/{backup.top}/{path}')}" for path in paths),
+            *filters,
             backup.id,
         )
         loaded, first_error = 0, ""

@@ -29,6 +29,8 @@ STOP_SECONDS: Final = 10.0
 PROGRESS_SECONDS: Final = 5
 HEAP_SHARE: Final = 0.6
 """Of the container's memory. Go collects garbage harder as its heap nears this."""
+MOST_CORES: Final = 4
+"""restic keeps buffers for each: a gigabyte on a machine with 96."""
 _CONFIDENTIAL: Final = re.compile("PASSWORD|SECRET|KEY|TOKEN|SAS|PROXY")
 _RETRY: Final = re.compile(r".*? returned error, retrying after \S+: (.*)")
 _INCOMPLETE, _NO_REPOSITORY, _LOCKED, _WRONG_PASSWORD = 3, 10, 11, 12
@@ -55,10 +57,15 @@ def credentials(folder: Path, secret: str) -> dict[str, str]:
     found = {}
     for file in sorted(folder.iterdir()):
         if file.name in FILES:
+            if re.fullmatch(rb"[\w/~.-]*[/.][\w.-]+\s*", file.read_bytes()):
+                raise Failed(
+                    f"{file.name} in Secret {secret} must be a file's contents, not its path: see"
+                    f" docs/backup.md"
+                )
             found[FILES[file.name]] = str(file)
-        elif re.fullmatch("[A-Z][A-Z0-9_]*", file.name):
+        elif re.fullmatch("[A-Z][A-Z0-9_]*|(https?|no)_proxy", file.name):
             # As restic reads a password file: `echo` and editors add a line end.
-            found[file.name] = os.fsdecode(file.read_bytes()).removeprefix("\ufeff").strip()
+            found[file.name.upper()] = os.fsdecode(file.read_bytes()).removeprefix("\ufeff").strip()
     if not found.get(PASSWORD):
         raise Failed(
             f"Secret {secret} is missing from the storage's namespace, or has no key {PASSWORD}: create it as"
@@ -118,6 +125,7 @@ class Restic:
 
     def _environment(self, folder: Path | None) -> dict[str, str]:
         return {
+            "GOMAXPROCS": str(min(MOST_CORES, os.cpu_count() or 1)),
             **self.variables,
             "RESTIC_REPOSITORY": self.settings.repository,
             "RESTIC_PROGRESS_FPS": str(1 / PROGRESS_SECONDS),

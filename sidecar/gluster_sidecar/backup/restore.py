@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims import records, tree
+from gluster_sidecar.claims.writer import Writer
 from gluster_sidecar.contract.amounts import count, first_few
 
 from . import merge
@@ -27,6 +28,7 @@ from .cluster import LiveClaim
 from .merge import Merge
 from .repository import Repository
 from .restic import PROGRESS_SECONDS, Failed, Unusable
+from .staging import Loader
 from .volume import Volume
 
 SYNCERS: Final = 16
@@ -102,11 +104,16 @@ class Restore:
         return f"restored {f'/{self.path} ' if self.path else ''}from {item.backup.short}{self._kept(result)}"
 
     def _load(self, item: Item, place: Path, result: Merge, target: int) -> None:
-        self.repository.load(item.backup, item.claim.title, place / _FILES, [self.path] if self.path else [])
+        place.mkdir(0o700, exist_ok=True)
+        title, paths = item.claim.title, [self.path] if self.path else []
+        if Writer(place).is_fast:
+            Loader(self.repository, item.backup, title, place / _FILES, self.path).load()
+        else:
+            self.repository.load(item.backup, title, place / _FILES, paths)
+            self._sync(title, place)
         top = place / _FILES / item.backup.top
         if not os.path.lexists(top / self.path):
             raise Failed(f"backup {item.backup.short} has no /{self.path}")
-        self._sync(item.claim.title, top)
         # The moves change the times of the top folder, and what the claim's looked like. So an empty folder
         # keeps the attributes for it.
         with contextlib.suppress(FileNotFoundError):

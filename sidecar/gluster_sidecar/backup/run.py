@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import contextlib
 import tempfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import filterfalse
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims.provisioner import NOT_PROMISED
 from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.claims import DATA
+from gluster_sidecar.errors import ApiError
 
-from . import catalog, save
+from . import catalog, order, save
 from .catalog import Backup
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
@@ -55,28 +59,54 @@ class Run:
         claims = self._wanted()
         parents = catalog.newest(self._opened(storage, had_repository=had_repository))
         self.snapshots.remove_leftovers()
-        failures = dict[str, str]()
-        for claim in claims:
-            try:
-                self._back_up(claim, storage, parents.get(claim.title))
-            except Unusable:
-                raise  # the other claims would each wait for it in vain
-            except (Failed, OSError) as error:
-                failures[claim.title] = str(error)
-                if len(claims) > 1:
-                    self.repository.say(f"{claim.title}: NOT backed up: {failures[claim.title]}")
+        try:
+            failures = self._back_up_each(claims, storage, parents)
+            # The snapshots of the other claims may have taken the room.
+            for claim in claims if sum(map(_needs_snapshot, claims)) > 1 else ():
+                if NOT_PROMISED in failures.get(claim.title, ""):
+                    del failures[claim.title]
+                    failures |= self._back_up_each([claim], storage, parents)
+        except BaseException:
+            with contextlib.suppress(ApiError):
+                self.snapshots.remove_leftovers()
+            raise
         if failures:
+            if len(failures) < len(claims):
+                self._tidy_others()
             (first, why), *_ = failures.items()
             raise Failed(
-                f"no complete backup of {first_few([*failures], MOST_NAMED)}; no older one was removed."
+                f"no complete backup of {first_few([*failures], MOST_NAMED)}, whose older ones stay."
                 f" {first}: {why}"
             )
         if not self.request.claim:
             with tempfile.TemporaryDirectory() as work:
                 self.repository.end_run(began, storage, [claim.title for claim in claims], Path(work))
 
+    def _back_up_each(
+        self, claims: Sequence[LiveClaim], storage: str, parents: Mapping[str, Backup]
+    ) -> dict[str, str]:
+        """Returns why some have failed, by title."""
+        failures = dict[str, str]()
+        live, frozen = [*filterfalse(_needs_snapshot, claims)], [*filter(_needs_snapshot, claims)]
+        for claim, snapshot in order.in_turn(live, frozen, lambda claim: self.snapshots.of(claim)):
+            try:
+                self._back_up(claim, snapshot, storage, parents.get(claim.title))
+            except Unusable:
+                raise  # the other claims would each wait for it in vain
+            except (Failed, OSError) as error:
+                failures[claim.title] = str(error)
+                if len(claims) > 1:
+                    self.repository.say(f"{claim.title}: NOT backed up: {error}")
+        return failures
+
+    def _tidy_others(self) -> None:
+        try:
+            self.tidy()
+        except (Failed, OSError) as error:
+            self.repository.say(f"Old backups are not removed: {error}")
+
     def tidy(self) -> None:
-        """Call it only after a complete run."""
+        """The retention counts each claim's complete backups, so one that has failed loses none."""
         if gone := self.repository.expire(self.repository.restic.settings.keep):
             self.repository.say(f"Removed {count(gone, 'old backup', 'old backups')}")
         self.volume.remove_abandoned(self.clock())
@@ -112,16 +142,16 @@ class Run:
             )
         return backups
 
-    def _back_up(self, claim: LiveClaim, storage: str, parent: Backup | None) -> None:
+    def _back_up(
+        self, claim: LiveClaim, snapshot: Future[str] | None, storage: str, parent: Backup | None
+    ) -> None:
         _refuse_unfit(claim)
         doubt, placement, now = self.cluster.doubt(), self.cluster.placement(), self.clock()
-        # A snapshot's files are all new to restic.
-        is_fresh = self.request.reread or _wish(claim) == SNAPSHOT
         days = self.repository.restic.settings.reread_days
-        parent = None if is_fresh else save.usable_parent(parent, now, days)
+        parent = None if self.request.reread else save.usable_parent(parent, now, days)
         saved = None
         try:
-            with self._folder(claim) as folder:
+            with self._folder(claim, snapshot.result() if snapshot else claim.folder) as folder:
                 source = save.Source(
                     claim.description,
                     folder,
@@ -152,11 +182,8 @@ class Run:
         self.repository.say(f"{claim.title}: backup {identity[:8]} has {amounts}")
 
     @contextmanager
-    def _folder(self, claim: LiveClaim) -> Iterator[Path]:
+    def _folder(self, claim: LiveClaim, folder: str) -> Iterator[Path]:
         with contextlib.ExitStack() as held:
-            folder = claim.folder
-            if _wish(claim) == SNAPSHOT and not claim.is_view:
-                folder = held.enter_context(self.snapshots.of(claim))
             try:
                 held.enter_context(self.volume.opened(folder))
                 path = self.volume.root / folder
@@ -177,6 +204,10 @@ def named(claims: Sequence[LiveClaim], what: str) -> LiveClaim:
 
 def _wish(claim: LiveClaim) -> str:
     return claim.wish.strip().lower()
+
+
+def _needs_snapshot(claim: LiveClaim) -> bool:
+    return _wish(claim) == SNAPSHOT and not (claim.is_view or claim.restoring)
 
 
 def _refuse_unfit(claim: LiveClaim) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import secrets
 import time
 from collections.abc import Iterator
@@ -12,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims import records, tree
+from gluster_sidecar.claims.provisioner import GOES_ON
 from gluster_sidecar.contract import STORAGE_LABEL
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, directory
 from gluster_sidecar.errors import ApiError
@@ -22,11 +24,12 @@ from .cluster import LiveClaim, find
 from .restic import Failed, Say
 
 STUCK_SECONDS: Final = 600.0
-"""The controller reports the progress of a copy as an error. It is stuck if that stays this long."""
+"""The controller reports the progress of a copy as an error. It is stuck if that stays this long, or if it
+fails this long after it last got further."""
 MOST_SECONDS: Final = 12 * 3600.0
 COUNTS: Final = 3
 """A listing can omit a file while it moves between replica sets."""
-PREFIX: Final = "gluster-backup-"
+PREFIX: Final = records.BACKUP_PREFIX
 DELETED: Final = f"its snapshot was deleted during the backup: leave VolumeSnapshots {PREFIX}* to the job"
 
 
@@ -77,13 +80,17 @@ class Snapshots:
             self._delete(path)
 
     def _ready(self, title: str, path: str) -> str:
-        began = changed = time.monotonic()
+        began = changed = advanced = time.monotonic()
+        percent = 0.0
         said = "Kubernetes' snapshot controller has not taken it up"
         while not (state := self._existing(path).get("status") or {}).get("readyToUse"):
             if (now := (state.get("error") or {}).get("message", said).rpartition("desc = ")[2]) != said:
                 said, changed = now, time.monotonic()
-                self.say(f"{title}: waiting for its snapshot: {said}")
-            if time.monotonic() > min(changed + STUCK_SECONDS, began + MOST_SECONDS):
+                self.say(f"{title}: waiting for its snapshot: {said.removesuffix(GOES_ON)}")
+            if (copied := re.match(r"copied ([0-9.]+) %", said)) and float(copied[1]) > percent:
+                percent, advanced = float(copied[1]), time.monotonic()
+            since = changed if said.endswith(GOES_ON) else advanced
+            if time.monotonic() > min(since + STUCK_SECONDS, began + MOST_SECONDS):
                 raise Failed(f"its snapshot is not ready: {said}")
             time.sleep(1)
         content = f"{SNAPSHOTS_API}/volumesnapshotcontents/{state['boundVolumeSnapshotContentName']}"

@@ -3,7 +3,7 @@
 import pytest
 from gluster_sidecar.backup import save
 from gluster_sidecar.backup.catalog import Description
-from gluster_sidecar.backup.repository import Saved
+from gluster_sidecar.backup.repository import Repository, Saved
 from gluster_sidecar.backup.restic import Failed, Restic, credentials
 from gluster_sidecar.contract.backup_settings import BackupSettings
 
@@ -52,3 +52,25 @@ def test_only_a_file_that_is_gone_may_be_missing(tmp_path, errors, passes, lacks
     )
     assert (len(parents), bool(said)) == (passes, bool(lacks))
     assert lacks in said
+
+
+@pytest.mark.parametrize("password", ['"secret"', "'secret'", "\u201csecret\u201d"])
+def test_no_repository_is_made_with_a_password_in_quotes(password):
+    restic = Restic(BackupSettings(), {"RESTIC_PASSWORD": password}, program=("true",))
+    with pytest.raises(Failed, match="RESTIC_PASSWORD in Secret gluster-backup is in quotes"):
+        Repository(restic, print).create()
+
+
+def test_a_proxy_may_be_in_lower_case_and_a_path_is_no_certificate(tmp_path):
+    (tmp_path / "RESTIC_PASSWORD").write_text("secret")
+    (tmp_path / "https_proxy").write_text("proxy:3128")
+    assert credentials(tmp_path, "keys")["HTTPS_PROXY"] == "proxy:3128"
+    (tmp_path / "ca.crt").write_text("./certs/ca.crt\n")
+    with pytest.raises(Failed, match="a file's contents, not its path"):
+        credentials(tmp_path, "keys")
+
+
+@pytest.mark.parametrize(("secret", "cores"), [({}, "4"), ({"GOMAXPROCS": "8"}, "8")])
+def test_restic_uses_few_cores_of_a_large_machine(monkeypatch, secret, cores):
+    monkeypatch.setattr("os.cpu_count", lambda: 96)
+    assert Restic(BackupSettings(), secret, ("/bin/sh", "-c", "echo $GOMAXPROCS")).run() == [cores]
