@@ -213,6 +213,10 @@ config:
     type: integer
     default: 7
     description: Days for which the files of a deleted claim can be restored
+  keepTrash:
+    type: boolean
+    default: false
+    description: Keeps a deleted claim for all its trashDays, even if other claims then lack the room that they were promised
   overcommitPercent:
     type: integer
     default: 100

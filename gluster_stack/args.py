@@ -125,6 +125,8 @@ class GlusterClusterArgs:
     """Its parameters: `owner`, `group`, `mode`, `onDelete` and `holdSeconds`."""
     trash_days: int = 7
     """Days for which the files of a deleted claim can be restored."""
+    keep_trash: bool = False
+    """Keeps them for all that time, even if other claims then lack the room that they were promised."""
     overcommit_percent: int = 100
     """How much may be promised to claims, in percent of the volume; 0 for no bound."""
     copy_rate: int = 100

@@ -67,6 +67,7 @@ CLUSTER_RULES: Final[Rules] = (
 EVICTION_RULES: Final[Rules] = (("", "pods", ("get",)), ("", "pods/eviction", ("create",)))
 
 _CLAIMS: Final = "claims"
+_WRITTEN: Final = ("/tmp",)
 _SOCKETS: Final = "sockets"
 _SOCKETS_MOUNT: Final = core.VolumeMountArgs(name=_SOCKETS, mount_path=claims.SOCKETS)
 
@@ -157,6 +158,7 @@ def _pod(args: GlusterClusterArgs) -> core.PodSpecArgs:
         volumes=[
             core.VolumeArgs(name=_CLAIMS, persistent_volume_claim=source),
             core.VolumeArgs(name=_SOCKETS, empty_dir=core.EmptyDirVolumeSourceArgs()),
+            *pod.empty_volumes(_WRITTEN),
         ],
     )
 
@@ -168,6 +170,7 @@ def _controller(args: GlusterClusterArgs) -> core.ContainerArgs:
         f"--overcommit-percent={args.overcommit_percent}",
         f"--copy-rate={args.copy_rate}",
         *(["--evict"] if args.evict_broken_pods else []),
+        *(["--keep-trash"] if args.keep_trash else []),
     )
     return core.ContainerArgs(
         name=claims.CONTAINER,
@@ -182,6 +185,7 @@ def _controller(args: GlusterClusterArgs) -> core.ContainerArgs:
                 name=_CLAIMS, mount_path=claims.MOUNT_POINT, mount_propagation="HostToContainer"
             ),
             _SOCKETS_MOUNT,
+            *pod.empty_mounts(_WRITTEN),
         ],
         liveness_probe=pod.http_probe("/healthz", CONTROLLER_PORT, period=20, failures=6),
         resources=core.ResourceRequirementsArgs(requests={"cpu": "20m", "memory": "96Mi"}),

@@ -3,7 +3,7 @@
 import pytest
 
 from lab.errors import LabError
-from tests.e2e.claims import claim, folders, from_snapshot, pod_spec, snapshot, storage_class, workload
+from tests.e2e.claims import claim, folders, from_snapshot, pod, pod_spec, snapshot, storage_class, workload
 from tests.e2e.clients import break_mounts
 from tests.e2e.harness import wait_for
 
@@ -76,7 +76,7 @@ def test_a_class_has_parameters_and_bad_ones_become_events(team):
             "private", parameters=parameters, mountOptions=["noatime", "nosuid", "nodev", "noexec"]
         ),
         storage_class("wrong", parameters={"mode": "rwx"}),
-        *(claim(name, mode="ReadWriteOncePod", storage_class=name) for name in ("private", "wrong")),
+        *(claim(name, storage_class=name) for name in ("private", "wrong")),
         claim("huge", "1Pi"),
         claim("grouped", mode="ReadWriteOnce"),
     )
@@ -88,6 +88,49 @@ def test_a_class_has_parameters_and_bad_ones_become_events(team):
     assert "Permission denied" in team.refusal("app", "cp /bin/true /private && /private/true")
     team.await_event("mode='rwx' must be an octal mode")
     team.await_event("1 PiB more cannot be promised")
+
+
+def test_access_modes_work_in_any_order_and_a_new_group_gets_the_old_files(team):
+    team.apply(
+        claim("own", mode="ReadWriteOncePod"), claim("mixed", accessModes=["ReadOnlyMany", "ReadWriteOnce"])
+    )
+    team.run("old", "own", "mixed", runAsUser=0, runAsGroup=0)
+    team.shell("old", "for top in /own /mixed; do umask 77; mkdir $top/db; touch $top/db/state; done")
+    team.kubectl("delete", "pod", "old")
+    team.run("new", "own", "mixed", fsGroup=3000)
+    team.shell("new", "echo | tee /own/db/state /mixed/db/state /own/db/key && chmod 600 /own/db/key")
+    team.kubectl("delete", "pod", "new")
+    team.run("again", "own", fsGroup=3000)
+    assert team.shell("again", "stat -c '%g %a' /own/db/key") == "3000 600"
+
+
+def test_an_ephemeral_volume_skips_the_trash(team):
+    job = pod("job", "scratch")
+    template = {"volumeClaimTemplate": {"spec": claim("any")["spec"]}}
+    job["spec"]["volumes"] = [{"name": "scratch", "ephemeral": template}]
+    team.apply(job)
+    team.await_field("pod/job", ".status.phase", "Running")
+    identity = team.bound("job-scratch")
+    team.kubectl("delete", "pod", "job")
+    wait_for("its folder is removed", lambda: identity not in folders(team.stack))
+
+
+@pytest.mark.thorough
+def test_what_is_refused_can_be_corrected_or_deleted(team):
+    team.apply(claim("files"))
+    team.run("app", "files")
+    team.shell("app", "fallocate -l 50M /files/big")
+    team.apply(claim("files", "128Ti"))
+    team.await_event("TiB more cannot be promised")
+    team.apply(claim("files", "128Mi"))
+    team.await_field("pvc/files", ".status.capacity.storage", "128Mi")
+
+    wait_for("it is listed", lambda: team.stack.status()["provisioned"]["promised"] == 128 * MIB)
+    team.apply(claim("rest", str(team.stack.status()["provisioned"]["allowed"] - 138 * MIB)))
+    team.bound("rest")
+    team.apply(snapshot("refused", "files"))
+    wait_for("it is refused", lambda: "cannot be promised" in team.field("volumesnapshot/refused", ".status"))
+    team.kubectl("delete", "volumesnapshot", "refused", "--timeout=300s")
 
 
 def test_pods_with_a_dead_mount_are_replaced_within_their_budget(team, machine):

@@ -23,7 +23,7 @@ from lab.addresses import node_name
 from lab.images import PRODUCT
 from lab.releases import FIRST, NEWEST, RELEASES, V0_1_0
 from lab.settings import NAMESPACE
-from tests.e2e.claims import Team, claim
+from tests.e2e.claims import Team, claim, from_snapshot, snapshot
 from tests.e2e.clients import PLACE, App, clients, free_machines, on_machine
 from tests.e2e.harness import ROOT, Stack, wait_for
 from tests.e2e.machines import await_clean, is_readable, remove_empty_folders
@@ -105,11 +105,23 @@ def upgrade_and_provision(running: Running) -> None:
 def upgrade_with_a_claim(running: Running) -> None:
     with new_team(running.stack) as team:
         provision_and_write(team, "old")
+        provision_and_write(team, "deleted")
+        team.apply(snapshot("before", "old"))
+        team.await_snapshot("before")
+        team.kubectl("delete", "pod/deleted", "pvc/deleted")
         running.up_harms_nothing(PRODUCT)
         provision_and_write(team, "new")
         assert team.shell("old", "echo again >> /old/file; cat /old/file").split() == ["written", "again"]
         assert team.size("old", "old") == team.size("new", "new") == 64 << 20
         assert "Limits do not hold" not in running.stack.command("status")
+        running.stack.command("claims", "restore", f"{team.namespace}/deleted")
+        team.apply(snapshot("after", "old"))
+        team.apply(*(claim(name, dataSource=from_snapshot(name)) for name in ("before", "after")))
+        team.run("reader", "deleted", "before", "after")
+        assert team.shell("reader", "cat /deleted/file /before/file /after/file").split() == [
+            *["written"] * 3,
+            "again",
+        ]
 
 
 def names_busy_old_clients(stack: Stack) -> bool:

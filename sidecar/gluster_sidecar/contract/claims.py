@@ -19,6 +19,8 @@ DATA: Final = "data"
 """The part of a claim's folder that its pods see."""
 READ_ONLY_ATTRIBUTE: Final = f"{DOMAIN}/read-only"
 """On a PersistentVolume that shows a snapshot itself."""
+MODES_ATTRIBUTE: Final = f"{DOMAIN}/access-modes"
+"""On one with several access modes, because the kubelet passes on only the first."""
 
 CLIENT_SUFFIX: Final = "-claims"
 """Ends the name of a client's own mount if that shows `FOLDER`."""

@@ -11,6 +11,13 @@ from gluster_sidecar.contract.refusal import invalid
 from .proto import csi_pb2 as csi
 
 VERSION: Final = "1"
+_Mode = csi.VolumeCapability.AccessMode
+READ_ONLY_MODES: Final = (_Mode.SINGLE_NODE_READER_ONLY, _Mode.MULTI_NODE_READER_ONLY)
+MODES: Final = {
+    _Mode.MULTI_NODE_MULTI_WRITER: "ReadWriteMany",
+    **dict.fromkeys(READ_ONLY_MODES, "ReadOnlyMany"),
+}
+"""Kubernetes' names. Any other is ReadWriteOnce."""
 FILE_SYSTEMS: Final = ("", "glusterfs", "fuse.glusterfs")
 _Capability = csi.PluginCapability
 

@@ -22,9 +22,9 @@ class Usage:
     @property
     def rounded(self) -> Usage:
         """The usage in steps of 64 MiB and 256 inodes, so that not every file causes a write to
-        Kubernetes."""
+        Kubernetes. Below the first step, it is a power of two."""
         return Usage(
-            used=self.used >> 26 << 26,
+            used=self.used >> 26 << 26 or 1 << self.used.bit_length() >> 1,
             free=self.free >> 26 << 26,
             inodes_used=self.inodes_used >> 8 << 8,
             inodes_free=self.inodes_free >> 8 << 8,

@@ -194,6 +194,7 @@ def test_disk_usage_is_exact_in_metrics_and_rounded_in_kubernetes(monkeypatch: p
     assert used
     assert used == Usage(40_000 * 4096, 50_000 * 4096, 600, 300)
     assert used.rounded == Usage(2 * (64 << 20), 3 * (64 << 20), 512, 256)
+    assert Usage(5 << 20, 1 << 30).rounded.used == 4 << 20
 
 
 def test_every_sample_has_its_help_its_type_and_its_labels() -> None:

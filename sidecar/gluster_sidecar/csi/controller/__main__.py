@@ -38,7 +38,8 @@ def main() -> int:
     parser.add_argument("--storage-class", required=True)
     for number in ("--trash-days", "--overcommit-percent", "--copy-rate"):
         parser.add_argument(number, type=int, required=True)
-    parser.add_argument("--evict", action="store_true")
+    for switch in ("--evict", "--keep-trash"):
+        parser.add_argument(switch, action="store_true")
     options = Options(**vars(parser.parse_args()))
     stop = threading.Event()
     signals.on_stop(stop.set)
@@ -50,7 +51,9 @@ def main() -> int:
     leader = Leader(api, namespace, os.uname().nodename, Path(claims.MOUNT_POINT), options)
     services = {
         grpc_server.IDENTITY: Identity(driver_name(namespace), leader.is_ready).methods(),
-        grpc_server.CONTROLLER: Controller(leader.provisioner, leader.is_ready).methods(),
+        grpc_server.CONTROLLER: Controller(
+            leader.provisioner, leader.is_ready, leader.is_ephemeral
+        ).methods(),
     }
     server = grpc_server.server(Path(claims.CSI_SOCKET), services, WORKERS)
     operators = rpc.Server(operator.SOCKET, leader.operator_methods())

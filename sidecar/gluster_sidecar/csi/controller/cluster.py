@@ -7,6 +7,8 @@ from typing import Final
 
 from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.informer import Informer
@@ -47,6 +49,33 @@ class Cluster:
     def old_clients(self) -> tuple[str, ...] | None:
         found = self._clients.known()
         return None if found is None else tuple(sorted({one["machine"] for one in found if one["is_old"]}))
+
+    def has_snapshots_api(self) -> bool:
+        """Raises ApiError."""
+        return self._find(SNAPSHOTS_API) is not None
+
+    def is_ephemeral(self, title: str) -> bool:
+        """Whether the claim is a pod's own. Raises Refusal."""
+        try:
+            owners = self.claim_metadata(title).get("ownerReferences") or ()
+        except ApiError as error:
+            raise Refusal(Code.UNAVAILABLE, f"claim {title} cannot be read: {error}") from error
+        # A StatefulSet makes a pod the owner too, but names its claims the other way round.
+        return any(owner["kind"] == "Pod" and f"/{owner['name']}-" in title for owner in owners)
+
+    def claim_metadata(self, title: str) -> Object:
+        """Empty if there is no such claim. Raises ApiError."""
+        namespace, _, name = title.partition("/")
+        claim = self._find(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}") if name else None
+        return dict(claim["metadata"]) if claim else {}
+
+    def _find(self, path: str) -> Object | None:
+        try:
+            return self._api.get(path)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+            return None
 
     def offer_snapshots(self, storage_class: str) -> None:
         """Creates a VolumeSnapshotClass of the same name. The stack cannot, because the CRDs may come later.

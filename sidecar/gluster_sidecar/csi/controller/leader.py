@@ -11,18 +11,19 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import housekeeping, recount
+from gluster_sidecar.claims import housekeeping, recount, space
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
+from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import CONTROLLER
+from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.claims import Report, Restored, State
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.errors import ApiError, SidecarError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.election import RENEW_SECONDS, Lease
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
+from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Event, EventRecorder
 from gluster_sidecar.system import clock
 from gluster_sidecar.system.threads import keep_on
 
@@ -46,6 +47,7 @@ class Options:
     copy_rate: int
     """MB a second."""
     evict: bool
+    keep_trash: bool = False
 
 
 def _now() -> datetime:
@@ -54,7 +56,8 @@ def _now() -> datetime:
 
 class Leader:
     def __init__(self, api: Api, namespace: str, pod: str, root: Path, options: Options) -> None:
-        self._options = options
+        self._options, self._namespace = options, namespace
+        self._had_snapshots_api: bool | None = None
         self._lease = Lease(api, namespace, pod, CONTROLLER)
         self._term, self._loaded_term, self._loaded_at = 0, -1, 0.0
         """A term ends when the lease lapses. Another leader may have changed the records since."""
@@ -64,6 +67,8 @@ class Leader:
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
         self._recount = recount.Recount(store)
         self._cluster = Cluster(api, namespace)
+        self.is_ephemeral = self._cluster.is_ephemeral
+        self._space = space.Space(self.provisioner, self._recount, self._announce, options.keep_trash)
         self._outbox = EventRecorder(api, pod, USERS_SECONDS)
         self._evictions = Evictions(api, self._outbox)
         self._publisher = Publisher(api, namespace)
@@ -84,6 +89,8 @@ class Leader:
             2.0,
             lambda: housekeeping.remove_expired(self.provisioner, self._options.trash_days),
         )
+        self._every(stop, "space", space.ROUND_SECONDS, self._space.round)
+        self._every(stop, "snapshot API", 5.0, lambda: self._restart_for_snapshots(stop), always=True)
         self._every(stop, "guard", 0.5, self._guard, always=True)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
@@ -133,6 +140,22 @@ class Leader:
         if self._offered_term != self._term and self._cluster.snapshots() is not None:
             self._cluster.offer_snapshots(self._options.storage_class)
             self._offered_term = self._term
+
+    def _restart_for_snapshots(self, stop: threading.Event) -> None:
+        """Kubernetes' provisioner looks for the CRDs only at its start, and ends when this process does.
+        Until then it would leave its finalizers on snapshots."""
+        if self._had_snapshots_api is None:
+            self._had_snapshots_api = self._cluster.has_snapshots_api()
+        elif not self._had_snapshots_api and self._cluster.snapshots() is not None:
+            log.info("restarting, because the cluster has got the CRDs of snapshots")
+            stop.set()
+
+    def _announce(self, record: Record, reason: str, message: str) -> None:
+        log.warning("%s", message)
+        about = ("ConfigMap", self._namespace, CLAIMS_NAME, "")
+        if record.state is State.READY and (claim := self._cluster.claim_metadata(record.title)):
+            about = ("PersistentVolumeClaim", claim["namespace"], claim["name"], claim["uid"])
+        self._outbox.put(Event(*about, reason, message, warning=True))
 
     def _evict(self) -> None:
         if (volumes := self._cluster.volumes()) is not None:

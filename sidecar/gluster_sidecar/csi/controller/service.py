@@ -6,7 +6,7 @@ import errno
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from gluster_sidecar.claims.provisioner import Provisioner
@@ -15,24 +15,36 @@ from gluster_sidecar.contract import claims, mount_options, volume_attributes
 from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import State
 from gluster_sidecar.contract.refusal import Code, Refusal, invalid
-from gluster_sidecar.csi.messages import access_mode, given
+from gluster_sidecar.csi.messages import MODES, access_mode, given
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 
 DEFAULT_SIZE: Final = 1 << 30
 WAIT_SECONDS: Final = 5.0
 """How long a call waits for its copy. Then it answers with the progress, which becomes an Event."""
 
-_Mode = csi.VolumeCapability.AccessMode
-MODES: Final = {
-    _Mode.MULTI_NODE_MULTI_WRITER: "ReadWriteMany",
-    _Mode.MULTI_NODE_READER_ONLY: "ReadOnlyMany",
-    _Mode.SINGLE_NODE_READER_ONLY: "ReadOnlyMany",
-}
 _Rpc = csi.ControllerServiceCapability.RPC
 CAPABILITIES: Final = (
     *(_Rpc.CREATE_DELETE_VOLUME, _Rpc.LIST_VOLUMES, _Rpc.GET_CAPACITY, _Rpc.EXPAND_VOLUME),
     *(_Rpc.CREATE_DELETE_SNAPSHOT, _Rpc.LIST_SNAPSHOTS, _Rpc.CLONE_VOLUME),
 )
+CODES: Final[Mapping[str, Mapping[Code, Code]]] = {
+    "CreateSnapshot": {Code.RESOURCE_EXHAUSTED: Code.FAILED_PRECONDITION},
+    "ControllerExpandVolume": {
+        Code.RESOURCE_EXHAUSTED: Code.OUT_OF_RANGE,
+        Code.FAILED_PRECONDITION: Code.INTERNAL,
+    },
+}
+"""The snapshotter and the resizer take RESOURCE_EXHAUSTED for "may be under way", and then let nobody delete
+the snapshot or correct the size. The resizer takes FAILED_PRECONDITION for "in use"."""
+
+
+@contextmanager
+def _recoding(codes: Mapping[Code, Code]) -> Iterator[None]:
+    try:
+        yield
+    except Refusal as refusal:
+        refusal.code = codes.get(refusal.code, refusal.code)
+        raise
 
 
 @contextmanager
@@ -52,6 +64,8 @@ def refusing(is_ready: Callable[[], bool]) -> Iterator[None]:
 def attributes(record: Record) -> dict[str, str]:
     """The attributes of the record's PersistentVolume. Holders of all releases accept them."""
     marks = {claims.READ_ONLY_ATTRIBUTE: "true"} if record.is_view else {}
+    if len(record.modes) > 1:
+        marks[claims.MODES_ATTRIBUTE] = ",".join(record.modes)
     return {volume_attributes.DIRECTORY: claims.directory(record.shown), **marks}
 
 
@@ -59,6 +73,8 @@ def attributes(record: Record) -> dict[str, str]:
 class Controller:
     provisioner: Provisioner
     is_ready: Callable[[], bool]
+    is_ephemeral: Callable[[str], bool] = lambda title: False
+    """Whether that claim belongs to a pod. Raises Refusal."""
 
     def methods(self) -> dict[str, tuple[Any, Callable[[Any], Any]]]:
         guarded: Mapping[str, Callable[[Any], Any]] = {
@@ -72,7 +88,10 @@ class Controller:
             "DeleteSnapshot": self.delete_snapshot,
             "ListSnapshots": self.list_snapshots,
         }
-        methods = {name: refusing(self.is_ready)(method) for name, method in guarded.items()}
+        methods = {
+            name: _recoding(CODES.get(name, {}))(refusing(self.is_ready)(method))
+            for name, method in guarded.items()
+        }
         methods["ControllerGetCapabilities"] = self.get_capabilities
         return {name: (getattr(csi, f"{name}Request"), method) for name, method in methods.items()}
 
@@ -98,11 +117,13 @@ class Controller:
                 raise Refusal(
                     Code.OUT_OF_RANGE, f"storage {size(least)} is less than the source's {size(needed)}"
                 )
+        if (title := _title(asked.parameters, "pvc")) and not known and self.is_ephemeral(title):
+            parameters = replace(parameters, on_delete=claims.OnDelete.REMOVE)
         wanted = Record(
             name=asked.name,
             size=least or min(DEFAULT_SIZE, most or DEFAULT_SIZE),
             created=self.provisioner.clock(),
-            title=_title(asked.parameters, "pvc"),
+            title=title,
             parameters=parameters,
             modes=modes,
             options=tuple(asked.volume_capabilities[0].mount.mount_flags),

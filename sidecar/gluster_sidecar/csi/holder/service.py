@@ -24,6 +24,7 @@ from gluster_sidecar.system import filesystem
 from . import mounts
 from .client_reports import Loss
 from .fuse_client import LOOK_SECONDS, Client, Servers
+from .regroup import Walks
 from .supervisor import Clients
 from .targets import Targets, is_ours
 
@@ -54,6 +55,7 @@ class Holder:
         self._clients = Clients(place, logs, self._targets, servers)
         self._clients.on_loss = on_loss
         self._patience = CallLimiter()
+        self._walks = Walks()
         self._strange = place / "strange.turn"
 
     def start(self) -> None:
@@ -126,6 +128,7 @@ class Holder:
         return {
             rpc.PING: lambda: "pong",
             "publish": lambda target, use: self.publish(target, Use.from_json(use)),
+            "regroup": lambda target, use: self.regroup(target, Use.from_json(use)),
             "unpublish": self.unpublish,
             "stats": self.stats,
             "name": self.name,
@@ -156,6 +159,18 @@ class Holder:
                     if not there:
                         self._targets.clear(target)
                     raise
+
+    def regroup(self, target: str, use: Use) -> None:
+        """Before the first `publish`: gives all files of the claim to the pod's group. Raises Refusal."""
+        client = self._clients.of(use)
+        with self._targets.alone(target, SHORT_SECONDS):
+            if self._record.get(target) is not None:
+                return
+            with self._patience.timeout(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds:
+                end = time.monotonic() + seconds
+                with self._clients.serving(client, end):
+                    pass  # the walk must not keep other pods from this client
+                self._walks.complete(client.place, use, max(0.0, end - time.monotonic()))
 
     def name(self, target: str, pod: str) -> None:
         """Records which pod uses the target, in `Use.pod`."""

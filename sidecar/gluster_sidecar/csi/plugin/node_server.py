@@ -10,17 +10,15 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Final
 
-from gluster_sidecar.contract import volume_attributes
+from gluster_sidecar.contract import claims, volume_attributes
 from gluster_sidecar.contract.refusal import Code, Refusal, invalid
 from gluster_sidecar.csi import rpc
-from gluster_sidecar.csi.messages import access_mode, given
+from gluster_sidecar.csi.messages import MODES, access_mode, given
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 
 Ask = Callable[..., Any]
 """Calls the holder as `ask(method, **words)`. Raises Refusal."""
 
-_Mode = csi.VolumeCapability.AccessMode
-READ_ONLY_MODES: Final = (_Mode.SINGLE_NODE_READER_ONLY, _Mode.MULTI_NODE_READER_ONLY)
 _Rpc = csi.NodeServiceCapability.RPC
 CAPABILITIES: Final = (_Rpc.GET_VOLUME_STATS, _Rpc.VOLUME_CONDITION, _Rpc.VOLUME_MOUNT_GROUP)
 
@@ -63,15 +61,20 @@ class Node:
         if not asked.HasField("volume_capability"):
             raise invalid("volume_capability is missing")
         capability = asked.volume_capability
-        mode = access_mode(capability)
+        mode = MODES.get(access_mode(capability), "ReadWriteOnce")
+        modes = set(asked.volume_context.get(claims.MODES_ATTRIBUTE, mode).split(","))
         use = volume_attributes.read(
             asked.volume_id,
             asked.volume_context,
             capability.mount.mount_flags,
-            read_only=asked.readonly or mode in READ_ONLY_MODES,
+            read_only=asked.readonly or modes == {"ReadOnlyMany"},
             default_volume=self.default_volume,
             group=capability.mount.volume_mount_group,
         )
+        is_unshared = claims.is_provisioned(use.directory) and "ReadWriteMany" not in modes
+        if is_unshared and use.group is not None and not use.read_only:
+            with contextlib.suppress(rpc.UnknownMethod):  # an older holder changes only the top folder
+                self.ask("regroup", target=asked.target_path, use=use.to_json())
         self.ask("publish", target=asked.target_path, use=use.to_json())
         if pod := volume_attributes.pod_of(asked.volume_context):
             with contextlib.suppress(Refusal):  # an older holder refuses: the pod just gets no Events
