@@ -158,6 +158,7 @@ def test_a_restore_in_place_overwrites_only_when_told_and_follows_no_link(backup
 def test_an_interrupted_restore_goes_on(backups, monkeypatch, moves):
     (claim, files), (new, restored) = backups.claim("files"), backups.claim("new", wish="false")
     fill(files)
+    (files / "a/b/big").write_bytes(os.urandom(9 << 20))  # more than one of restic's parts
     backups.run()
     (backup,), rename, left = backups.of(claim), merge._rename_unless_there, iter(range(moves))
 
@@ -263,7 +264,7 @@ def test_many_small_files_are_restored_in_portions(backups, monkeypatch, room):
     os.setxattr(files / "empty/y1", "user.empty", b"")
     backups.run()
     backups.restore(*backups.of(claim), new)
-    assert f"part 1 of {2 if room == 600_000 else 1}" in str(backups.said)
+    assert f"part 1 of {3 if room == 600_000 else 1}" in str(backups.said)
     await_alike(restored, backups.described(claim))
 
 

@@ -60,7 +60,9 @@ def test_the_trash_gives_way_to_a_claim_within_its_limit(claims):
     (claims.path(first) / "file").unlink()
     leader = Leader(claims)
     leader.round()
-    assert leader.events == [], "a start alone removes nothing"
+    with (claims.path(first) / "sparse").open("wb") as sparse:
+        leader.beside(os.pwrite, sparse.fileno(), b"x", 590 * MIB)
+    assert leader.events == [], "neither a start nor a hole removes anything"
     leader.beside(allocate, claims.path(second), 590 * MIB)
     assert leader.events == [(space.REMOVED_REASON, trash[0].id)]
     assert [record.id for record in claims.provisioner.store.all() if record.state is State.TRASHED] == [

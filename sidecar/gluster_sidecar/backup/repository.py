@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import re
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -12,6 +13,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
+from gluster_sidecar.claims import tree
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
@@ -219,6 +221,7 @@ class Repository:
             backup.id,
         )
         loaded, first_error = 0, ""
+        _remove_linked_files(target)
         try:
             for message in self.restic.messages(*words):
                 if kind(message) in ("status", "summary"):
@@ -271,6 +274,17 @@ class Repository:
         with contextlib.suppress(Failed, *MALFORMED_OBJECT_ERRORS):
             return str(json.loads("".join(self.restic.run("cat", "lock", lock, "--no-lock")))["hostname"])
         return ""
+
+
+def _remove_linked_files(top: Path) -> None:
+    """restic 0.18 repairs a file with several names by making a new one, and leaves out the parts that were
+    right."""
+    linked = set[int]()
+    for listing in tree.walk(top, lambda entry: entry.stat(follow_symlinks=False)) if top.exists() else ():
+        for name, file in listing.files.items():
+            if file.st_nlink > 1 or file.st_ino in linked:
+                linked.add(file.st_ino)
+                os.unlink(name, dir_fd=listing.handle)
 
 
 def pattern(path: str) -> str:

@@ -27,6 +27,7 @@ STUCK_SECONDS: Final = 600.0
 """The controller reports the progress of a copy as an error. It is stuck if that stays this long, or if it
 fails this long after it last got further."""
 MOST_SECONDS: Final = 12 * 3600.0
+API_SECONDS: Final = 60.0
 COUNTS: Final = 3
 """A listing can omit a file while it moves between replica sets."""
 PREFIX: Final = records.BACKUP_PREFIX
@@ -97,9 +98,16 @@ class Snapshots:
         return str(self._existing(content)["status"]["snapshotHandle"])
 
     def _existing(self, path: str) -> Object:
-        if (item := find(self.api, path)) is None:
-            raise Failed(DELETED)
-        return item
+        end = time.monotonic() + API_SECONDS
+        while True:
+            try:
+                if (item := find(self.api, path)) is None:
+                    raise Failed(DELETED)
+                return item
+            except ApiError as error:
+                if time.monotonic() > end:
+                    raise Failed(f"its snapshot cannot be read: {error}") from error
+                time.sleep(1)
 
     def _delete(self, path: str) -> None:
         with contextlib.suppress(ApiError):  # the next run tries again

@@ -62,11 +62,20 @@ class Job:
         """Why the last attempt has failed, until the next begins."""
         self._record, self._copies, self._is_still = record, copies, is_still
         self._folder, self._origin = copies.store.folder(record.id), copies.store.folder(record.origin)
-        self._progress = Progress(record.copied)
+        self._progress, self._began = Progress(record.copied), time.monotonic()
         self._progress_due = self._held = 0.0
 
     def progress(self) -> str:
-        return self.trouble or (str(self._progress) if self._progress.first else QUEUED)
+        """It changes each minute, so a backup can tell a slow copy from a dead controller."""
+        minutes = (time.monotonic() - self._began) // 60
+        return (
+            self.trouble
+            or f"{self._progress if self._progress.first else QUEUED}; started {minutes:.0f} min ago"
+        )
+
+    def bytes_left(self) -> int:
+        """0 unless it is copying."""
+        return self._progress.total - self._progress.done if self._progress.first and not self.trouble else 0
 
     def run(self) -> None:
         pause = FIRST_PAUSE
@@ -167,8 +176,8 @@ class Copies:
     def running(self, identity: str) -> Job | None:
         return self._jobs.get(identity)
 
-    def are_writing(self) -> bool:
-        return bool(self._jobs)
+    def bytes_left(self) -> int:
+        return sum(job.bytes_left() for job in self._jobs.copy().values())
 
     def _run(self, identity: str, job: Job) -> None:
         try:

@@ -43,6 +43,10 @@ def remove_expired(
                 _remove(provisioner, record)
         except (OSError, SidecarError) as error:
             log.warning("%s is not removed yet: %s", record.id, error)
+        if record.state is State.REMOVING and record in provisioner.store.all():
+            provisioner.unremoved.add(record.id)
+        else:
+            provisioner.unremoved.discard(record.id)
 
 
 def _is_over(provisioner: Provisioner, record: Record, trash_days: int, abandoned_seconds: float) -> bool:

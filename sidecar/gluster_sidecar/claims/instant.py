@@ -103,8 +103,13 @@ class PointInTimeCopy:
             self._hold(self.hold_seconds, done)
             return
         seconds, least, futile = min(FIRST_HOLD_SECONDS, self.hold_seconds), math.inf, 0
+        setbacks = self.copier.setbacks
         while True:
             self._hold(seconds, done)
+            if self.copier.setbacks != setbacks:
+                raise SourceChangedError(
+                    "a brick has restarted, or a writer cannot reach one: see `kubectl gluster status`"
+                )
             weight = self.copier.backlog.weight()
             least, futile = (weight, 0) if weight < least else (least, futile + 1)
             if done.wait(NOTICE_SECONDS) or (futile == FUTILE_HOLDS and seconds == self.hold_seconds):

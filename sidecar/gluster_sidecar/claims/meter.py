@@ -80,7 +80,7 @@ class Meter:
         return max(0, self.terms().base + self.counters().net)
 
     def take_wanted(self) -> int:
-        """Returns the usage for which a request has waited since the last call, or 0."""
+        """Returns the bytes for which a request has waited since the last call, or 0."""
         if text := self._get(_WANTED):
             os.removexattr(self.folder / FILE, _WANTED)
         return int(text.rstrip(b"\0") or 0)

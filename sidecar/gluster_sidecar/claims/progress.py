@@ -21,18 +21,16 @@ class Progress:
     done: int = 0
     first: tuple[int, float] | None = None
     """A copy that goes on from an earlier one begins above 0."""
-    minutes: int = 0
     seconds_left: float | None = None
 
     def note(self, done: int, now: float) -> None:
         self.done = max(self.done, min(done, self.total))
         begun, began = self.first = self.first or (self.done, now)
-        self.minutes = int(now - began) // 60
         if self.done > begun:
             self.seconds_left = (self.total - self.done) * (now - began) / (self.done - begun)
 
     def __str__(self) -> str:
         if self.done == self.total:
-            return f"copied 100.0 % of {size(self.total)}; catching up in minute {self.minutes + 1}"
+            return f"copied 100.0 % of {size(self.total)}, catching up with changes"
         left = "" if self.seconds_left is None else f", {about(self.seconds_left)} left"
         return f"copied {1000 * self.done // self.total / 10:.1f} % of {size(self.total)}{left}"

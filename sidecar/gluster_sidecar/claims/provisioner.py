@@ -40,6 +40,8 @@ class Provisioner:
         self._names, self._promises = Locks(), threading.Lock()
         self.asked: dict[str, float] = {}
         """When Kubernetes last asked for each ID to be created, by the monotonic clock."""
+        self.unremoved: set[str] = set()
+        """The IDs whose removal waits or fails, so that nobody waits for their room."""
 
     def allowed(self) -> int | None:
         """The most bytes that may be promised."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 
 import logging
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -40,6 +41,14 @@ def inode_balances(
     return {identity: per_byte * limit - names.get(identity, 0) for identity, limit in sizes.items()}
 
 
+@contextmanager
+def _logging_errors(claim: Record) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        log.warning("no room is kept for %s: %s", claim.id, error)
+
+
 @dataclass(slots=True)
 class Space:
     """One thread calls `round`. It raises OSError or Refusal. `announce` gets the reason and text of an
@@ -53,46 +62,55 @@ class Space:
     _terms: dict[str, dict[str, int]] = field(default_factory=dict)
 
     def round(self) -> None:
-        store = self.provisioner.store
-        records, rooms, volume = store.all(), Bricks(store.root).rooms(), os.statvfs(store.root)
-        claims = [r for r in records if r.state is State.READY and not (r.is_snapshot or r.is_view)]
-        needed = {record.needs for record in records}
-        unused = [record for record in records if record.id not in needed]
-        trash = [r for r in unused if r.state is State.TRASHED and (r.is_snapshot or not self.keeps_trash)]
-        is_removing = any(record.state is State.REMOVING for record in unused)
-        # A file must fit on one set, so the fullest counts.
-        spare = min(room.free - int(RESERVE * room.size) for room in rooms)
-        is_low = any(room.free < LOW * room.size for room in rooms) or volume.f_ffree < LOW * volume.f_files
+        records, volume = self.provisioner.store.all(), os.statvfs(self.provisioner.store.root)
+        claims = [
+            record
+            for record in records
+            if record.state is State.READY and record.promised and not record.is_snapshot
+        ]
         balances = inode_balances({claim.id: claim.size for claim in claims}, self.recount.names, volume)
         lacks_inodes = volume.f_ffree < sum(max(0, balance) for balance in balances.values())
         self.recount.is_urgent = lacks_inodes
-        is_wanted = is_low and self.provisioner.copies.are_writing()
+        backed = self._make_room(records, claims, lacks_inodes and volume.f_ffree < LOW * volume.f_files)
+        self._terms = {identity: terms for identity, terms in self._terms.items() if identity in balances}
         for claim in claims:
-            try:
-                backed, is_short = self._back(claim, spare, is_low) if trash or is_removing else (0, False)
-                self._set(claim, backed=backed, no_names=int(lacks_inodes and balances[claim.id] < 0))
-                is_wanted |= is_short
-            except OSError as error:
-                log.warning("no room is kept for %s: %s", claim.id, error)
-        for known in (self._used, self._terms):
-            for gone in known.keys() - balances.keys():
-                del known[gone]
-        if is_wanted and trash and not is_removing:
+            with _logging_errors(claim):
+                no_names = int(lacks_inodes and balances[claim.id] < 0)
+                self._set(claim, backed=backed.get(claim.id, 0), no_names=no_names)
+
+    def _make_room(
+        self, records: Sequence[Record], claims: Sequence[Record], needs_inodes: bool
+    ) -> dict[str, int]:
+        """Returns the usage beyond which a claim needs the trash's room, for those that can get there."""
+        staying = {record.needs for record in records} | self.provisioner.unremoved
+        others = [
+            record
+            for record in records
+            if record.id not in staying and (record.is_snapshot or not self.keeps_trash)
+        ]
+        trash = [record for record in others if record.state is State.TRASHED]
+        is_removing = any(record.state is State.REMOVING for record in others)
+        before, self._used, backed = self._used, {}, dict[str, int]()
+        if not (trash or is_removing):
+            return backed
+        # A file must fit on one set, so the fullest counts.
+        room = min(Bricks(self.provisioner.store.root).rooms(), key=lambda room: room.free)
+        spare, is_low = max(0, room.free - int(RESERVE * room.size)), room.free < LOW * room.size
+        promised = sum(max(0, claim.size - self.recount.used.get(claim.id, 0)) for claim in claims)
+        is_tight = needs_inodes or (is_low and promised > spare)
+        is_wanted = is_low and self.provisioner.copies.bytes_left() > spare
+        for claim in (claim for claim in claims if is_tight or claim.size > spare):
+            with _logging_errors(claim):
+                meter = Meter(self.provisioner.store.folder(claim.id))
+                used = self._used[claim.id] = meter.used()
+                is_wanted |= spare < meter.take_wanted() < room.size
+                is_wanted |= is_tight and used > before.get(claim.id, used)
+                backed[claim.id] = max(1, used + spare) if used + spare < claim.size else 0
+        if is_wanted and not is_removing:
             self._purge(
                 min(trash, key=lambda record: (not record.is_snapshot, record.trashed or record.created))
             )
-
-    def _back(self, claim: Record, spare: int, is_low: bool) -> tuple[int, bool]:
-        """Returns the usage beyond which the claim needs the trash's room, or 0; and whether it needs it
-        now."""
-        if claim.size <= spare and not is_low:
-            self._used.pop(claim.id, None)
-            return 0, False
-        meter = Meter(self.provisioner.store.folder(claim.id))
-        used, wanted = meter.used(), meter.take_wanted()
-        has_grown, self._used[claim.id] = used > self._used.get(claim.id, used), used
-        backed = max(1, used + max(spare, 0))
-        return backed if backed < claim.size else 0, wanted > backed or (is_low and has_grown)
+        return backed
 
     def _set(self, claim: Record, **terms: int) -> None:
         if terms == (before := self._terms.get(claim.id, {})):

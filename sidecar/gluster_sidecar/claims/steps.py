@@ -210,9 +210,12 @@ class Steps:
             self.has_changed = True
             with self._deferring([task]):
                 size, done = copy.result()
-                self.manifest.put(inode._replace(size=size))
+                # The pass ends at the size that it has first seen, or an appender could keep it going.
+                end = inode.size if task.value else size
+                goes_on = 0 < done < end and self.backlog.ranges(task.id, done, 1)
+                self.manifest.put(inode._replace(size=end if goes_on else size))
                 self.backlog.remove_range(task.id, task.value, done)
-                if done and self.backlog.ranges(task.id, done, 1):
+                if goes_on:
                     self.backlog.add(task._replace(value=done), is_due=True)
                 elif self.backlog.ranges(task.id, 0, 1):
                     self.has_deferred = True

@@ -62,6 +62,8 @@ class TreeCopy:
             self._journal = Journal(writer.bricks, self.manifest.noted("positions") or {})
             self.close = stack.pop_all().close
         self.has_journal = writer.is_fast
+        self.setbacks = 0
+        """How often the journals have not said what exactly has changed."""
         self._is_reconciled = self._has_news = False
         self._checkpoint_due = time.monotonic() + CHECKPOINT_SECONDS
 
@@ -97,7 +99,7 @@ class TreeCopy:
             between_steps()
             # Only between steps: a change of an unknown file is dropped, because that is read later.
             self.has_news()
-            if time.monotonic() > self._checkpoint_due:
+            if not hurries and time.monotonic() > self._checkpoint_due:
                 self.checkpoint()
         return not (steps.has_deferred or (self._has_news if self.has_journal else steps.has_changed))
 
@@ -123,6 +125,7 @@ class TreeCopy:
             )
             self.backlog.add(Task(Work.FILE, inode.id), is_due=False)
         self._has_news = True
+        self.setbacks += self.has_journal and change.kind in (Kind.GAP, Kind.MISSED)
 
     def checkpoint(self) -> None:
         self._steps.writer.sync()

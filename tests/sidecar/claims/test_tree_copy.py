@@ -91,3 +91,18 @@ def test_a_program_of_0_2_0_still_copies(source):
     assert copier.has(tree.survey(source))
     copier.finish(lambda _: None)
     assert described(copier.target) == described(source)
+
+
+def test_a_pass_ends_beside_a_faster_appender(source, monkeypatch):
+    monkeypatch.setattr(steps, "MOST_BYTES", 1)
+    with (
+        closing(TreeCopy(source, source.with_name("data"), source.parent)) as copy,
+        (source / "log").open("ab") as log,
+    ):
+
+        def append():
+            assert log.tell() < 40 << 20
+            log.write(b"x" * (2 << 20))
+
+        copy.after_step = append
+        assert not copy.make_pass(lambda _: None)

@@ -45,8 +45,8 @@ class Walks:
                 Code.ABORTED, f"fsGroup {group}: the claim's files are still being changed"
             ) from None
         with self._lock:
-            self._running.pop(use.directory, None)
-            _, error = process.communicate()
+            is_first = self._running.get(use.directory) == (group, process)
+            error = self._running.pop(use.directory)[1].communicate()[1] if is_first else ""
         if process.returncode or group != use.group:
             why = error.strip() or f"a pod with fsGroup {group} came first"
             raise Refusal(
@@ -72,6 +72,8 @@ def _give(folder: int | None, group: int, name: str) -> None:
             os.chmod(path, stat.S_IMODE(mode))
         if before.st_gid != group:
             os.chown(name, -1, group, dir_fd=folder, follow_symlinks=False)
+            if stat.S_ISREG(mode) and mode & (stat.S_ISUID | stat.S_ISGID):
+                os.chmod(path, stat.S_IMODE(mode))
 
 
 if __name__ == "__main__":

@@ -268,7 +268,7 @@ fuse_claim_exchange(void *opaque)
     ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
     if (ret == -ESTALE)
         ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
-    if (!ret && reading.backed && wanted > reading.backed)
+    if (!ret && reading.backed && wanted)
         fuse_meter_want(top, claim->meter, wanted);
     /* Charges are sent once: a count finds what is lost, and the claim may be
      * gone. But with a meter in split-brain, they alone keep the limit. */
@@ -284,7 +284,8 @@ fuse_claim_exchange(void *opaque)
     if (!ret) {
         if (reading.hold != claim->reading.hold)
             claim->held_at = fuse_now();
-        if (reading.backed != claim->reading.backed)
+        if (!reading.backed ||
+            reading.backed > __fuse_claim_used(claim) + SEND_BYTES)
             claim->short_since = 0;
         claim->reading = reading;
         claim->error = 0;
@@ -347,20 +348,26 @@ fuse_claims_flush(xlator_t *this)
 
 /* -- requests that wait */
 
-/* A truncation takes no room. */
+/* A hole takes no room. */
 static gf_boolean_t
 __fuse_awaits_room(fuse_request_t *request, uint64_t now)
 {
     fuse_claim_t *claim = request->member->claim;
-    int64_t growth = __fuse_growth(request->finh, request->member);
-    int64_t usage = __fuse_claim_used(claim) + growth;
+    fuse_in_header_t *finh = request->finh;
+    int64_t bytes = __fuse_growth(finh, request->member);
 
-    if (!claim->reading.backed || !growth || usage <= claim->reading.backed ||
-        usage > claim->reading.limit || request->finh->opcode == FUSE_SETATTR)
+    if (!claim->reading.backed || bytes > __fuse_claim_room(claim) ||
+        finh->opcode == FUSE_SETATTR)
         return _gf_false;
-    claim->wanted = max(claim->wanted, usage);
+    if (finh->opcode == FUSE_WRITE)
+        bytes = min(bytes, ((struct fuse_write_in *)(finh + 1))->size);
+    if (finh->opcode == FUSE_FALLOCATE)
+        bytes = min(bytes, ((struct fuse_fallocate_in *)(finh + 1))->length);
+    if (!bytes || __fuse_claim_used(claim) + bytes <= claim->reading.backed)
+        return _gf_false;
+    claim->wanted = max(claim->wanted, bytes);
     claim->short_since = claim->short_since ?: now;
-    return now < claim->short_since + ROOM_TIME;
+    return now < min(claim->short_since, request->arrived) + ROOM_TIME;
 }
 
 static gf_boolean_t

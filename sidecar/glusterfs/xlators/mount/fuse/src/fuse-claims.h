@@ -21,7 +21,7 @@
 /* Two big-endian numbers of 64 bits to which the clients add: the bytes that
  * they have taken and freed. Their difference plus BASE is the usage. */
 #define FUSE_METER_COUNTERS "user.claim.counters"
-/* The usage in decimal for which a request waits, because it is above BACKED. */
+/* The bytes in decimal for which a request waits, because they exceed BACKED. */
 #define FUSE_METER_WANTED "user.claim.wanted"
 
 typedef struct {
@@ -118,7 +118,7 @@ fuse_claim_leave(fuse_member_t *member);
 int
 fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
 int
-fuse_meter_want(xlator_t *top, inode_t *meter, int64_t usage);
+fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes);
 int
 fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
                 fuse_reading_t *reading);

@@ -137,7 +137,7 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters)
 }
 
 int
-fuse_meter_want(xlator_t *top, inode_t *meter, int64_t usage)
+fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes)
 {
     dict_t *change = dict_new();
     loc_t loc = {.inode = inode_ref(meter)};
@@ -145,7 +145,7 @@ fuse_meter_want(xlator_t *top, inode_t *meter, int64_t usage)
 
     gf_uuid_copy(loc.gfid, meter->gfid);
     if (change && inode_path(meter, NULL, (char **)&loc.path) > 0 &&
-        !dict_set_int64(change, FUSE_METER_WANTED, usage))
+        !dict_set_int64(change, FUSE_METER_WANTED, bytes))
         ret = syncop_setxattr(top, &loc, change, 0, NULL, NULL);
     if (change)
         dict_unref(change);
