@@ -85,7 +85,13 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.cli.commands.split_brain": {"shown": "format_entry", "listed": "list_split_brain"},
     "gluster_sidecar.cli.commands.take_as_right": {"price": "describe_loss"},
     "gluster_sidecar.cli.remote": {"ask": "run_tool"},
+    "gluster_sidecar.controller.execute.status_writer": {"Notebook": "StatusWriter"},
+    "gluster_sidecar.controller.memory": {"Memory.rests": "Memory.is_in_backoff"},
     "gluster_sidecar.csi.call_limits": {"Patience": "CallLimiter", "CallLimiter.lend": "CallLimiter.timeout"},
+    "gluster_sidecar.csi.holder.pod_events": {"Told": "PodEventRecorder"},
+    "gluster_sidecar.csi.plugin.node_server": {
+        "READ_ONLY_MODES": "gluster_sidecar.csi.messages:READ_ONLY_MODES"
+    },
     "gluster_sidecar.daemon.checkpoint": {"Durable": "Checkpointer", "life": "boot_token"},
     "gluster_sidecar.daemon.dirty_marking": {"Marker": "DirtyMarker"},
     "gluster_sidecar.daemon.glusterd": {"Running": "GlusterdHandle"},
@@ -102,9 +108,6 @@ RENAMED: dict[str, dict[str, str]] = {
         "unknown": "find_orphans",
         "end_useless": "kill_orphaned_and_stuck",
     },
-    "gluster_sidecar.csi.plugin.node_server": {
-        "READ_ONLY_MODES": "gluster_sidecar.csi.messages:READ_ONLY_MODES"
-    },
     "gluster_sidecar.daemon.stranded": {"Stranded": "StrandedFileReporter"},
     "gluster_sidecar.daemon.tls_required": {"Closed": "TlsRequiredMarker"},
     "gluster_sidecar.errors": {"NONSENSE": "MALFORMED_OBJECT_ERRORS"},
@@ -117,6 +120,9 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.page.history": {"remembered": "history_from_observations"},
     "gluster_sidecar.page.server": {"Answer": "Response", "asked": "requested_path"},
     "gluster_sidecar.page.state": {"Board": "PageState"},
+    "gluster_sidecar.planner.engine": {"heard": "evaluate", "rests": "is_in_backoff"},
+    "gluster_sidecar.planner.safety": {"gives_nothing_back": "is_unrecoverable"},
+    "gluster_sidecar.status.snapshot": {"Picture": "ClusterSnapshot"},
     "gluster_sidecar.system.filesystem": {"Unavailable": "FileSystemError", "Silent": "FileSystemTimeout"},
     "gluster_sidecar.system.logs": {"bound": "rotate"},
     "gluster_sidecar.system.processes": {"Answer": "ProcessResult"},

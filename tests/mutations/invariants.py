@@ -94,14 +94,14 @@ INVARIANTS: Final = (
     mutant(
         "scope: a refused step is tried at every look",
         "planner",
-        "if resting := [s for s in steps if not isinstance(s, Wait) and rests(cluster, s)]:",
+        "if resting := [s for s in steps if not isinstance(s, Wait) and is_in_backoff(cluster, s)]:",
         "if resting := [s for s in steps if not isinstance(s, Wait) and False]:",
         "planner/test_scopes.py::test_a_refused_step_backs_off_and_later_rules_continue",
     ),
     mutant(
         "scope: a refused replacement keeps the others",
         "planner",
-        'if rests(cluster, step := ReplaceBrick(volume.name, brick.id, "")):',
+        'if is_in_backoff(cluster, step := ReplaceBrick(volume.name, brick.id, "")):',
         "if False:",
         "planner/test_scopes.py::test_a_refused_replacement_blocks_no_other",
     ),
@@ -297,7 +297,7 @@ INVARIANTS: Final = (
     mutant(
         "blank-never-leads: two blank nodes that met stay without the volume",
         "planner/local_rules",
-        "if again and not rests(cluster, again[0]):",
+        "if again and not is_in_backoff(cluster, again[0]):",
         "if False:",
         "planner/test_gaps.py::test_two_nodes_with_lost_disks_contact_a_node_that_has_the_volume",
     ),

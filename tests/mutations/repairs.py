@@ -66,7 +66,7 @@ REPAIRS: Final = (
     mutant(
         "repairs: a copy that is away is given up",
         "planner",
-        "if not gives_nothing_back(cluster, b)]",
+        "if not is_unrecoverable(cluster, b)]",
         "if b.online]",
         "planner/test_majority_lost.py::test_an_unreachable_copy_is_not_abandoned",
     ),

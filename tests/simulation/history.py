@@ -259,7 +259,9 @@ class History:
             self.gluster.move(1000)
             moved = self.gluster.end_tasks() or healed or before != self.cluster.steps
             self.gluster.pass_time(61)
-            later = any(node.sidecar.memory.rests(self.gluster.now) for node in self.gluster.nodes.values())
+            later = any(
+                node.sidecar.memory.is_in_backoff(self.gluster.now) for node in self.gluster.nodes.values()
+            )
             quiet = 0 if moved or later or any(tried) else quiet + 1
             vain = 0 if moved else vain + 1
             if quiet == 5 or vain == 70:

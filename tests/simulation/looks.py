@@ -13,7 +13,7 @@ from gluster_sidecar.planner.heal import entries_waiting
 from gluster_sidecar.planner.shrink import with_found
 
 from tests.simulation.node import Hung
-from tests.simulation.objects import Objects, Told
+from tests.simulation.objects import Objects, PodEventRecorder
 from tests.simulation.pool import NAMESPACE, Node, Shared, node_of
 
 ABANDONED: Final = timedelta(seconds=pending_index.ABANDONED_SECONDS)
@@ -72,10 +72,10 @@ class Looks(Objects):
             ),
         )
 
-    def _told(self, number: int) -> Told:
+    def _told(self, number: int) -> PodEventRecorder:
         """Returns the node's view of Kubernetes, which is sometimes that of its previous observation."""
         members = {n: d.member() for n, d in sorted(self.documents.items())}
-        now = Told(self.gluster.now, tuple(self.pods.values()), members, self.plan, self.notes)
+        now = PodEventRecorder(self.gluster.now, tuple(self.pods.values()), members, self.plan, self.notes)
         last = self.told.get(number)
         if last and now.at - last.at <= LATE and self.chance() < 0.05:
             return last

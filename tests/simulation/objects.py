@@ -56,7 +56,7 @@ class Document:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class PodEventRecorder:
     """What a sidecar knows of the objects."""
 
     at: datetime
@@ -84,7 +84,7 @@ class Objects:
         self.plan: Plan | None = None
         self.notes = Notes()
         self.lease: int | None = None
-        self.told: dict[int, Told] = {}
+        self.told: dict[int, PodEventRecorder] = {}
         self.said: dict[int, planner.Decision] = {}
         self.log: list[str] = []
 

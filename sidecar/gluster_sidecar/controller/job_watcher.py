@@ -91,7 +91,7 @@ class JobWatcher:
             try:
                 yield parse.job(item, pods)
             except MALFORMED_OBJECT_ERRORS as error:
-                log.warning("Job %s makes no sense: %r", item["metadata"]["name"], error)
+                log.warning("Job %s is malformed: %r", item["metadata"]["name"], error)
 
     @property
     def _core(self) -> str:

@@ -80,7 +80,7 @@ class Memory:
         elif isinstance(step, CommitRemoval):
             self._tries.forget(trial(StartRemoval(step.name, step.bricks)))
 
-    def rests(self, at: datetime) -> bool:
+    def is_in_backoff(self, at: datetime) -> bool:
         """Whether any step is backing off."""
         return bool(self._tries.resting(at))
 

@@ -37,7 +37,7 @@ from gluster_sidecar.tls.stage import Encryption
 from . import leftovers
 from .holder import mounts, pod_filter, succession
 from .holder.hosts_file import Names
-from .holder.pod_events import Told
+from .holder.pod_events import PodEventRecorder
 from .holder.service import Holder
 from .holder.succession import Succession
 from .holder.upgrade_order import InCluster, Surroundings
@@ -88,7 +88,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     folder = Path(driver_folder(settings.namespace, settings.kubelet_folder))
     folder.mkdir(parents=True, exist_ok=True)
     record, outbox = Record(folder / leftovers.RECORD), EventRecorder(api, os.uname().nodename, USERS_SECONDS)
-    told = Told(record, outbox, slices.objects)
+    told = PodEventRecorder(record, outbox, slices.objects)
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
@@ -146,7 +146,7 @@ def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Name
     return Names(settings, pods.objects, slices.objects), pods, slices
 
 
-def _follow(names: Names, told: Told, encryption: Encryption, changed: threading.Event) -> None:
+def _follow(names: Names, told: PodEventRecorder, encryption: Encryption, changed: threading.Event) -> None:
     while True:
         changed.wait()
         changed.clear()

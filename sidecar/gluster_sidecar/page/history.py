@@ -8,7 +8,7 @@ from datetime import datetime
 
 from gluster_sidecar.report.observed import Observation
 from gluster_sidecar.status import copies
-from gluster_sidecar.status.snapshot import Picture
+from gluster_sidecar.status.snapshot import ClusterSnapshot
 from gluster_sidecar.status.view import Happened, Set, View
 from gluster_sidecar.status.what_if import is_followed
 
@@ -26,7 +26,7 @@ def history_from_observations(
     for place, one in enumerate(observations):
         cluster, before = one.cluster, sets
         volume = cluster.pool.volume if cluster.pool else None
-        seen = Picture(cluster, {}, {}, {}, ())
+        seen = ClusterSnapshot(cluster, {}, {}, {}, ())
         sets = copies.sets(seen, volume) if volume else ()
         room = copies.room(seen, volume, "used", "free") if volume else None
         held = figures(cluster.at, sets, room, cluster.me)

@@ -15,7 +15,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
 
 from .actions import RestartGlusterd, Step
-from .engine import rests
+from .engine import is_in_backoff
 from .local_rules import may_restart
 from .queries import holders_of_bricks, is_well, pool_of, the_nodes
 
@@ -35,7 +35,7 @@ def adopt_peer_config(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if (follows or has_older(cluster)) and may_restart(cluster):
         why = f"its configuration of the volume gives way to that of {the_nodes(cluster.against)}"
         step = RestartGlusterd(why, yields=True)
-        if not rests(cluster, step):
+        if not is_in_backoff(cluster, step):
             yield step
 
 

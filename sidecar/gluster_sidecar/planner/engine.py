@@ -28,7 +28,7 @@ class Decision:
 Rule = Callable[[Cluster, Settings], Iterator[Step]]
 
 
-def heard(
+def evaluate(
     rules: tuple[Rule, ...], cluster: Cluster, settings: Settings
 ) -> Iterator[tuple[str, tuple[Step, ...]]]:
     """Yields the name and steps of each rule that has any, up to the first action or cluster-wide wait.
@@ -37,7 +37,7 @@ def heard(
     """
     for rule in rules:
         steps = tuple(rule(cluster, settings))
-        if resting := [s for s in steps if not isinstance(s, Wait) and rests(cluster, s)]:
+        if resting := [s for s in steps if not isinstance(s, Wait) and is_in_backoff(cluster, s)]:
             steps = (Wait(f"{words(resting[0])}: that failed, {retry(cluster, resting[0])}", alone=True),)
         if steps:
             yield rule.__name__, steps
@@ -46,12 +46,12 @@ def heard(
 
 
 def first(rules: tuple[Rule, ...], cluster: Cluster, settings: Settings) -> Decision:
-    """Returns the decision, named after the last rule of `heard` if that rule has an action.
+    """Returns the decision, named after the last rule of `evaluate` if that rule has an action.
 
     The decision includes the waits of earlier rules.
     """
     found = Decision("steady")
-    for rule, steps in heard(rules, cluster, settings):
+    for rule, steps in evaluate(rules, cluster, settings):
         named = not found.steps or any(not isinstance(step, Wait) for step in steps)
         found = Decision(rule if named else found.rule, (*found.steps, *steps))
     return found
@@ -62,7 +62,7 @@ def is_leader(cluster: Cluster) -> bool:
     return cluster.holds_lease and cluster.server1 == cluster.me
 
 
-def rests(cluster: Cluster, step: Step) -> bool:
+def is_in_backoff(cluster: Cluster, step: Step) -> bool:
     """Whether the step is in backoff after an attempt. For rules whose steps are independent."""
     return trial(step) in cluster.own.resting
 

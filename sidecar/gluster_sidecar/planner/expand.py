@@ -22,7 +22,7 @@ from .actions import (
     Step,
     Wait,
 )
-from .engine import rests
+from .engine import is_in_backoff
 from .queries import is_ready, pool_of, the_nodes, volume_of
 from .safety import why_unsafe
 from .sets import bricks_on, nodes_joining, sets_of, waiting_nodes
@@ -81,10 +81,10 @@ def set_options(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     missing = tuple((key, value) for key, value in sorted(wanted.items()) if volume.options.get(key) != value)
     together = SetOptions(volume.name, missing)
     steps: list[Step] = [together]
-    if len(missing) < 2 or rests(cluster, together):  # try each alone to find the refused option
+    if len(missing) < 2 or is_in_backoff(cluster, together):  # try each alone to find the refused option
         steps = [SetOption(volume.name, *option) for option in missing]
     steps += [ResetOption(volume.name, key) for key in gone]
-    due = [step for step in steps if not rests(cluster, step)]
+    due = [step for step in steps if not is_in_backoff(cluster, step)]
     kept = frozenset({*wanted, *gone}) if plan and plan.is_read else noted | wanted.keys()
     if kept != noted:
         yield NoteOptions(kept)

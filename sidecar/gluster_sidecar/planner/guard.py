@@ -16,7 +16,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster
 
 from .actions import FreeVolume, HoldData, LiftFinalizer, NoteReplaced, ReleaseData, Step, Wait
-from .engine import rests, retry
+from .engine import is_in_backoff, retry
 from .queries import is_ready
 
 
@@ -67,7 +67,7 @@ def hold_data(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             if (found := objects.get(brick.node or 0)) and brick.path not in found.bricks
         ]
         for step in hold(cluster, unguarded):
-            if rests(cluster, step):
+            if is_in_backoff(cluster, step):
                 yield Wait(
                     f"to protect the controller and claim of node {step.node} from deletion: Kubernetes"
                     f" refused that, {retry(cluster, step)}",

@@ -10,7 +10,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
 
 from .actions import LaunchHeal, Step, Wait
-from .engine import rests
+from .engine import is_in_backoff
 from .queries import volume_of
 from .safety import blames
 
@@ -55,7 +55,7 @@ def launch_heal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if not (waiting := sum(volume.heals_of(one) or 0 for one in volume.sets)):
         return
     step = LaunchHeal(volume.name)
-    if rests(cluster, step):
+    if is_in_backoff(cluster, step):
         yield Wait(f"{waiting} entries wait to be healed", alone=True)
     else:
         yield step

@@ -11,7 +11,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import NO_HEALER, STUCK_HEALER, Brick, Cluster
 
 from .actions import DetachPeer, EndBrick, ProbePeer, RestartGlusterd, Step
-from .engine import rests
+from .engine import is_in_backoff
 from .queries import each_brick, holders_of_bricks, in_a_pool, is_ready, is_well, remember_a_volume, the_nodes
 
 RESTART_AFTER: Final = timedelta(seconds=60)
@@ -43,7 +43,7 @@ def rejoin_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     elif remember_a_volume(cluster) and may_restart(cluster):
         # If a restart did not help, probe another node: a peer can pass on only what it knows.
         again = [ProbePeer(cluster.host(n)) for n in strangers if cluster.own.restarted]
-        if again and not rests(cluster, again[0]):
+        if again and not is_in_backoff(cluster, again[0]):
             yield again[0]
         else:
             yield RestartGlusterd("it is in the pool again and does not know the volume yet")

@@ -12,7 +12,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster, Plan
 
 from .actions import RaiseOpVersion, Step, Wait
-from .engine import rests
+from .engine import is_in_backoff
 from .queries import is_ready, is_well, pool_of, the_nodes, volume_of
 from .safety import why_unsafe
 
@@ -32,7 +32,7 @@ def raise_op_version(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"{goal}: {the_nodes(late)} must be ready and in the pool with the new image", alone=True)
     elif unsafe := why_unsafe(cluster, volume, heals_matter=False):  # a node is ready only when in sync
         yield Wait(f"{goal}: {unsafe}", alone=True)
-    elif rests(cluster, step):
+    elif is_in_backoff(cluster, step):
         yield Wait(f"{goal}: no node reports it since the last attempt", alone=True)
     else:
         yield step

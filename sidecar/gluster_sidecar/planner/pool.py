@@ -12,7 +12,7 @@ from gluster_sidecar.model import Cluster
 from .actions import ForgetMember, GrantStart, HoldMember, ProbePeer, RemakeMember, Step, Wait
 from .configuration import has_older
 from .encryption import understands
-from .engine import is_leader, rests, retry
+from .engine import is_in_backoff, is_leader, retry
 from .queries import in_a_pool, nodes_starting, pool_of, remember_a_volume, the_nodes, volume_of
 
 MOST_PROBES: Final = 16
@@ -74,7 +74,7 @@ def keep_members(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         member = cluster.members.get(node)
         if member is None or (member.leaves and not member.terminating):
             yield RemakeMember(node, leaves=True)
-        elif is_leftover(cluster, node) and not rests(cluster, step := ForgetMember(node)):
+        elif is_leftover(cluster, node) and not is_in_backoff(cluster, step := ForgetMember(node)):
             yield step
     for node, member in sorted(cluster.members.items()):
         if not member.held and not member.terminating:
@@ -115,7 +115,7 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
             yield Wait(f"{keys}; the log of its sidecar says why", alone=True)
             continue
         step = ProbePeer(cluster.host(node))
-        if rests(cluster, step):
+        if is_in_backoff(cluster, step):
             yield Wait(f"glusterd did not let node {node} into the pool: {retry(cluster, step)}", alone=True)
         else:
             yield step

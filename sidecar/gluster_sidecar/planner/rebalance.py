@@ -10,7 +10,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Cluster, TaskState, Volume
 
 from .actions import NoteBalanced, NoteRebalance, StartRebalance, Step, StopRebalance, Wait
-from .engine import rests, retry
+from .engine import is_in_backoff, retry
 from .moves import left_behind, so_far
 from .queries import volume_of
 from .replacement import can_replace
@@ -56,7 +56,7 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield Wait(f"to spread the data: {unsafe}", alone=True)
     elif late := late_clients(cluster, volume):
         yield Wait(f"to spread the data: {late}", alone=True)
-    elif rests(cluster, step := StartRebalance(volume.name)):
+    elif is_in_backoff(cluster, step := StartRebalance(volume.name)):
         holders = (brick.node for brick in volume.bricks)
         left = left_behind(cluster, holders)
         yield Wait(f"some files did not move to the new bricks{left}: {retry(cluster, step)}", alone=True)

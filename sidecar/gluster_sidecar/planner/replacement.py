@@ -14,7 +14,7 @@ from gluster_sidecar.model import Brick, Cluster, Volume
 from . import guard
 from .actions import NoteBalanced, NoteReplaced, NoteUnproven, ReplaceBrick, SpendOverride, Step, Wait
 from .capacity import why_no_room
-from .engine import rests, retry
+from .engine import is_in_backoff, retry
 from .queries import away_since, each_brick, is_well, pool_of, volume_of
 from .safety import is_taken_as_right, why_unsafe, why_unsafe_to_replace
 from .sets import bricks_on, leaving_sets, waiting_nodes
@@ -92,7 +92,7 @@ def _why_not(
     waiting nodes are already checked."""
     if onto is not None and not guard.can_hold(cluster, onto):
         return f"the controller or claim of node {onto} is missing or being deleted"
-    if rests(cluster, step := ReplaceBrick(volume.name, brick.id, "")):
+    if is_in_backoff(cluster, step := ReplaceBrick(volume.name, brick.id, "")):
         return f"glusterd refused that, {retry(cluster, step)}"
     return why_unsafe_to_replace(cluster, volume, one, brick)
 

@@ -41,7 +41,7 @@ def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -
         return busy
     if heals_matter and volume.heals != 0:
         known = sum(filter(None, volume.pending.values()))
-        unknown = "it is not known yet whether any copy lacks anything"
+        unknown = "the bricks have yet to report their pending heals"
         return f"{known} entries wait to be healed" if known else unknown
     return ""
 
@@ -172,7 +172,7 @@ def is_taken_as_right(cluster: Cluster, brick: Brick) -> bool:
     return bool(member.copy) and member.override == member.copy
 
 
-def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
+def is_unrecoverable(cluster: Cluster, brick: Brick) -> bool:
     """Whether the brick's disk is lost, or it is a half-added replacement that will never become a copy.
 
     No node restarts such a brick. With two copies, one that still runs may yet hand over writes that only it
@@ -186,14 +186,14 @@ def gives_nothing_back(cluster: Cluster, brick: Brick) -> bool:
 
 
 def copy_in_doubt(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> Brick | None:
-    """Returns the last copy of a set in which `brick` `gives_nothing_back`, if neither reports nor notes show
+    """Returns the last copy of a set in which `brick` `is_unrecoverable`, if neither reports nor notes show
     that this copy has every write. An operator must then decide.
 
     With three copies there is always doubt, because the two missing ones were a majority.
     """
-    if not gives_nothing_back(cluster, brick):
+    if not is_unrecoverable(cluster, brick):
         return None
-    volume, left = volume_of(cluster), [b for b in one if not gives_nothing_back(cluster, b)]
+    volume, left = volume_of(cluster), [b for b in one if not is_unrecoverable(cluster, b)]
     if volume is None or len(left) != 1 or left[0].online is not True:
         return None
     (last,) = left

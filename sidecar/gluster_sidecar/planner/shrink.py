@@ -20,7 +20,7 @@ from .actions import (
     Wait,
 )
 from .capacity import why_too_much
-from .engine import rests, retry
+from .engine import is_in_backoff, retry
 from .moves import left_behind, so_far
 from .queries import is_well, not_up, pool_of, the_bricks, the_nodes, volume_of
 from .replacement import can_replace
@@ -118,7 +118,7 @@ def drain(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     else:
         bricks = tuple(brick.id for one in sets for brick in one)
         step = StartRemoval(volume.name, bricks)
-        if rests(cluster, step):
+        if is_in_backoff(cluster, step):
             left = left_behind(cluster, _set_nodes(sets))
             yield Wait(f"some files did not move off {nodes}{left}: {retry(cluster, step)}", alone=True)
             return

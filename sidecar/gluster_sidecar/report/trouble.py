@@ -17,7 +17,7 @@ from gluster_sidecar.model.disk_usage import is_full
 from gluster_sidecar.planner import queries
 from gluster_sidecar.planner.encryption import is_changing, still_plain
 from gluster_sidecar.planner.replacement import is_overdue, lacks_room
-from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
+from gluster_sidecar.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
 
 from .member import shown
 
@@ -195,7 +195,7 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
                 f" {member.copy or 'not running'}: the leader ignores the annotation"
             )
     for one in volume.sets if volume else ():
-        gone = [brick for brick in one if gives_nothing_back(cluster, brick)]
+        gone = [brick for brick in one if is_unrecoverable(cluster, brick)]
         doubted = copy_in_doubt(cluster, one, gone[0]) if gone else None
         holder = cluster.holder(doubted) if doubted else None
         if doubted and holder and not is_taken_as_right(cluster, doubted):
@@ -215,7 +215,7 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
 
 def _no_copy_left(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
     for number, copies in enumerate(volume.contents if volume else (), start=1):
-        if all(gives_nothing_back(cluster, brick) for brick in copies):
+        if all(is_unrecoverable(cluster, brick) for brick in copies):
             yield (
                 f"set {number} has no copy of its files left: bring back a disk of"
                 f" {queries.the_nodes(brick.host for brick in copies)}, or a snapshot of it"

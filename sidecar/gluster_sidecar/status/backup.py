@@ -34,7 +34,7 @@ def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
                     return _of(backup_state(item), job_troubles(maps), now)
                 except MALFORMED_OBJECT_ERRORS as error:
                     unknown = Runs(
-                        None, True, f"ConfigMap {BACKUP} makes no sense ({error!r}): run `pulumi up`"
+                        None, True, f"ConfigMap {BACKUP} is malformed ({error!r}): run `pulumi up`"
                     )
                     return Backups("", unknown, unknown)
     return None

@@ -33,7 +33,7 @@ def parse_report(item: Object) -> Report:
     try:
         return decode(Report, json.loads(text))
     except ValueError as error:
-        raise Unavailable(f"ConfigMap {CLAIMS_NAME} makes no sense: {error}") from error
+        raise Unavailable(f"ConfigMap {CLAIMS_NAME} is malformed: {error}") from error
 
 
 def provisioned(report: Report, now: datetime) -> Provisioned:

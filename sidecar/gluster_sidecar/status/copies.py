@@ -13,7 +13,7 @@ from gluster_sidecar.report.rates import parse
 from gluster_sidecar.report.replicas import quorum, replica
 
 from .phrases import parse_time, short
-from .snapshot import Picture
+from .snapshot import ClusterSnapshot
 from .summary import STALE_SECONDS
 from .view import Copy, Forecast, Idle, Progress, Room, Set
 
@@ -22,7 +22,7 @@ AHEAD: Final = 12
 """The leader's six hours of history give a forecast of three days, as in the alert GlusterDiskFullSoon."""
 
 
-def sets(picture: Picture, volume: Volume) -> tuple[Set, ...]:
+def sets(picture: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
     found, healed = [], pace(picture).healed
     for number, one in enumerate(volume.sets, start=1):
         copies = tuple(
@@ -36,7 +36,7 @@ def sets(picture: Picture, volume: Volume) -> tuple[Set, ...]:
     return tuple(found)
 
 
-def pace(picture: Picture) -> Pace:
+def pace(picture: ClusterSnapshot) -> Pace:
     """Returns the rates that the leader measured. They are unknown while there is no leader."""
     renewed = parse_time(picture.lease.get("renewTime"))
     stale = renewed is None or (picture.cluster.at - renewed).total_seconds() > STALE_SECONDS
@@ -50,7 +50,7 @@ def _with_pace(copy: Copy, fewer_an_hour: int | None) -> Copy:
     return replace(copy, fewer_an_hour=fewer_an_hour, seconds_left=seconds)
 
 
-def _copy(picture: Picture, volume: Volume, one: Bricks, brick: Brick, *, arbiter: bool) -> Copy:
+def _copy(picture: ClusterSnapshot, volume: Volume, one: Bricks, brick: Brick, *, arbiter: bool) -> Copy:
     host, member = picture.host(brick.node), picture.cluster.holder(brick)
     said = picture.said(member_name(member.node), MemberKey.WHY) if member else ""
     state, entries, why = replica(picture.cluster, volume, one, brick, host.silent, said)
@@ -76,13 +76,13 @@ def _disk(member: Member | None) -> Room | None:
     return Room(member.used, member.free)
 
 
-def room(picture: Picture, volume: Volume, used: str, free: str) -> Room | None:
+def room(picture: ClusterSnapshot, volume: Volume, used: str, free: str) -> Room | None:
     """Returns the result of `planner.capacity.room_of` as a `Room`."""
     found = room_of(picture.cluster, volume, used, free)
     return Room(*found) if found else None
 
 
-def forecast(picture: Picture, room: Room | None) -> Forecast | None:
+def forecast(picture: ClusterSnapshot, room: Room | None) -> Forecast | None:
     """Estimates when the volume will be full. One hour cannot predict a week, so the forecast reaches at most
     `AHEAD` times the observed period."""
     seen = pace(picture)
@@ -92,7 +92,7 @@ def forecast(picture: Picture, room: Room | None) -> Forecast | None:
     return Forecast(seconds, seen.hours) if seconds <= AHEAD * 3600 * seen.hours else None
 
 
-def progress(picture: Picture) -> Progress | None:
+def progress(picture: ClusterSnapshot) -> Progress | None:
     """Goes by the bytes or by the files, whichever take longer."""
     seen = pace(picture)
     move, scan = (one if one and 0 < one.left <= one.total else None for one in (seen.move, seen.scan))
@@ -108,7 +108,7 @@ def progress(picture: Picture) -> Progress | None:
     )
 
 
-def idle(picture: Picture, volume: Volume | None) -> tuple[Idle, ...]:
+def idle(picture: ClusterSnapshot, volume: Volume | None) -> tuple[Idle, ...]:
     """Nodes without a brick of the volume."""
     holders = {brick.node for brick in volume.bricks} if volume else set()
     found = []

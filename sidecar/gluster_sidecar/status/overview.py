@@ -26,7 +26,7 @@ from gluster_sidecar.report.data import full_sets
 from . import backup, copies, rollout
 from .objects import Objects
 from .phrases import parse_time, short
-from .snapshot import Picture, picture
+from .snapshot import ClusterSnapshot, picture
 from .summary import Facts, judge
 from .view import Happened, Leader, Level, View, Volume
 
@@ -107,7 +107,7 @@ def _unfiltered(objects: Objects) -> Iterator[str]:
         yield f"{min(recent)}{others}; see docs/security.md"
 
 
-def _where(advice: tuple[str, ...], objects: Objects, seen: Picture) -> Iterator[str]:
+def _where(advice: tuple[str, ...], objects: Objects, seen: ClusterSnapshot) -> Iterator[str]:
     """Explains where to run gluster commands, if the advice contains one."""
     pod = next((pod.name for pod in seen.cluster.pods if pod.ready), "")
     if pod and any("`gluster " in item for item in advice):
@@ -140,7 +140,7 @@ def _nothing(objects: Objects) -> View:
     return View(objects.at, objects.namespace, Level.UNKNOWN, said, advice)
 
 
-def _leader(objects: Objects, seen: Picture) -> Leader | None:
+def _leader(objects: Objects, seen: ClusterSnapshot) -> Leader | None:
     """Returns the holder of the lease; None if it has no holder or cannot be read."""
     pod, renewed = str(seen.lease.get("holderIdentity") or ""), parse_time(seen.lease.get("renewTime"))
     if not pod:
@@ -158,7 +158,7 @@ def _leader(objects: Objects, seen: Picture) -> Leader | None:
     )
 
 
-def _waits(seen: Picture) -> str:
+def _waits(seen: ClusterSnapshot) -> str:
     """Returns the unmet parts of the plan, as `pulumi up` shows them; empty if there are none."""
     if PLAN_NAME not in seen.data:
         return "there is no plan: `pulumi up` writes it, and a destroy deletes it first"

@@ -232,7 +232,7 @@ def observations(item: Object) -> tuple[tuple[Observation, ...], Settings]:
     except KeyError:
         raise Unavailable("the leader has not published yet what it observes") from None
     except MALFORMED_OBJECT_ERRORS as error:
-        raise Unavailable(f"ConfigMap {OBSERVED_NAME} makes no sense: {error}") from error
+        raise Unavailable(f"ConfigMap {OBSERVED_NAME} is malformed: {error}") from error
     if not found:
         raise Unavailable(f"ConfigMap {OBSERVED_NAME} holds no observation")
     return found, settings

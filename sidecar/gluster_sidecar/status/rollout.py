@@ -13,7 +13,7 @@ from gluster_sidecar.contract import PLAN_NAME, SETTLED_NAME, MemberKey, first_r
 from gluster_sidecar.report.replicas import CopyState
 
 from .phrases import duration, short
-from .snapshot import Picture
+from .snapshot import ClusterSnapshot
 from .view import Copy, Set
 
 PATIENCE: Final = timedelta(minutes=5)
@@ -21,12 +21,12 @@ PATIENCE: Final = timedelta(minutes=5)
 NAMED: Final = 3
 
 
-def old_answer(seen: Picture) -> str:
+def old_answer(seen: ClusterSnapshot) -> str:
     """Returns `first_release.answer`."""
     return first_release.answer(seen.data.get(PLAN_NAME, {}), seen.data.get(SETTLED_NAME, {}))
 
 
-def obstacles(seen: Picture, sets: Sequence[Set]) -> list[str]:
+def obstacles(seen: ClusterSnapshot, sets: Sequence[Set]) -> list[str]:
     """Returns what keeps the roll from going on until an operator acts, each with the way out."""
     if SETTLED_NAME in seen.data and old_answer(seen) == first_release.OLD_IMAGE:
         return [first_release.OLD_IMAGE]
@@ -37,7 +37,7 @@ def obstacles(seen: Picture, sets: Sequence[Set]) -> list[str]:
     return list(_unready(seen, plan.template, sorted(plan.named - healing)))[:NAMED]
 
 
-def _heals(seen: Picture, copy: Copy, its_set: Set) -> bool:
+def _heals(seen: ClusterSnapshot, copy: Copy, its_set: Set) -> bool:
     """A copy of the first release reports how many entries the others lack, but not which of them."""
     if copy.entries:
         return True
@@ -45,7 +45,7 @@ def _heals(seen: Picture, copy: Copy, its_set: Set) -> bool:
     return runs and any(other.pending for other in its_set.copies if other is not copy)
 
 
-def _unready(seen: Picture, template: str, nodes: Sequence[int]) -> Iterator[str]:
+def _unready(seen: ClusterSnapshot, template: str, nodes: Sequence[int]) -> Iterator[str]:
     cluster = seen.cluster
     for node in nodes:
         pod, host = cluster.pod(node), seen.host(node)

@@ -46,7 +46,7 @@ class Host:
 
 
 @dataclass(frozen=True, slots=True)
-class Picture:
+class ClusterSnapshot:
     cluster: Cluster
     """Lacks the parts that only a sidecar observes: peers, controllers, claims."""
     hosts: Mapping[int, Host]
@@ -65,7 +65,7 @@ class Picture:
         return str(self.data.get(name, {}).get(key) or "")
 
 
-def picture(objects: Objects) -> Picture:
+def picture(objects: Objects) -> ClusterSnapshot:
     wrong = list[str]()
     maps = _by_name(objects.maps, "ConfigMap", wrong)
     members = dict[int, Member]()
@@ -102,7 +102,7 @@ def picture(objects: Objects) -> Picture:
         host = _read(lambda it: _host(it, machines, objects.at), of_pod, named, wrong)
         hosts[node] = replace(host or Host(silent="it has no pod"), pod=pod.name if pod else "")
     lease = _read(lambda it: dict(it.get("spec") or {}), objects.lease, f"Lease {LEASE_NAME}", wrong)
-    return Picture(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))
+    return ClusterSnapshot(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))
 
 
 def machine_names(objects: Objects) -> frozenset[str]:
@@ -137,7 +137,7 @@ def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wr
     except parse.Unreadable as error:
         wrong.append(str(error))
     except MALFORMED_OBJECT_ERRORS as error:
-        wrong.append(f"{name} makes no sense: {type(error).__name__} {str(error)[: parse.SHOWN]}")
+        wrong.append(f"{name} is malformed: {type(error).__name__} {str(error)[: parse.SHOWN]}")
     return None
 
 

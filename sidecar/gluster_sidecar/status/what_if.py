@@ -13,7 +13,7 @@ from gluster_sidecar.model import Brick, Cluster, Volume
 from gluster_sidecar.planner import RULES, plan
 from gluster_sidecar.planner.actions import StartRemoval, Wait
 from gluster_sidecar.planner.describe import words
-from gluster_sidecar.planner.engine import heard
+from gluster_sidecar.planner.engine import evaluate
 from gluster_sidecar.planner.safety import unknown_to_memory, why_unsafe, why_unsafe_to_replace
 from gluster_sidecar.planner.shrink import drain
 from gluster_sidecar.report.observed import Observation, said
@@ -164,7 +164,7 @@ def explain(observation: Observation, settings: Settings, view: View, nodes: fro
         why = short(why_unsafe(cluster, volume), cluster.namespace)
         yield f"No data is moved and no pod replaced now: {why}" if why else "Data could be moved now."
     yield f"What the leader (node {cluster.me}) decides, rule by rule:"
-    for rule, steps in heard(RULES, cluster, settings):
+    for rule, steps in evaluate(RULES, cluster, settings):
         for step in steps:
             text = f"waits: {step.reason}" if isinstance(step, Wait) else words(step)
             yield f"  {rule}: {short(text, cluster.namespace)}"

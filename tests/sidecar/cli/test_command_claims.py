@@ -84,9 +84,7 @@ def test_the_page_shows_the_same():
     assert "100 MiB, used: 95 MiB (95 %); snapshots: &lt;monday&gt;" in shown
 
 
-@pytest.mark.parametrize(
-    ("data", "words"), [({}, "has not reported yet"), ({"report": "["}, "makes no sense")]
-)
+@pytest.mark.parametrize(("data", "words"), [({}, "has not reported yet"), ({"report": "["}, "is malformed")])
 def test_without_a_report_the_claims_are_listed_without_usage(run, data, words):
     lines = run(cluster=Cluster(data))
     assert lines[1] == "web/uploads 50 GiB ? shop -"

@@ -13,7 +13,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.controller.observe.observer import Seen
 from gluster_sidecar.controller.publish.claim_events import FEW_MACHINES, LASTS_SECONDS, Users
-from gluster_sidecar.csi.holder.pod_events import FEW_PODS, Told
+from gluster_sidecar.csi.holder.pod_events import FEW_PODS, PodEventRecorder
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
@@ -180,7 +180,7 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
     for number in range(pods):
         for claim in ("a", "b"):
             record.put(f"/{number}/{claim}", Use("v", "data", pod=f"web/pod-{number}/uid-{number}"))
-    one = Told(record, box, lambda: [{"metadata": {"annotations": marks}}])
+    one = PodEventRecorder(record, box, lambda: [{"metadata": {"annotations": marks}}])
     marks[DATA_ANNOTATION] = "degraded"
     one.refresh()
     assert box.events == [], "the holder before this one has told it"
@@ -193,7 +193,7 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
 
 def test_a_pod_gets_an_event_after_a_remount(tmp_path: Path) -> None:
     box = Box()
-    told = Told(Record(tmp_path / "published.json"), box, list)
+    told = PodEventRecorder(Record(tmp_path / "published.json"), box, list)
     told.remounted(Use("v", "data", pod="web/shop/uid"))
     told.remounted(Use("v", "data"))
     (event,) = box.events

@@ -17,13 +17,13 @@ from gluster_sidecar.contract import OVERRIDE_ANNOTATION, member_name
 from gluster_sidecar.kube.access import Changed, Unavailable
 from gluster_sidecar.model import Brick
 from gluster_sidecar.planner.queries import each_brick, said_lost, the_nodes
-from gluster_sidecar.planner.safety import copy_in_doubt, gives_nothing_back, is_taken_as_right
+from gluster_sidecar.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
 from gluster_sidecar.status import what_if
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.phrases import unknown_volume
 from gluster_sidecar.status.reader import Reader
-from gluster_sidecar.status.snapshot import Picture, picture
+from gluster_sidecar.status.snapshot import ClusterSnapshot, picture
 
 TRIES: Final = 5
 """A write can conflict, because the node's sidecar updates the same object whenever a number changes."""
@@ -97,13 +97,13 @@ def choice(objects: Objects, node: int) -> Choice:
     return Choice(node, tuple(other.node or 0 for other in others), half_done, member.copy, version, blamed)
 
 
-def _why_not(seen: Picture, one: tuple[Brick, ...], brick: Brick) -> str:
+def _why_not(seen: ClusterSnapshot, one: tuple[Brick, ...], brick: Brick) -> str:
     """Returns why the override is unnecessary or impossible; empty if it would take effect."""
     cluster, node = seen.cluster, brick.node
     if said_lost(cluster, brick):
         return f"node {node} has lost its own disk: there is nothing on it to take as right"
-    other = min((b for b in one if b != brick), key=lambda b: gives_nothing_back(cluster, b))
-    if not gives_nothing_back(cluster, other):
+    other = min((b for b in one if b != brick), key=lambda b: is_unrecoverable(cluster, b))
+    if not is_unrecoverable(cluster, other):
         return (
             f"not needed: node {other.node} has not lost its disk. If it is away, bring it back: it may have"
             f" writes that node {node} lacks"

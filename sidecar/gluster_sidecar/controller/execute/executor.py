@@ -48,7 +48,7 @@ from gluster_sidecar.system.run_files import END_FILE, RESTART_FILE, YIELD, put
 from .guards import Guards
 from .members import Members
 from .preconditions import Present
-from .status_writer import Notebook
+from .status_writer import StatusWriter
 
 log = logging.getLogger(__name__)
 
@@ -60,7 +60,7 @@ class Executor:
     api: Api
     restart_file: Path = Path(RESTART_FILE)
     end_file: Path = Path(END_FILE)
-    notebook: Notebook = field(default_factory=Notebook)
+    notebook: StatusWriter = field(default_factory=StatusWriter)
 
     @property
     def _present(self) -> Present:

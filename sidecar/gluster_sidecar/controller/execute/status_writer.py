@@ -25,7 +25,7 @@ RETRIES: Final = 2
 
 
 @dataclass(slots=True)
-class Notebook:
+class StatusWriter:
     _known: dict[str, str] | None = None
     """The notes that the decision relies on, with what it has written since; None if it relies on none."""
 

@@ -40,7 +40,7 @@ def affected_pods(uses: Collection[Use], loss: Loss, proc: Path = Path("/proc"))
     return {pod for pod in pods if pod.rpartition("/")[2] in group} or pods
 
 
-class Told:
+class PodEventRecorder:
     """`slices` returns the clients' last seen EndpointSlice, or raises ApiError while it is not known."""
 
     def __init__(

@@ -67,7 +67,7 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     def ask(method: str, **words: Any) -> Any:
         return rpc.call(folder / rpc.SOCKET, method, **words)
 
-    def heard(registered: bool, error: str) -> None:
+    def on_registration(registered: bool, error: str) -> None:
         if registered:
             log.info("the kubelet has registered %s", name)
         else:
@@ -85,7 +85,7 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     rpc.Server(folder / KEEPER_SOCKET, keeper.methods()).started()
     keep_on("keeper", keeper.run, stop, lambda: None)
     health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
-    registration = grpc_server.registration_services(name, str(socket), heard)
+    registration = grpc_server.registration_services(name, str(socket), on_registration)
     announced = Path(registration_socket(settings.namespace, kubelet))
     servers.append(grpc_server.server(announced, registration))
     log.info("driver %s on %s", name, machine)
