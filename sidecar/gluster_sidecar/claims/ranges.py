@@ -12,6 +12,8 @@ from .files import BLOCK, Pace
 
 END: Final = 2**63 - 1
 CHUNK: Final = 1 << 20
+SYNC_BYTES: Final = 16 << 20
+"""An application's fsync may have to wait for all that the copy has left unsynced on that disk."""
 _PUNCH_HOLE: Final = 3
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
@@ -23,7 +25,7 @@ def copy(source: int, target: int, ranges: Iterable[Range], size: int, pace: Pac
 
     Stops after about `most` bytes, and returns the offset up to which it is done.
     """
-    length, done = os.fstat(target).st_size, 0
+    length, done, unsynced = os.fstat(target).st_size, 0, 0
     os.posix_fadvise(source, 0, 0, os.POSIX_FADV_RANDOM)
     for start, done, is_data in (piece for span in ranges for piece in _pieces(source, span, size)):
         pace(amount := done - start if is_data else 0)
@@ -34,6 +36,9 @@ def copy(source: int, target: int, ranges: Iterable[Range], size: int, pace: Pac
             length = max(length, start + len(block))
         elif start < min(length, size):
             _punch(target, start, min(done, length))
+        if (unsynced := unsynced + amount) >= SYNC_BYTES:
+            os.fdatasync(target)
+            unsynced = 0
         if (most := most - amount) <= 0:
             break
     if length != size:
