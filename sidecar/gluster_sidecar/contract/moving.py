@@ -9,7 +9,7 @@ from typing import Final
 
 MEGABYTES_A_SECOND: Final = 50
 """An assumption, as in the stack's `DRAIN_MINUTES`."""
-FILES_A_SECOND: Final = 60
+FILES_A_SECOND: Final = 70
 """Between what `make bench` measures on an idle volume and on a busy one."""
 _HANDLE_FOLDERS: Final = 1 << 16
 

@@ -135,11 +135,11 @@ def test_a_preview_without_cluster_access_reports_it_and_continues(
     )
 
 
-@pytest.mark.parametrize(("count", "time", "files"), [(6, "4 hours", "800,000"), (2, "6 hours", "1,200,000")])
+@pytest.mark.parametrize(("count", "time", "files"), [(6, "3 hours", "800,000"), (2, "5 hours", "1,200,000")])
 def test_small_files_take_their_time(count: int, time: str, files: str) -> None:
     found = maps((1, 2), (3, 4), used=1)
     for member in found[-4:]:
         member["data"][str(MemberKey.INODES_USED)] = "1265536"
     estimate = of(found, count)
     assert estimate
-    assert f"about {time} at 50 MB/s and, for about {files} files, 60 a second." in estimate.text
+    assert f"about {time} at 50 MB/s and, for about {files} files, 70 a second." in estimate.text
