@@ -14,7 +14,9 @@ def levels(**config: str) -> dict[str, str]:
     """Returns the variable's value by the module that a container runs."""
     recording = record_main(settings(**config))
     return {
-        container["args"][2].removeprefix("gluster_sidecar"): variable["value"]
+        container["args"][container["args"].index("-m") + 1].removeprefix("gluster_sidecar"): variable[
+            "value"
+        ]
         for kind in ("core/v1:ReplicationController", "apps/v1:DaemonSet", "apps/v1:Deployment")
         for request in recording.of(f"kubernetes:{kind}")
         for container in request.object["spec"]["template"]["spec"]["containers"]

@@ -39,12 +39,12 @@ class Record:
                 try:
                     uses[target], unknown = Use.recorded(entry)
                 except Refusal as refusal:
-                    log.error("%s: the entry of %s is set aside: %s", file, target, refusal)
+                    log.error("%s: ignoring the invalid entry of %s: %s", file, target, refusal)
                     aside[target] = entry
                     continue
                 if unknown:
                     fields = ", ".join(unknown)
-                    log.warning("%s is of a newer version; not known of %s: %s", file, target, fields)
+                    log.warning("%s is from a newer version; unknown fields of %s: %s", file, target, fields)
             self._uses, self._aside = uses, aside
 
     def get(self, target: str) -> Use | None:

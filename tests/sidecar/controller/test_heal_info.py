@@ -96,7 +96,7 @@ def test_what_a_copy_has_not_reported_yet_is_not_known(slow: Any) -> None:
     found = Heals(slow).added_to(cluster, volume)
     assert found.heals is None
     assert slow.asked == 0
-    assert "not known yet" in why_unsafe(cluster, found)
+    assert "yet to report" in why_unsafe(cluster, found)
 
 
 def answered(heals: Heals, slow: Slow) -> None:

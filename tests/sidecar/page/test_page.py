@@ -73,7 +73,7 @@ def test_the_page_matches_status(state: Callable[[], Objects]) -> None:
     assert [one for one in told if one.replace("`", "") not in shown] == []
     same = board.answer("status.json")
     assert same
-    clients = {"machines": [{"machine": "gke-storage-0003", "pods": 1}], "unknown": ""}
+    clients = {"machines": [{"machine": "gke-storage-0003", "pods": 1}], "unknown": "", "outdated": []}
     assert json.loads(same.body) == document(view) | {
         "clients": clients,
         "promised": {"claims": 2, "bytes": 100 << 30},

@@ -138,12 +138,12 @@ def test_holder_and_plugin_share_one_folder(odd: Recording) -> None:
         assert paths == {name: mounts[name] for name in paths}
 
 
-def test_the_holders_role_is_read_only(odd: Recording) -> None:
+def test_the_holders_role_writes_only_events(odd: Recording) -> None:
     role = odd.one(ROLE, "gluster-client")
     assert [
         (rule["apiGroups"][0], rule["resources"][0], tuple(rule["verbs"])) for rule in role.object["rules"]
     ] == list(RULES)
-    assert {verb for _, _, verbs in RULES for verb in verbs} == {"list", "watch"}
+    assert {verb for _, kind, verbs in RULES for verb in verbs if kind != "events"} == {"list", "watch"}
 
 
 def test_the_claim_is_bound_to_its_volume_and_kept_apart(odd: Recording) -> None:
