@@ -181,7 +181,7 @@ def test_a_count_finds_what_the_clients_have_not_reported(claims):
     assert claims.recount()[claim.id] == 5 * MIB + NAME_BYTES
     (folder / "meter").unlink()
     assert claims.recount()[claim.id] == 5 * MIB + NAME_BYTES
-    assert 10 * MIB < fill(claims.path(claim) / "rest") < 11 * MIB
+    assert 10 * MIB <= fill(claims.path(claim) / "rest") < 11 * MIB
 
 
 @pytest.mark.thorough

@@ -6,14 +6,14 @@ from __future__ import annotations
 import logging
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Final
 
 from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import State
 
-from .bricks import Bricks
+from .bricks import Bricks, Room
 from .meter import Meter
 from .provisioner import Provisioner
 from .records import Record
@@ -26,6 +26,7 @@ LOW: Final = 0.10
 """The trash gives way when a claim grows while a replica set has less than this share free."""
 RESERVE: Final = 0.03
 """A request that would leave less waits for the trash."""
+NOISE_BYTES: Final = 1 << 20
 SHARED_OUT: Final = 0.8
 """This share of the inodes is divided among the claims by their sizes. The rest is for whoever comes
 first."""
@@ -59,6 +60,7 @@ class Space:
     announce: Callable[[Record, str, str], None]
     keeps_trash: bool = False
     _used: dict[str, int] = field(default_factory=dict)
+    _waiting: dict[str, int] = field(default_factory=dict)
     _terms: dict[str, dict[str, int]] = field(default_factory=dict)
 
     def round(self) -> None:
@@ -91,6 +93,7 @@ class Space:
         trash = [record for record in others if record.state is State.TRASHED]
         is_removing = any(record.state is State.REMOVING for record in others)
         before, self._used, backed = self._used, {}, dict[str, int]()
+        waiting, self._waiting = self._waiting, {}
         if not (trash or is_removing):
             return backed
         # A file must fit on one set, so the fullest counts.
@@ -103,14 +106,25 @@ class Space:
             with _logging_errors(claim):
                 meter = Meter(self.provisioner.store.folder(claim.id))
                 used = self._used[claim.id] = meter.used()
-                is_wanted |= spare < meter.take_wanted() < room.size
+                # A request that was seen only once may have got its room since, and used it.
+                earlier, wanted = waiting.get(claim.id, 0), meter.take_wanted()
+                if spare < (wanted or earlier) < room.size:
+                    is_wanted |= bool(wanted and earlier)
+                    self._waiting[claim.id] = wanted or earlier
                 is_wanted |= is_tight and used > before.get(claim.id, used)
                 backed[claim.id] = max(1, used + spare) if used + spare < claim.size else 0
-        if is_wanted and not is_removing:
+        if is_wanted and not is_removing and not self._frees_more(room):
             self._purge(
                 min(trash, key=lambda record: (not record.is_snapshot, record.trashed or record.created))
             )
         return backed
+
+    def _frees_more(self, before: Room) -> bool:
+        """A disk shows the room of removed files only after its next commit."""
+        bricks = Bricks(self.provisioner.store.root)
+        with suppress(OSError):  # a full brick refuses
+            bricks.sync([*(bricks.runs() or ())])
+        return min(room.free for room in bricks.rooms()) > before.free + NOISE_BYTES
 
     def _set(self, claim: Record, **terms: int) -> None:
         if terms == (before := self._terms.get(claim.id, {})):
