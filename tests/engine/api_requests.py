@@ -247,7 +247,7 @@ def a_job_that_cannot_start_is_ended(site: Site) -> None:
 def names_follow(site: Site, which: str, path: str, key: str, change: Callable[[], object]) -> None:
     """Checks the watch on `path`, one of the two lists that the holder mirrors."""
     changed = threading.Event()
-    names, _ = hold._names(site.settings, site.api, changed)
+    names, _, _ = hold._names(site.settings, site.api, changed)
     mirror: Informer = getattr(names, which).__self__
     mirror.stop()
     follows(Informer(site.api, path, mirror._query, changed.set), changed, change, key)
@@ -282,7 +282,7 @@ DUTIES: dict[str, Sequence[Callable[[Site], None]]] = {
         an_event,
         a_job_that_cannot_start_is_ended,
     ),
-    "holder": (where_the_members_are, who_serves_the_volume),
+    "holder": (where_the_members_are, who_serves_the_volume, an_event),
 }
 
 

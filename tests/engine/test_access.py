@@ -53,6 +53,7 @@ NEEDED = {
     "holder: pods watch": ["where_the_members_are"],
     "holder: endpointslices list": ["who_serves_the_volume"],
     "holder: endpointslices watch": ["who_serves_the_volume"],
+    "holder: events create": ["an_event?"],
 }
 """For each revoked verb, the duties that then fail. `?` marks one that fails silently, by design."""
 
