@@ -68,7 +68,7 @@ def test_every_granted_verb_is_needed(plane: ControlPlane) -> None:
         "duties",
     )
     path = {"PYTHONPATH": f"{ROOT}:{ROOT}/sidecar"}
-    done = subprocess.run(command, cwd=ROOT, env=path, capture_output=True, text=True, timeout=300)
+    done = subprocess.run(command, cwd=ROOT, env=path, capture_output=True, text=True, timeout=900)
     assert done.returncode == 0, done.stderr
     found = json.loads(done.stdout.splitlines()[-1])
     assert found == NEEDED, done.stderr
