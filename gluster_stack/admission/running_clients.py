@@ -38,4 +38,4 @@ def declare_client_guard(
         validations=[require(["pods"], f"!({_IS_ONLY_MARKED})", KEPT)],
     )
     labels = layout.cluster_labels(args.cluster_name)
-    return declare_policy(f"{name}-clients", layout.clients_policy(args.namespace), labels, spec, opts)
+    return declare_policy(f"{name}-client-guard", layout.clients_policy(args.namespace), labels, spec, opts)
