@@ -59,7 +59,9 @@ def second_set():
 
 def await_move(pool, *command):
     def is_done():
-        return pool.gluster(1, "volume", *command, "status").count("completed") >= len(NODES)
+        """The question can fail just as a mover ends."""
+        status = pool.shell(1, f"gluster --mode=script volume {' '.join(command)} status || true")
+        return status.count("completed") >= len(NODES)
 
     wait_for("the files have moved", is_done)
 
