@@ -19,7 +19,7 @@ from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, is_provisioned
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import InPod
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.client import Api, find
 from gluster_sidecar.kube.informer import PAGE
 from gluster_sidecar.kube.paging import list_pages
 from gluster_sidecar.kube.parse.claims import claims
@@ -163,15 +163,6 @@ def placement(objects: Objects) -> object:
     # A shrink that is taken back ends with the same bricks, but has rewritten the plan.
     plans = (item["metadata"] for item in objects.maps if item["metadata"]["name"] == PLAN_NAME)
     return volume.brick_ids, [plan.get("resourceVersion") for plan in plans]
-
-
-def find(api: Api, path: str) -> Object | None:
-    try:
-        return api.get(path)
-    except ApiError as error:
-        if error.status != 404:
-            raise
-        return None
 
 
 def _path(claim: LiveClaim) -> str:

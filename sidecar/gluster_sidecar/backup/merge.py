@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 import os
 import stat
 from contextlib import AbstractContextManager
@@ -11,6 +10,7 @@ from typing import Final
 
 from gluster_sidecar.claims import files
 from gluster_sidecar.claims.tree import Attributes
+from gluster_sidecar.system import libc
 from gluster_sidecar.system.nofollow import open_directory
 
 MOST_NAMED: Final = 5
@@ -82,10 +82,6 @@ def _outline(found: os.stat_result) -> tuple[int, ...]:
     return found.st_mode, found.st_uid, found.st_gid, found.st_size, found.st_mtime_ns
 
 
-_LIBC: Final = ctypes.CDLL(None, use_errno=True)
-
-
 def _rename_unless_there(name: str, source: int, target: int) -> None:
     raw = os.fsencode(name)
-    if _LIBC.renameat2(source, raw, target, raw, _NOREPLACE):
-        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), name)
+    libc.call("renameat2", source, raw, target, raw, _NOREPLACE, filename=name)

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.claims import records, tree
+from gluster_sidecar.claims import files, records, tree
 from gluster_sidecar.claims.writer import Writer
 from gluster_sidecar.contract.amounts import count, first_few
 
@@ -166,8 +166,5 @@ def require_path(repository: Repository, backup: Backup, path: str, of_claim: Se
 
 
 def _sync(path: Path) -> None:
-    handle = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC)
-    try:
+    with files.opened(str(path), os.O_RDONLY | os.O_NOFOLLOW) as handle:
         os.fsync(handle)
-    finally:
-        os.close(handle)

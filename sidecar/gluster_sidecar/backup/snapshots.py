@@ -18,9 +18,9 @@ from gluster_sidecar.contract import STORAGE_LABEL
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, directory
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.client import Api, find
 
-from .cluster import LiveClaim, find
+from .cluster import LiveClaim
 from .restic import Failed, Say
 
 STUCK_SECONDS: Final = 600.0

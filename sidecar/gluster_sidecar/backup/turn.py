@@ -18,11 +18,10 @@ from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import REPORT_KEY, Outcome, Report, Running, Verb
 from gluster_sidecar.errors import ApiError, Conflict
 from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.client import Api, find
 from gluster_sidecar.kube.event_recorder import LONGEST
 from gluster_sidecar.kube.parse.backup import BackupState, backup_state
 
-from .cluster import find
 from .restic import Say
 
 PAUSE_SECONDS: Final = 2.0

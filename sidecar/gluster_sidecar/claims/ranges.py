@@ -8,6 +8,8 @@ import os
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from gluster_sidecar.system import libc
+
 from .files import BLOCK, Pace
 
 END: Final = 2**63 - 1
@@ -15,7 +17,6 @@ CHUNK: Final = 1 << 20
 SYNC_BYTES: Final = 16 << 20
 """An application's fsync may have to wait for all that the copy has left unsynced on that disk."""
 _PUNCH_HOLE: Final = 3
-_LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 Range = tuple[int, int]
 
@@ -75,5 +76,4 @@ def _next_data(source: int, at: int, end: int) -> Range:
 
 
 def _punch(handle: int, start: int, end: int) -> None:
-    if _LIBC.fallocate(handle, _PUNCH_HOLE, ctypes.c_int64(start), ctypes.c_int64(end - start)):
-        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    libc.call("fallocate", handle, _PUNCH_HOLE, ctypes.c_int64(start), ctypes.c_int64(end - start))

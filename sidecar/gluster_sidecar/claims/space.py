@@ -106,7 +106,7 @@ class Space:
             with _logging_errors(claim):
                 meter = Meter(self.provisioner.store.folder(claim.id))
                 used = self._used[claim.id] = meter.used()
-                # A request that was seen only once may have got its room since, and used it.
+                # A request counts from its second report: the first can outlive its wait.
                 earlier, wanted = waiting.get(claim.id, 0), meter.take_wanted()
                 if spare < (wanted or earlier) < room.size:
                     is_wanted |= bool(wanted and earlier)

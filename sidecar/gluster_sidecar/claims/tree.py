@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, Generic, TypeVar
 
+from gluster_sidecar.system import libc
 from gluster_sidecar.system.nofollow import DIRECTORY_FLAGS, open_directory
 
 from .meter import FILE, NAME_BYTES
@@ -24,7 +25,6 @@ GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
 """The errors of a name that has been removed or replaced."""
 UNSURE: Final = 1
 """The stamp of a file of which the client cannot tell whether it has changed."""
-_LIBC: Final = ctypes.CDLL(None, use_errno=True)
 _FORCE_SYNC_ON_HANDLE, _BASIC_STATS = 0x3000, 0x7FF
 
 
@@ -44,8 +44,7 @@ def path_of(handle: int) -> str:
 
 def fresh_stat(handle: int) -> os.stat_result:
     """Goes past the kernel's cache."""
-    if _LIBC.statx(handle, b"", _FORCE_SYNC_ON_HANDLE, _BASIC_STATS, ctypes.create_string_buffer(256)):
-        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    libc.call("statx", handle, b"", _FORCE_SYNC_ON_HANDLE, _BASIC_STATS, ctypes.create_string_buffer(256))
     return os.fstat(handle)
 
 

@@ -202,3 +202,12 @@ class Api:
             raise ApiError(f"watch of {path} broke: {error}") from error
         finally:
             answer.close()
+
+
+def find(api: Api, path: str) -> Object | None:
+    try:
+        return api.get(path)
+    except ApiError as error:
+        if error.status != 404:
+            raise
+        return None

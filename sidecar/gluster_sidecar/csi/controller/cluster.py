@@ -10,7 +10,7 @@ from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.client import Api, find
 from gluster_sidecar.kube.informer import Informer
 
 CRD_SECONDS: Final = 20.0
@@ -52,7 +52,7 @@ class Cluster:
 
     def has_snapshots_api(self) -> bool:
         """Raises ApiError."""
-        return self._find(SNAPSHOTS_API) is not None
+        return find(self._api, SNAPSHOTS_API) is not None
 
     def is_ephemeral(self, title: str) -> bool:
         """Whether the claim is a pod's own. Raises Refusal."""
@@ -66,16 +66,10 @@ class Cluster:
     def claim_metadata(self, title: str) -> Object:
         """Empty if there is no such claim. Raises ApiError."""
         namespace, _, name = title.partition("/")
-        claim = self._find(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}") if name else None
+        claim = (
+            find(self._api, f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}") if name else None
+        )
         return dict(claim["metadata"]) if claim else {}
-
-    def _find(self, path: str) -> Object | None:
-        try:
-            return self._api.get(path)
-        except ApiError as error:
-            if error.status != 404:
-                raise
-            return None
 
     def offer_snapshots(self, storage_class: str) -> None:
         """Creates a VolumeSnapshotClass of the same name. The stack cannot, because the CRDs may come later.
