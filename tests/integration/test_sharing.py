@@ -4,7 +4,7 @@ import pytest
 from gluster_sidecar.contract.volume_options import PROFILES
 
 from tests.integration.sharing import applications, shared_volume
-from tests.sharing.promises import Promises
+from tests.sharing.promises import BusyLogs, Promises
 
 pytestmark = [pytest.mark.lab]
 STACKS = ["1x3 general", "2x2 general", pytest.param("2x2 small-files", marks=pytest.mark.thorough)]
@@ -23,5 +23,5 @@ def start(pool):
         yield start
 
 
-class TestPromises(Promises):
+class TestPromises(Promises, BusyLogs):
     pass

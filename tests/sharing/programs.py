@@ -114,10 +114,22 @@ def append(name, who, lines, how):
     os.close(fd)
 
 
-def follow(fd, length):
+def append_blocks(name, letter, size, count):
+    with open(name, "ab", buffering=0) as file:
+        for _ in range(count):
+            file.write(letter.encode() * size)
+
+
+def letters_of_blocks(name, size):
+    with open(name) as file:
+        return ["".join(set(block)) for block in iter(lambda: file.read(size), "")]
+
+
+def follow(fd, length, asks_size=False):
     """Reads as `tail -f` does, and returns all that it saw."""
     seen = b""
     while len(seen) < length:
+        assert not (asks_size and os.fstat(fd).st_size < len(seen)), "the file seems truncated"
         seen += os.read(fd, 1 << 16)
         time.sleep(0.001)  # the interval of the poll
     return seen.decode()

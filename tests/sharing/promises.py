@@ -4,6 +4,7 @@ a `Remote` on one of two machines, in an empty folder that they share."""
 import errno
 import os
 import stat
+from itertools import zip_longest
 
 import pytest
 
@@ -148,6 +149,11 @@ class Locks:
         assert start(1).query("db", "select count(*) from rows") == [[60]]
 
 
+def wrong_lines(text, log):
+    """The first few, because pytest would print both texts whole."""
+    return [pair for pair in zip_longest(text.split("\n"), log.split("\n")) if pair[0] != pair[1]][:2]
+
+
 class Appends:
     @pytest.mark.parametrize("opened", ["before", "after"])
     def test_all_appends_are_kept_and_readers_see_only_those(self, start, opened):
@@ -168,7 +174,7 @@ class Appends:
         log = a.read("log")
         wanted = lines_of("A", 1) + lines_of("B", 1) + lines_of("a", lines) + lines_of("b", lines)
         assert sorted(log.splitlines()) == sorted(wanted)
-        assert [*seen, b.read("log")] == [log] * 5
+        assert [wrong_lines(text, log) for text in (*seen, b.read("log"))] == [[]] * 5
 
     def test_a_reader_follows_the_appends_of_its_own_machine(self, start):
         writer, reader = start(0), start(0)
@@ -188,6 +194,32 @@ class Appends:
         a.write("f", "old text")
         a.write_mapped("f", "new")
         assert start(1).read("f") == "new text"
+
+
+class BusyLogs:
+    @pytest.mark.thorough
+    def test_many_readers_of_one_machine_follow_a_log(self, start):
+        """A brick answers their questions about its length in any order."""
+        a, b, lines = start(0), start(1), 200
+        readers = [start(1) for _ in range(6)]
+        for number in range(30):
+            name, asks_size = f"log-{number}", number % 2
+            a.write(name, "")
+            follows = [
+                (reader, "follow", reader.call("open", name, os.O_RDONLY), 2 * lines * LINE, asks_size)
+                for reader in readers
+            ]
+            *seen, _, _ = together(
+                *follows, (a, "append", name, "a", lines, "open"), (b, "append", name, "b", lines, "reopen")
+            )
+            log = a.read(name)
+            assert [wrong_lines(text, log) for text in seen] == [[]] * len(readers)
+
+    def test_the_longest_promised_append_lands_in_one_piece(self, start):
+        a, b, size = start(0), start(1), 1020 * 1024
+        a.write("log", "")
+        together((a, "append_blocks", "log", "a", size, 6), (b, "append_blocks", "log", "b", size, 6))
+        assert sorted(a.letters_of_blocks("log", size)) == ["a"] * 6 + ["b"] * 6
 
 
 class OpenFiles:

@@ -35,6 +35,29 @@ fuse_check_nameless(fuse_state_t *state)
     fuse_check_wind(state);
 }
 
+/* A brick serves checks that overlap in any order, and we trust the one that was
+ * sent last. Returns whether a growing file would then seem to shrink. */
+static gf_boolean_t
+fuse_check_is_reordered(fuse_state_t *state, uint64_t size)
+{
+    uint64_t began = state->check.began;
+    gf_boolean_t is_reordered = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (began < node->newest.began) {
+            is_reordered = size > node->newest.size;
+        } else if (began < node->newest.ended && size < node->newest.size) {
+            is_reordered = _gf_true;
+        } else {
+            node->newest.began = began;
+            node->newest.ended = fuse_now();
+            node->newest.size = size;
+        }
+    }
+    return is_reordered;
+}
+
 static int
 fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
                int32_t op_ret, int32_t op_errno, inode_t *inode,
@@ -53,6 +76,9 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
     /* Any error may hide a new file: one that is being made gives ENODATA. */
     if (op_ret < 0 && check->loc.name) {
         fuse_check_nameless(state);
+    } else if (op_ret >= 0 && fuse_check_is_reordered(state, attr->ia_size)) {
+        check->began = fuse_now();
+        fuse_check_wind(state);
     } else {
         if (op_ret < 0) {
             check->error = op_errno ?: EIO;

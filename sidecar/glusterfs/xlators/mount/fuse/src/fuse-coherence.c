@@ -241,18 +241,21 @@ fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
            attr->ia_size > node->told_size;
 }
 
+/* Whether only a check may give the kernel this length. A shorter one may be that
+ * of an overtaken answer, and `tail -f` would start again. */
 gf_boolean_t
-fuse_exposes_zeros(fuse_state_t *state, struct iatt *attr)
+fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
 {
-    gf_boolean_t exposes = _gf_false;
+    gf_boolean_t needs = _gf_false;
 
     if (fuse_is_about_file(state)) {
         WITH_NODE(node, state->this, fuse_kernel_inode(state))
         {
-            exposes = fuse_node_exposes_zeros(node, attr);
+            needs = fuse_node_exposes_zeros(node, attr) ||
+                    (node->opens && attr->ia_size < node->told_size);
         }
     }
-    return exposes;
+    return needs;
 }
 
 /* Returns for how many seconds the kernel may cache the attributes. Replaces

@@ -73,7 +73,7 @@ double
 fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
                const char *name, struct iatt *attr);
 gf_boolean_t
-fuse_exposes_zeros(fuse_state_t *state, struct iatt *attr);
+fuse_length_needs_check(fuse_state_t *state, struct iatt *attr);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 void

@@ -68,6 +68,13 @@ typedef struct fuse_node {
     uint64_t misled_before;  /* the same, without the last rename */
     uint64_t rename_returns; /* at the earliest */
 
+    /* Of all checks that have an answer, the one that was sent last. */
+    struct {
+        uint64_t began;
+        uint64_t ended;
+        uint64_t size;
+    } newest;
+
     uint64_t told; /* a digest of the attributes */
     uint64_t told_size;
     gf_boolean_t has_shrunk; /* since then, a READ has ended early: */
