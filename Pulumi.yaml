@@ -20,7 +20,7 @@ template:
       description: Whether `pulumi up` creates the namespace and `pulumi destroy` deletes it
       default: "true"
     replication:
-      description: Copies of every file; cannot be changed later
+      description: Copies of every file; can later go only from 2 to 3
       default: "3"
     nodeCount:
       description: Number of GlusterFS nodes, a multiple of replication; each needs its own machine
@@ -37,7 +37,7 @@ config:
   replication:
     type: integer
     default: 2
-    description: Copies of every file, 2 or more; nodes join and leave in sets of this size. With 2 a partition of the network can split the data, 3 is safe. Cannot be changed later
+    description: Copies of every file, 2 or more; nodes join and leave in sets of this size. With 2 a partition of the network can split the data, 3 is safe. Can later go only from 2 to 3
   arbiter:
     type: boolean
     default: false

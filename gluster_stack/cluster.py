@@ -15,6 +15,7 @@ from gluster_stack.admission.sidecar_limits import declare_sidecar_limits
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.backup import declare_backup
 from gluster_stack.claim import GlusterClaim
+from gluster_stack.config import third_copy
 from gluster_stack.config.cautions import cautions
 from gluster_stack.config.immutable import declare_immutable_settings
 from gluster_stack.config.validation import problem, problems
@@ -127,8 +128,10 @@ class GlusterCluster(pulumi.ComponentResource):
             placements=placements or {},
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())
-        self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], child)
-        self.settled = settled = declare_settled(name, args, mark, self.plan, child)
+        copies = third_copy.plan_keys(args, foundation)
+        guarded = pulumi.ResourceOptions.merge(child, third_copy.refuse_fewer(name, args, say))
+        self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], guarded, copies)
+        self.settled = settled = declare_settled(name, args, mark, self.plan, child, copies)
         last: list[pulumi.Resource] = [settled, *clients]
         driver = declare_driver(name, args, [*shared, *declare_client_guard(name, args, child)], child)
         self.reference = ClusterReference(

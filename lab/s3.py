@@ -51,6 +51,7 @@ def running(folder: Path, netns: str, address: str) -> Iterator[Server]:
     command = (
         *(*OWN_MOUNTS, "sh", "-c", _OWN_TMP, str(seaweedfs.weed()), str(folder)),
         *("server", f"-ip={address}", "-dir=/tmp", "-volume.max=50"),
+        "-volume.port=8090",  # local-path's provisioner has the default
         # Without `peers=none`, a single master waits for an election.
         *("-master.peers=none", "-master.telemetry=false", "-master.volumeSizeLimitMB=1024"),
         *("-s3", f"-s3.port={PORT}", "-s3.config=/tmp/users.json"),

@@ -3,6 +3,15 @@
 groups:
 - name: gluster-stack
   rules:
+  - alert: GlusterSetLost
+    expr: max by (namespace) (max_over_time(gluster_troubles{kind="no_copy_left"}[5m])) > 0
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: 'A replica set is lost, and all claims lack files: `kubectl gluster recover` shows their
+        backups.'
+      runbook: docs/runbooks/GlusterSetLost.md
   - alert: GlusterNoCopyInSync
     expr: max by (namespace, set) (max_over_time(gluster_set_copies_in_sync[5m])) == 0
     for: 5m
@@ -168,7 +177,7 @@ groups:
         one.'
       runbook: docs/runbooks/GlusterRollStuck.md
   - alert: GlusterNeedsOperator
-    expr: max by (namespace, kind) (max_over_time(gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails"}[5m]))
+    expr: max by (namespace, kind) (max_over_time(gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails|no_copy_left"}[5m]))
       > 0
     for: 10m
     labels:

@@ -55,7 +55,7 @@ COPY --from=patched /out/debug /usr/lib/debug
 FROM debian:13-slim
 
 # attr, e2fsprogs, xfsprogs, procps and psmisc are for people who look into a node. The libraries are GlusterFS's.
-# restic makes the backups, and trusts a store by ca-certificates.
+# restic makes the backups, and trusts a store by ca-certificates. rsync imports.
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         attr \
@@ -80,6 +80,7 @@ RUN apt-get update \
         python3-protobuf \
         python3-urllib3 \
         restic \
+        rsync \
         tini \
         xfsprogs \
     # Where GlusterFS looks for its keys: in memory, and a certificate with its key in one file.

@@ -16,7 +16,7 @@ TWO_COPIES: Final = (
     "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
     " you have to say which is right. With 3 a majority decides: `pulumi config set replication 3` with a"
     " nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy shall hold"
-    " names and attributes only. A volume keeps its kind, so choose before the first `pulumi up`."
+    " names and attributes only. A running cluster can change too (docs/how-to/third-copy.md)."
 )
 OUTSIDE_CLIENTS: Final = (
     "encryption is tls, and clientNetworks is set: clients outside of the cluster have no certificate, and"

@@ -26,7 +26,7 @@ NAME: Final = "gluster-foundation"
 KEPT: Final[Mapping[str, str]] = {
     "project": "the disks would be replaced by empty ones",
     "zones": "disks would be replaced by empty ones",
-    "replication": "a volume keeps the number of its copies",
+    "replication": "the copies go only from 2 to 3: GlusterFS could remove the only good one",
     "arbiter": "a volume keeps its kind",
     "environment": "the controllers' selectors would no longer match their pods",
     "namespace": "all nodes would be recreated",
@@ -61,6 +61,11 @@ def kept(args: GlusterClusterArgs) -> dict[str, Any]:
     }
 
 
+def is_raised(before: Mapping[str, str] | None, args: GlusterClusterArgs) -> bool:
+    """Whether the cluster was made with two copies, and is to have three."""
+    return (before or {}).get("replication") == "2" and args.replication == 3
+
+
 def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem]:
     """Returns a problem for each immutable field that changed. A field that an earlier release did not record
     may have any value, unless it is in `EARLIER`."""
@@ -68,6 +73,8 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
         before = {**EARLIER, **before}
     found = []
     different = [name for name, text in kept(args).items() if before.get(name, text) != text]
+    if is_raised(before, args):
+        different = [name for name in different if name not in ("replication", "arbiter")]
     # Where the disks come from decides what the other fields mean.
     for name in ["storage_class"] if "storage_class" in different else different:
         old: Any = before[name] if isinstance(getattr(args, name), str) else json.loads(before[name])

@@ -52,6 +52,13 @@ WARNING: Final = Severity.WARNING
 
 ALERTS: Final = (
     Alert(
+        "GlusterSetLost",
+        CRITICAL,
+        1,
+        "A replica set is lost, and all claims lack files: `kubectl gluster recover` shows their backups.",
+        _leader('gluster_troubles{kind="no_copy_left"}') + " > 0",
+    ),
+    Alert(
         "GlusterNoCopyInSync",
         CRITICAL,
         5,
@@ -181,7 +188,10 @@ ALERTS: Final = (
         WARNING,
         10,
         "The sidecars stopped before something that could cost data and need a decision: {kind}.",
-        _leader('gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails"}', "kind")
+        _leader(
+            'gluster_troubles{kind!~"split_brain|unhealed|lock_wait|disk_full|disk_fails|no_copy_left"}',
+            "kind",
+        )
         + " > 0",
     ),
     Alert(

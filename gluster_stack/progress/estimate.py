@@ -80,11 +80,28 @@ def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
         if now.planned in (None, wanted):
             return None
         return Cost("How much data moves is not known: the sidecars do not report the volume's bricks.")
+    if len(now.sets[0]) == 2 and args.replication == 3:
+        return _of_third_copies(now, args)
     added = -(-len(wanted) // len(now.sets[0])) - len(now.sets)
     if added > 0:
         return _of_growth(now, wanted, added, args.disk_size_gb << 30)
     going = now.leaving_sets(args)
     return _of_shrink(now, going) if going else None
+
+
+def _of_third_copies(now: Reported, args: GlusterClusterArgs) -> Cost:
+    held = [removal.held(now.disks_of(one)) for one in now.sets]
+    files = f"about {coarse(sum(map(now.files_of, now.sets))):,} files"
+    if args.arbiter:
+        text = f"Each set gets an arbiter: the names and attributes of {files} will be copied."
+    elif None in held:
+        text = f"Each set gets a third copy. How much data that copies {_UNKNOWN}."
+    else:
+        text = f"Each set gets a third copy: {size(sum(filter(None, held)))} in {files} will be copied."
+    text += " No disk or pod is replaced. `up` waits until all are in sync, and there is no way back."
+    if len(set(args.zone_names())) == 2:
+        text += " With two zones, a set stops from then on if the zone with two of its nodes fails."
+    return Cost(text)
 
 
 def _of_growth(now: Reported, wanted: set[int], added: int, disk: int) -> Cost:

@@ -45,7 +45,7 @@ _READ: Final = ("get", "list", "watch")
 _SNAPSHOTS: Final = "snapshot.storage.k8s.io"
 RULES: Final[Rules] = (
     ("coordination.k8s.io", "leases", ("get", "update", "create")),
-    ("", "configmaps", ("patch",)),  # its report
+    ("", "configmaps", ("get", "patch")),  # its report, and the deletions that wait for the volume
     ("", "pods", ("list", "watch")),  # which clients are too old for limits
 )
 """API group, resource, verbs: in the storage's namespace."""

@@ -120,6 +120,7 @@ def declare_plan(
     template_mark: pulumi.Input[str],
     members: Sequence[core.ConfigMap],
     opts: pulumi.ResourceOptions,
+    more: Mapping[str, pulumi.Input[str]] | None = None,
 ) -> core.ConfigMap:
     """Declares the desired state. It waits for nothing: an update whose wait is interrupted is missing from
     Pulumi's state, which then differs from the API server's."""
@@ -132,7 +133,7 @@ def declare_plan(
             # An existing plan that is missing from Pulumi's state may have conflicting values.
             annotations={"pulumi.com/patchForce": "true"},
         ),
-        data=plan_data(args, template_mark),
+        data={**plan_data(args, template_mark), **(more or {})},
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*members])),
     )
 
@@ -148,9 +149,10 @@ def declare_settled(
     template_mark: pulumi.Input[str],
     plan: core.ConfigMap,
     opts: pulumi.ResourceOptions,
+    more: Mapping[str, pulumi.Input[str]] | None = None,
 ) -> core.ConfigMap:
     """Declares the object at which `up` waits until nodes have joined, rolled and drained as planned."""
-    mark = when_known(contract.settled_mark, plan_data(args, template_mark))
+    mark = when_known(contract.settled_mark, {**plan_data(args, template_mark), **(more or {})})
     create, update = settle_minutes(args)
     return core.ConfigMap(
         f"{name}-settled",

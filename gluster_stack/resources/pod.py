@@ -7,7 +7,7 @@ node's name. A changed template would roll every node.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import fields
+from dataclasses import fields, replace
 from typing import Any, Final
 
 import pulumi
@@ -61,8 +61,11 @@ def pod_template(
 
 
 def mark_of(args: GlusterClusterArgs) -> pulumi.Input[str]:
-    """Returns the mark that all nodes' templates share. It is computed for node 0, which never exists."""
-    template = _plain(pod_template(args, layout.Node(0, args.namespace), ""))
+    """Returns the mark that all nodes' templates share. It is computed for node 0, which never exists, and
+    without the number of copies: running pods learn of a raise from the plan."""
+    template = _plain(
+        pod_template(replace(args, replication=2, arbiter=False), layout.Node(0, args.namespace), "")
+    )
     return when_known(contract.template_mark, template)
 
 

@@ -67,7 +67,14 @@ RENAMED: dict[str, dict[str, str]] = {
     },
     "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
     "gluster_sidecar.cli.arguments": {"CODES": "status.CODES", "JOB_CODES": "backup.JOB_CODES"},
-    "gluster_sidecar.cli.commands.backup": {"everything": "select_all_backups"},
+    "gluster_sidecar.cli.commands.backup": {
+        "everything": "select_all_backups",
+        "INTERRUPTED": "gluster_sidecar.cli.commands.job_runner:INTERRUPTED",
+    },
+    "gluster_sidecar.cli.commands.backup_jobs": {
+        name: f"gluster_sidecar.cli.commands.job_runner:{name}"
+        for name in ("EXPLAIN_SECONDS", "PAUSE_SECONDS", "JobFailed", "warning")
+    },
     "gluster_sidecar.cli.commands.claims": {
         "not_here": "wrong_namespace_error",
         "ask": "call_controller",

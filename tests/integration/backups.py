@@ -47,6 +47,9 @@ class Listed:
     def exists(self, claim):
         return claim in self.present
 
+    def require_no_loss(self):
+        pass
+
     def doubt(self):
         return ""
 

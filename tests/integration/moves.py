@@ -102,7 +102,12 @@ def data_files(folder: Folder) -> list[Path]:
 
 def has_ended(pool: Pool, task: Sequence[str]) -> bool:
     """`task` is the command of a rebalance or a removal, without `start`."""
-    return "in progress" not in pool.gluster(1, *task, "status")
+    try:
+        return "in progress" not in pool.gluster(1, *task, "status")
+    except subprocess.CalledProcessError as error:
+        if "brick op 'Rebalance' failed" not in error.stderr:  # it has asked a mover that was just ending
+            raise
+        return False
 
 
 def run_to_end(pool: Pool, task: Sequence[str], *how: str) -> None:

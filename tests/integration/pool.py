@@ -193,6 +193,7 @@ class Pool(Machines):
         spares: tuple[int, ...] = (),
         grace: int | None = None,
         hold_op_version: bool = False,
+        third_copy: str = "",
     ) -> None:
         """Declares the nodes as `pulumi up` does: members first, then the plan, then the deletions."""
         have = {int(n.rpartition("-")[2]) for n in self.names("configmap", f"{KIND_LABEL}={Kind.MEMBER}")}
@@ -205,6 +206,8 @@ class Pool(Machines):
         wanted = {PlanKey.NODES: format_nodes(nodes), PlanKey.SPARES: format_nodes(spares)}
         if grace is not None:
             wanted[PlanKey.GRACE] = str(grace)
+        if third_copy:
+            wanted[PlanKey.THIRD_COPY] = third_copy
         if hold_op_version:
             wanted[PlanKey.HOLD_OP_VERSION] = "true"
         if self.encryption:

@@ -8,9 +8,18 @@ import pytest
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, all_well, blame, fill, metrics, spread_over
+from tests.integration.observations import (
+    MOUNT,
+    all_well,
+    blame,
+    fill,
+    metrics,
+    replaced,
+    spread_over,
+    trouble,
+)
 from tests.integration.pool import Pool, running
-from tests.integration.prometheus import watched
+from tests.integration.prometheus import Prometheus, watched
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -138,3 +147,19 @@ def test_a_growth_lacks_machines_and_a_shrink_loses_them(pool: Pool) -> None:
             pool.power_on(node)
             pool.announce(node)
         pool.settled(1, 2)
+
+
+def test_all_disks_are_lost(tmp_path):
+    with running(tmp_path, 1, 2) as pool:
+        pool.want(1, 2)
+        pool.settled(1, 2)
+        all_well(pool)
+        for node in (1, 2):
+            pool.power_off(node)
+        for node in (1, 2):
+            replaced(pool, node, off=False)
+        wait_for("the leader says so", lambda: "recover" in trouble(pool))
+        prometheus = Prometheus(pool)
+        prometheus.fires("GlusterSetLost", may=("GlusterNodesMissing", "GlusterStateUnknown"))
+        kubectl_gluster(pool, "recover", "--yes")
+        prometheus.quiet()

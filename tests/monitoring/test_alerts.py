@@ -93,6 +93,7 @@ CASES: Final = (
         ('gluster_brick_in_sync{set="1",gluster_node="2"}', always(0)),
         fires=False,
     ),
+    case("GlusterSetLost", ('gluster_troubles{kind="no_copy_left"}', always(1))),
     case("GlusterSplitBrain", ("gluster_volume_split_brain_entries", always(2))),
     case("GlusterHealsStuck", ("gluster_volume_unhealable_entries", always(2))),
     case(

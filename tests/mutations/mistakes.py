@@ -138,7 +138,7 @@ MISTAKES: Final = (
     mutant(
         "19",
         "planner",
-        "    if volume.replica != settings.replication:\n        return []  #",
+        "    if volume.replica != as_planned(cluster, settings).replication:\n        return []  #",
         "    if False:\n        return []  #",
         "planner/test_mistakes.py::test_a_changed_replica_count_does_not_alter_an_existing_volume",
     ),

@@ -27,12 +27,12 @@ from tests.simulation.pool import Refused
 class SimulatedCluster(Looks):
     steps: int = 0
     """The number of steps carried out."""
-    _led: Cluster | None = None
+    led: Cluster | None = None
     """The leader's last observation."""
 
     def troubles(self) -> list[str]:
         """Describes the problems that need an operator."""
-        return trouble.troubles(self._led) if self._led else []
+        return trouble.troubles(self.led) if self.led else []
 
     def turn(self, number: int, happens: Callable[[], None] = lambda: None) -> bool:
         """One cycle of a node's sidecar; True if it did anything."""
@@ -91,7 +91,7 @@ class SimulatedCluster(Looks):
                 searched=searched if task and task.state is TaskState.DONE else "",
             )
         if planner.is_leader(cluster):
-            self._led = cluster
+            self.led = cluster
             said, _ = parse.notes(
                 {"data": report.status_document(cluster, planner.Decision(""), self.settings, ())}
             )
@@ -143,10 +143,15 @@ class SimulatedCluster(Looks):
                     self._let_in_halfway(node)
             case do.GrantStart(number, asked):
                 self.documents[number].data[str(MemberKey.START_GRANTED)] = asked
-            case do.ReplaceBrick(_, _, new) if self.chance() < 0.2:
+            case do.ReplaceBrick(_, old, new) if self.chance() < 0.2:
                 self.gluster.apply(node, step)
-                self.gluster.unmark(new)
+                if old not in self.notes.given_up:
+                    self.gluster.unmark(new)
                 raise Refused("commit failed on the node of the new brick")
+            case do.AddThirdCopies(_, bricks) if self.chance() < 0.3:
+                self.gluster.apply(node, step)
+                self.gluster.unmark(bricks[0])
+                raise Refused("commit failed on the node of a new brick")
             case do.DeletePod(name, uid):
                 for number, pod in self.pods.items():
                     if (pod.name, pod.uid) == (name, uid):

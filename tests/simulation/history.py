@@ -24,7 +24,7 @@ class History:
         self.replication = self.random.choice((2, 2, 3))
         arbiter = self.replication == 3 and self.random.random() < 0.3
         settings = Settings(replication=self.replication, arbiter=arbiter)
-        self.calm = False
+        self.calm, self.keeps_size, self.loses_disks = False, False, True
         luck = self.random.random
         self.cluster = SimulatedCluster(settings, lambda: 1 if self.calm else luck(), luck)
         self.gluster = self.cluster.gluster
@@ -56,7 +56,8 @@ class History:
 
     def change_of_mind(self) -> None:
         sets = self.random.choice((1, 2, 2, 3))
-        self.wanted = frozenset(range(1, self.replication * sets + 1))
+        if not self.keeps_size:
+            self.wanted = frozenset(range(1, self.replication * sets + 1))
         if self.random.random() < 0.3:
             self.template = self.random.choice("abc")
         self.ask()
@@ -83,7 +84,8 @@ class History:
         (one,) = (one for one in (volume.sets if volume else ()) if number in map(node_of, one))
         for brick in one:
             if node_of(brick) != number and (data := gluster.data(brick)) is not None:
-                assert brick.id in unproven, f"an operator is asked to give up {brick.id}"
+                is_new = volume.third_copy_phase and brick == one[2]
+                assert brick.id in unproven or is_new, f"an operator is asked to give up {brick.id}"
                 gluster.acked -= data - gluster.copied(without=node_of(brick))
 
     # -- events and faults
@@ -159,7 +161,7 @@ class History:
 
     def lose_disk(self) -> None:
         node = self.some()
-        if node is not None and self.may_lose_disk(node):
+        if node is not None and self.loses_disks and self.may_lose_disk(node):
             self.cluster.log.append(f"-- disk {node.number}")
             self.gluster.power_off(node)
             self.gluster.lose_disk(node)

@@ -80,7 +80,7 @@ class Objects:
         self.documents: dict[int, Document] = {}
         self.guarded: dict[int, Guarded] = {}
         """Controllers and claims. One value stands for both objects of a node."""
-        self.template = ""
+        self.template = self.third_copy = ""
         self.plan: Plan | None = None
         self.notes = Notes()
         self.lease: int | None = None
@@ -111,7 +111,14 @@ class Objects:
         self.guarded = {n: replace(found, template=template) for n, found in self.guarded.items()}
 
     def want(self, nodes: frozenset[int], spares: frozenset[int], template: str) -> None:
-        self.plan = Plan(nodes, spares, template, grace_seconds=600, mark=f"{format_nodes(nodes)}@{template}")
+        self.plan = Plan(
+            nodes,
+            spares,
+            template,
+            grace_seconds=600,
+            mark=f"{format_nodes(nodes)}@{template}",
+            third_copy=self.third_copy,
+        )
 
     def delete_member(self, number: int) -> None:
         self.add_node(number)  # one that was released must exist again first

@@ -28,6 +28,7 @@ from dataclasses import replace
 from typing import Final
 
 from gluster_sidecar.contract import node_of_host
+from gluster_sidecar.contract.recovery import LOST_BRICK_OPTION
 from gluster_sidecar.model import Brick, Task, TaskState, Volume
 from gluster_sidecar.planner import actions as do
 
@@ -110,13 +111,23 @@ class GlusterPool(Machines):
                 _must(len(bricks) % volume.replica == 0, "half a set")
                 shared.volume = replace(volume, bricks=volume.bricks + self._make(me, bricks))
                 shared.homes += [set() for _ in range(len(bricks) // volume.replica)]
+            case do.AddThirdCopies(_, bricks, arbiter):
+                _must(volume.removal is None and not spreads, "a task runs")
+                _must(volume.replica == 2 and len(bricks) == len(volume.sets), "not one for each set")
+                self._reach(me, volume.bricks)
+                pairs = zip(volume.sets, self._make(me, bricks), strict=True)
+                now = tuple(brick for copies, third in pairs for brick in (*copies, third))
+                shared.volume = replace(volume, bricks=now, replica=3, arbiter=arbiter)
             case do.ReplaceBrick(_, old, new):
                 _must(volume.removal is None and not spreads, "a task runs")
                 (made,) = self._make(me, (new,))
                 gone = self.nodes.get(node_of(old))
                 now = tuple(made if b.id == old else b for b in volume.bricks)
                 shared.volume = replace(volume, bricks=now)
-                if not self._finds_a_source(shared.volume, made):
+                # In a lost set, all writes came while the old brick was down, so they blame its place.
+                if volume.options.get(LOST_BRICK_OPTION) != old and not self._finds_a_source(
+                    shared.volume, made
+                ):
                     self.unmark(new)
                 if gone is not None and node_of(old) != node_of(new):
                     self.end_brick(gone)

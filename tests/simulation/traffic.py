@@ -6,10 +6,16 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import datetime
 
+from gluster_sidecar.contract.third_copy import CLOSED, Phase
 from gluster_sidecar.model import Brick, TaskState
 
 from tests.simulation.bricks import Bricks
 from tests.simulation.node import Shared, node_of
+
+
+def has_no_quorum(volume) -> bool:
+    """Clients are as late as they can be: they know two copies until the bricks refuse that."""
+    return volume.replica == 2 or volume.third_copy_phase == Phase.HELD
 
 
 class Traffic(Bricks):
@@ -23,12 +29,13 @@ class Traffic(Bricks):
         volume = shared.volume
         assert volume is not None
         one, home = volume.sets[index], shared.homes[index]
+        one = one[:2] if volume.third_copy_phase in CLOSED else one
         reached = [b for b in one if (n := self.up(b)) and n.side == side]
         if any(self.nodes[node_of(b)].hung for b in reached):
             return []  # the client blocks on the hung brick
         in_sync = [b for b in self.sources(volume, reached) if home & self.acked <= self.believed(b)]
         majority = 2 * len(reached) > volume.replica
-        if volume.replica == 2:
+        if has_no_quorum(volume):
             return reached if in_sync else []
         return reached if majority and (in_sync or not volume.arbiter) else []
 
@@ -45,7 +52,7 @@ class Traffic(Bricks):
         leaving = shared.volume.removal.bricks if shared.volume.removal else ()
         sets = [i for i, one in enumerate(shared.volume.sets) if one[0].id not in leaving]
         chosen = sets[index % len(sets)]
-        taking = self._accepting(shared, chosen, self.busy_side() if shared.volume.replica == 2 else side)
+        taking = self._accepting(shared, chosen, self.busy_side() if has_no_quorum(shared.volume) else side)
         if not taking:
             return []
         self.writes += 1
@@ -95,7 +102,7 @@ class Traffic(Bricks):
     def heal(self, most: int) -> int:
         """Lets the self-heal daemons copy up to `most` entries. Returns the number copied or cleaned."""
         shared, done = self.main, 0
-        if not shared or not shared.volume:
+        if not shared or not shared.volume or shared.volume.third_copy_phase in CLOSED:
             return 0
         for index, one in enumerate(shared.volume.sets):
             for source in self.sources(shared.volume, one):

@@ -62,7 +62,9 @@ def test_the_plan_names_all_nodes_and_waits_until_they_serve(four: Recording) ->
         "options": "{}",
         "graceSeconds": "1800",
     }
-    assert {*plan["data"], "encryption", "holdOpVersion"} == {str(key) for key in contract.DECLARED}
+    assert {*plan["data"], "encryption", "holdOpVersion", "thirdCopy", "zones"} == {
+        str(key) for key in contract.DECLARED
+    }
     assert plan["metadata"]["annotations"] == {"pulumi.com/patchForce": "true"}, (
         "an update that waits may be forgotten"
     )

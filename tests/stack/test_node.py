@@ -177,7 +177,7 @@ def test_everything_waits_for_the_foundation(odd: Recording) -> None:
         assert foundation.urn in odd.before(request.urn), request.urn
 
 
-@pytest.mark.parametrize("name", sorted(KEPT.keys() - {"storage_class"}))
+@pytest.mark.parametrize("name", sorted(KEPT.keys() - {"storage_class", "replication"}))
 def test_a_changed_immutable_setting_is_reported(name: str) -> None:
     first = arguments(**{**ODD, name: getattr(arguments(), name)} if name != "project" else ODD)
     other = arguments(**{**ODD, "project": "another-project"} if name == "project" else ODD)
@@ -283,10 +283,10 @@ OF_DISKS = {"file_system", *(key for key in ODD if key.startswith("disk_"))}
 recorded_once = cache(record)
 
 
-@pytest.mark.parametrize("name", sorted(ODD.keys() - {"node_count", *OF_DISKS}))
+@pytest.mark.parametrize("name", sorted(ODD.keys() - {"node_count", "replication", "arbiter", *OF_DISKS}))
 def test_the_hash_covers_the_entire_template(name: str) -> None:
     """A pod with an old value must be seen to be outdated."""
-    base: dict[str, Any] = {"node_count": 6, "replication": 3 if name == "arbiter" else 2}
+    base: dict[str, Any] = {"node_count": 6, "replication": 2}
     base |= {"namespace": "storage"} if name == "create_namespace" else {}
     before, after = recorded_once(**base), record(**{**base, name: ODD[name]})
     marks, specs = [], []

@@ -11,7 +11,7 @@ import os
 import random
 import signal
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -59,6 +59,7 @@ class Attempt:
     good: datetime | None = None
     """When it began, once it is known to be complete."""
     failure: str = ""
+    claims: Mapping[str, datetime] | None = None
 
 
 def say(line: str) -> None:
@@ -87,6 +88,7 @@ class Job:
             one = run.Run(
                 self._repository(attempt.report.ended), VOLUME, self._cluster, snapshots, _now, request
             )
+            attempt.claims = one.confirmed
             one.back_up(had_repository=attempt.report.backup.good is not None)
             if request.claim:
                 attempt.failure = attempt.report.backup.failure  # of the other claims
@@ -158,7 +160,7 @@ class Job:
             raise
         finally:
             about, outbox = (
-                self._turn.end(verb, attempt.good, attempt.failure),
+                self._turn.end(verb, attempt.good, attempt.failure, attempt.claims),
                 EventRecorder(self._api, BACKUP),
             )
             if attempt.failure and attempt.failure != getattr(attempt.report, verb).failure:

@@ -30,6 +30,7 @@ from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import picture
 
 from .catalog import Description
+from .restic import Unusable
 
 SETTLE_SECONDS: Final = 20
 """The leader's view of the copies may be a few cycles behind."""
@@ -96,6 +97,12 @@ class Cluster:
         if claim.restoring:
             self._api.merge(_path(claim), {"metadata": {"annotations": {RESTORING_ANNOTATION: None}}})
 
+    def require_no_loss(self) -> None:
+        """A backup of what is left would bury the good ones, and the retention would remove them. Raises
+        Unusable."""
+        if (view := status(self._reader.read())).lost:
+            raise Unusable(f"no backup is made or removed now. {view.summary} {view.advice[0]}")
+
     def doubt(self) -> str:
         """Says why the volume may show less than all files as they are; empty if it does not."""
         end = time.monotonic() + (0 if self._doubt else SETTLE_SECONDS)
@@ -106,7 +113,7 @@ class Cluster:
 
     def _doubt_now(self) -> str:
         view = status(self._reader.read())
-        if not view.sets:
+        if view.lost or not view.sets:
             return f"the state of the volume is not known ({view.summary})"
         for one in view.sets:
             if not (one.available and any(not copy.arbiter for copy in one.in_sync)):

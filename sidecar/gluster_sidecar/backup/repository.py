@@ -207,6 +207,7 @@ class Repository:
         *,
         verify: bool = False,
         filters: Sequence[str] = (),
+        is_repeated: bool = True,
     ) -> int:
         """Restores these paths of a claim, or all, into `target`, and returns the number of their bytes. What
         is there already is compared and completed.
@@ -221,7 +222,8 @@ class Repository:
             backup.id,
         )
         loaded, first_error = 0, ""
-        _remove_linked_files(target)
+        if is_repeated:
+            _remove_linked_files(target)
         try:
             for message in self.restic.messages(*words):
                 if kind(message) in ("status", "summary"):

@@ -7,7 +7,7 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import filterfalse
 from pathlib import Path
@@ -52,12 +52,17 @@ class Run:
     snapshots: Snapshots
     clock: Callable[[], datetime]
     request: Request = Request()
+    confirmed: dict[str, datetime] = field(default_factory=dict)
+    """When each claim's last complete backup began. The run keeps it up to date."""
 
     def back_up(self, *, had_repository: bool) -> None:
         """Returns only if each claim has a new complete backup."""
+        self.cluster.require_no_loss()
         began, storage = self.clock(), self.cluster.identity()
         claims = self._wanted()
-        parents = catalog.newest(self._opened(storage, had_repository=had_repository))
+        backups = self._opened(storage, had_repository=had_repository)
+        parents, complete = catalog.newest(backups), catalog.newest(one for one in backups if one.is_complete)
+        self.confirmed.update({title: backup.at for title, backup in complete.items()})
         self.snapshots.remove_leftovers()
         try:
             failures = self._back_up_each(claims, storage, parents)
@@ -88,7 +93,7 @@ class Run:
         """Returns why some have failed, by title."""
         failures = dict[str, str]()
         live, frozen = [*filterfalse(_needs_snapshot, claims)], [*filter(_needs_snapshot, claims)]
-        for claim, snapshot in order.in_turn(live, frozen, lambda claim: self.snapshots.of(claim)):
+        for claim, snapshot in order.in_turn(live, frozen, self._snapshot_of):
             try:
                 self._back_up(claim, snapshot, storage, parents.get(claim.title))
             except Unusable:
@@ -99,6 +104,13 @@ class Run:
                     self.repository.say(f"{claim.title}: NOT backed up: {error}")
         return failures
 
+    @contextmanager
+    def _snapshot_of(self, claim: LiveClaim) -> Iterator[str]:
+        if doubt := self.cluster.doubt():
+            raise Failed(doubt)
+        with self.snapshots.of(claim) as folder:
+            yield folder
+
     def _tidy_others(self) -> None:
         try:
             self.tidy()
@@ -107,6 +119,7 @@ class Run:
 
     def tidy(self) -> None:
         """The retention counts each claim's complete backups, so one that has failed loses none."""
+        self.cluster.require_no_loss()
         if gone := self.repository.expire(self.repository.restic.settings.keep):
             self.repository.say(f"Removed {count(gone, 'old backup', 'old backups')}")
         self.volume.remove_abandoned(self.clock())
@@ -175,6 +188,7 @@ class Run:
             raise Failed("; ".join(troubles))
         elif saved:
             self._confirm(claim, saved)
+            self.confirmed[claim.title] = now
 
     def _confirm(self, claim: LiveClaim, saved: Saved) -> None:
         identity = self.repository.confirm(saved.id)

@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
+from itertools import chain, repeat
 from pathlib import Path
 from typing import Final
 
@@ -41,6 +42,7 @@ class Loader:
 
     def load(self) -> None:
         """Returns once all is on the disks. A repetition skips the portions that are."""
+        is_resumed = self.target.exists()
         self.target.mkdir(0o700, exist_ok=True)
         plan, staged = self._plan(), list[str]()
         for number, prefixes in enumerate(plan, 1):
@@ -50,7 +52,8 @@ class Loader:
                 done.touch()
                 staged += prefixes
         if EVERYTHING not in staged:
-            self._synced(lambda _: self._restore(self.target, "--exclude", staged))
+            repeats = chain([is_resumed], repeat(True))
+            self._synced(lambda _: self._restore(self.target, "--exclude", staged, is_repeated=next(repeats)))
 
     def _plan(self) -> list[list[str]]:
         if not _can_stage():
@@ -60,10 +63,17 @@ class Loader:
         # restic cannot include a path and exclude parts of it.
         return plan if not self.path or plan == [[EVERYTHING]] else []
 
-    def _restore(self, target: Path, flag: str, prefixes: Sequence[str]) -> None:
+    def _restore(
+        self, target: Path, flag: str, prefixes: Sequence[str], *, is_repeated: bool = False
+    ) -> None:
         filters = [f"{flag}={pattern(prefix)}*" for prefix in prefixes if prefix != EVERYTHING]
         self.repository.load(
-            self.backup, self.title, target, [self.path] if self.path else [], filters=filters
+            self.backup,
+            self.title,
+            target,
+            [self.path] if self.path else [],
+            filters=filters,
+            is_repeated=is_repeated,
         )
 
     def _stage(self, prefixes: Sequence[str]) -> bool:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
@@ -25,6 +25,8 @@ from gluster_sidecar.kube.parse.backup import BackupState, backup_state
 from .restic import Say
 
 PAUSE_SECONDS: Final = 2.0
+MOST_CLAIMS: Final = 2500
+"""A ConfigMap holds only a megabyte."""
 MOST_ENDED: Final = 10
 REPORT_ATTEMPTS: Final = 5
 
@@ -66,18 +68,23 @@ class BackupLock:
             except Conflict:
                 continue
 
-    def end(self, verb: Verb, good: datetime | None, failure: str) -> Object:
+    def end(
+        self, verb: Verb, good: datetime | None, failure: str, claims: Mapping[str, datetime] | None = None
+    ) -> Object:
         """Releases the lock, and returns the ConfigMap. `good` is when a complete run began."""
         for _ in range(REPORT_ATTEMPTS - 1):
             try:
-                return self._end(verb, good, failure)
+                return self._end(verb, good, failure, claims)
             except ApiError:
                 time.sleep(PAUSE_SECONDS)
-        return self._end(verb, good, failure)
+        return self._end(verb, good, failure, claims)
 
-    def _end(self, verb: Verb, good: datetime | None, failure: str) -> Object:
+    def _end(
+        self, verb: Verb, good: datetime | None, failure: str, claims: Mapping[str, datetime] | None
+    ) -> Object:
         item, state = self.read()
-        report = _with(state.report, verb, good, failure)
+        newest = sorted((claims or state.report.claims).items(), key=lambda pair: pair[1])[-MOST_CLAIMS:]
+        report = replace(_with(state.report, verb, good, failure), claims=dict(newest))
         if report.running and report.running.pod == self.pod:
             report = replace(report, running=None, ended=(*report.ended, self.pod)[-MOST_ENDED:])
         self._write(item, report)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
 from typing import Final
@@ -12,7 +13,8 @@ CONTAINER: Final = "backup"
 MOUNT_POINT: Final = "/volume/data"
 """Where a job sees the whole volume. It ends like the folder of a provisioned claim, so that the backups of
 both have the same top folder."""
-MOUNT_OPTIONS: Final = ("acl", "nosymfollow", "xlator-option=fuse.claims=limited")
+SHOWS_CLAIMS: Final = "xlator-option=fuse.claims=limited"
+MOUNT_OPTIONS: Final = ("acl", "nosymfollow", SHOWS_CLAIMS)
 """The last shows the provisioned claims too. Unlike the controller's client, it lets folders be cached.
 
 restic opens files by their paths. Without `nosymfollow`, a pod that replaces a folder by a link at the right
@@ -59,3 +61,5 @@ class Report:
     """The one job that may change the repository. It stays here if it is killed."""
     ended: tuple[str, ...] = ()
     """The last pods that are known to have ended. Their locks in the repository are stale."""
+    claims: Mapping[str, datetime] = field(default_factory=dict)
+    """When the last complete backup of each claim began."""

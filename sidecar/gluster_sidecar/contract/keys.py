@@ -164,6 +164,10 @@ class PlanKey(StrEnum):
     """Written by the stack: `true` if the leader must not raise the operating version, else absent."""
     GRACE = "graceSeconds"
     """Written by the stack: how many seconds a node may be unreachable before a spare replaces it."""
+    THIRD_COPY = "thirdCopy"
+    """Written by the stack: `full` or `arbiter` if `replication` was raised from 2 to 3, else empty."""
+    ZONES = "zones"
+    """Written by the stack with `thirdCopy`: the zones that the nodes get in turn, separated by commas."""
 
 
 DECLARED: Final = tuple(PlanKey)

@@ -62,6 +62,16 @@ START_SECONDS_ANNOTATION: Final = f"{DOMAIN}/start-seconds"
 NOT_STARTED_ANNOTATION: Final = f"{DOMAIN}/not-started"
 """On such a Job, written by the leader as it ends it: why its pod did not start."""
 
+RECOVERY_ANNOTATION: Final = f"{DOMAIN}/recovery"
+"""On the status object, written by `kubectl gluster recover`: the bricks that were given up, and how far the
+recovery is, as JSON. The leader repeats its phase on the clients' EndpointSlice."""
+IMPORTED_ANNOTATION: Final = f"{DOMAIN}/imported-from"
+"""On a claim that `kubectl gluster import` has created: its source, until the final run. Any other import
+needs a confirmation."""
+DEFERRED_ANNOTATION: Final = f"{DOMAIN}/deferred"
+"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the IDs of the claims and snapshots that were
+deleted while the volume was down, separated by spaces."""
+
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
 """On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
 values of `StatusKey.TOLD`. Absent if too many machines can mount the volume."""

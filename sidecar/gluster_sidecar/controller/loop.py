@@ -23,10 +23,18 @@ from gluster_sidecar.planner.actions import Action, Note, Wait
 from gluster_sidecar.planner.crash_recovery import may_start, to_mark
 from gluster_sidecar.planner.describe import words
 from gluster_sidecar.planner.encryption import own_stage
+from gluster_sidecar.planner.lost_sets import obsolete_bricks
 from gluster_sidecar.planner.replaced import fenced, own_replaced
 from gluster_sidecar.report import trouble
 from gluster_sidecar.system import clock, disk, hosts
-from gluster_sidecar.system.run_files import MARK_FILE, RANKED_FILE, REPLACED_FILE, START_FILE, put
+from gluster_sidecar.system.run_files import (
+    MARK_FILE,
+    OBSOLETE_FILE,
+    RANKED_FILE,
+    REPLACED_FILE,
+    START_FILE,
+    put,
+)
 
 from . import resync
 from .execute import Executor
@@ -180,6 +188,7 @@ class Loop:
         if hosts.write({cluster.host(node): address for node, address in known.items()}):
             log.info("hosts file: %s", ", ".join(f"{n}={a}" for n, a in sorted(known.items())))
         self._ask(REPLACED_FILE, "".join(f"{brick}\n" for brick in fenced(cluster)))
+        self._ask(OBSOLETE_FILE, "\n".join(obsolete_bricks(cluster)))
         if self.encrypt(own_stage(cluster)):
             self._let_glusterd_start(cluster, cluster.me in known)
         self._ask(MARK_FILE, json.dumps(encode(to_mark(cluster))))

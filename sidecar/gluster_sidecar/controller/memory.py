@@ -58,6 +58,7 @@ class Memory:
     _unclean_since: datetime | None = None
     _away: dict[tuple[int, datetime], datetime] = field(default_factory=dict)
     """When each entry of `Notes.away` was first seen."""
+    _phase: tuple[str, datetime | None] = "", None
     _paces: Paces = field(default_factory=Paces)
     _watch: str = ""
     _watched: datetime | None = None
@@ -91,6 +92,8 @@ class Memory:
         self._unclean_since = (self._unclean_since or cluster.at) if cluster.own.unclean else None
         self._away = {noted: self._away.get(noted, cluster.at) for noted in cluster.notes.away.items()}
         volume = cluster.pool.volume if cluster.pool else None
+        if volume is not None and volume.third_copy_phase != self._phase[0]:
+            self._phase = volume.third_copy_phase, cluster.at
         if not planner.is_leader(cluster):
             self._watched = None
             self._paces = Paces()
@@ -115,6 +118,7 @@ class Memory:
             clients_late_since=self._late_since,
             away_seen={node: seen for (node, _), seen in self._away.items()},
             pace=self._paces.last,
+            phase_since=self._phase[1],
         )
         return replace(cluster, own=own)
 

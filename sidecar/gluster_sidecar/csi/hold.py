@@ -10,7 +10,8 @@ import logging
 import os
 import sys
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -93,12 +94,18 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
     holder = Holder(PLACE, LOGS, record, servers, settings.kubelet_folder, told.remounted, told.lost)
+
+    def follow_volume() -> None:
+        told.refresh()
+        with suppress(ApiError, ValueError):
+            holder.follow_recovery(slices.objects())
+
     outbox.start()
     changed.wait(FIRST_NAMES_SECONDS)
     names.refresh()
-    told.refresh()
+    follow_volume()
     encryption.follow(names.stage)
-    keep_on("names", lambda _: _follow(names, told, encryption, changed), stop, changed.set)
+    keep_on("names", lambda _: _follow(names, follow_volume, encryption, changed), stop, changed.set)
     if NO_FILTER not in sys.argv:
         pod_filter.start(settings, api, names.members, stop)
     log.info("holds the mounts of %s", settings)
@@ -146,11 +153,13 @@ def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Name
     return Names(settings, pods.objects, slices.objects), pods, slices
 
 
-def _follow(names: Names, told: PodEventRecorder, encryption: Encryption, changed: threading.Event) -> None:
+def _follow(
+    names: Names, follow_volume: Callable[[], None], encryption: Encryption, changed: threading.Event
+) -> None:
     while True:
         changed.wait()
         changed.clear()
-        told.refresh()
+        follow_volume()
         try:
             names.refresh()
             encryption.follow(names.stage)

@@ -29,6 +29,7 @@ from gluster_sidecar.system import latency, logs, signals
 from gluster_sidecar.system.run_files import (
     BRICK_LATENCY_FILE,
     DISK_LATENCY_FILE,
+    OBSOLETE_FILE,
     OPERATION_LATENCY_FILES,
     PROBLEM_FILE,
     RESTART_FILE,
@@ -46,7 +47,14 @@ from .crash_cleanup import blamed_bricks, remove_half_made
 from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
 from .glusterd import GlusterdHandle, configuration, end_bricks, supervise
-from .glusterd_files import client_name, clients, is_arbiter, renew_volume_files, repair_state
+from .glusterd_files import (
+    client_name,
+    clients,
+    is_arbiter,
+    renew_volume_files,
+    repair_state,
+    set_aside_obsolete,
+)
 from .identity import MARKS_SECONDS, NAMES_SECONDS, await_start
 from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state
@@ -99,6 +107,7 @@ def main() -> int:
     # Start before glusterd, because copies that lost power together wait for each other's marks.
     keep_on("dirty marker", marker.run, stop, lambda: None)
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
+    set_aside_obsolete(state, settings.volume_name, Path(OBSOLETE_FILE))
     marker.brick_may_run = True
     table = rules.table_name(settings.namespace)
     networks = rules.parse(settings.client_networks)

@@ -78,6 +78,14 @@ def set_aside_unreadable(state: Path, own_host: str) -> list[str]:
     return [str(path.relative_to(state)) for path in unreadable]
 
 
+def set_aside_obsolete(state: Path, volume: str, obsolete: Path) -> None:
+    """Moves aside the volume of a disk that returns after its set was recovered. Its version may be the
+    higher one, and the peers would adopt it. Raises OSError."""
+    if obsolete.exists() and (bricks := clients(state, volume).keys() & obsolete.read_text().split()):
+        _move(state / "vols" / volume, state / ASIDE / "obsolete" / volume)
+        log.warning("%s was given up in a recovery: its files stay, and are not served", min(bricks))
+
+
 def _peer_host(file: Path) -> str:
     told = _read(file)
     return told.get("hostname1", "") if told.get("uuid") else ""

@@ -9,6 +9,7 @@ from functools import cached_property
 
 from gluster_sidecar.contract import Marked, MemberState, Stage
 from gluster_sidecar.contract.lock_waits import LockWait
+from gluster_sidecar.contract.recovery import Phase, Recovery
 
 
 @dataclass(frozen=True, slots=True)
@@ -177,6 +178,12 @@ class Plan:
     """The value of `settled` once the cluster matches this plan."""
     version: str = ""
     """Changes whenever the plan is written."""
+    third_copy: str = ""
+    zones: tuple[str, ...] = ()
+    """As `PlanKey.THIRD_COPY` and `ZONES`."""
+
+    def zone_of(self, node: int | None) -> str:
+        return self.zones[(node - 1) % len(self.zones)] if self.zones and node else ""
 
     @cached_property
     def named(self) -> frozenset[int]:
@@ -221,3 +228,14 @@ class Notes:
     """Nodes that stay away, and since when."""
     peers: frozenset[int] = frozenset()
     """The nodes in the pool, according to the last leader."""
+    recovery: Recovery | None = None
+    """The last one, as `contract.RECOVERY_ANNOTATION`."""
+
+    @property
+    def is_recovering(self) -> bool:
+        return self.recovery is not None and self.recovery.is_running
+
+    @property
+    def given_up(self) -> frozenset[str]:
+        """The bricks that a recovery is to replace now."""
+        return self.recovery.bricks if self.recovery and self.recovery.phase is Phase.BRICKS else frozenset()

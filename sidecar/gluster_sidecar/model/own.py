@@ -155,6 +155,8 @@ class Own:
     """By brick folder that does not run: how many of its entries blame another copy, and the first few. None
     until the daemon has reported it."""
     pace: Pace = Pace()
+    phase_since: datetime | None = None
+    """Since when this sidecar has seen the current `Volume.third_copy_phase`."""
 
 
 def format_service(service: Service) -> str:

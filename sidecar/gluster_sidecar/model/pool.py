@@ -8,7 +8,7 @@ from enum import StrEnum
 from functools import cached_property
 from typing import Final
 
-from gluster_sidecar.contract import node_of_host
+from gluster_sidecar.contract import node_of_host, third_copy
 
 HEAL_DAEMON: Final = "cluster.self-heal-daemon"
 
@@ -101,6 +101,16 @@ class Volume:
     def heals_itself(self) -> bool:
         """Heal daemons shall run for it: it is started, and nobody has switched them off."""
         return self.started and self.options.get(HEAL_DAEMON, "on") in ("on", "yes", "true", "enable", "1")
+
+    @property
+    def third_copy_phase(self) -> str:
+        """Empty unless each set has a third brick that does not count yet."""
+        phase = self.options.get(third_copy.OPTION, "")
+        return phase if self.replica == 3 and phase != third_copy.Phase.IN_SYNC else ""
+
+    @property
+    def counted_copies(self) -> int:
+        return 2 if self.third_copy_phase else self.replica
 
     @property
     def heals(self) -> int | None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.status.backup import with_affected_claims
 from gluster_sidecar.status.clients import by_machine, promised_to
 from gluster_sidecar.status.json_output import document
 from gluster_sidecar.status.view import Clients, Happened, Promised, Set, View
@@ -80,11 +81,12 @@ class PageState:
             return None
         with self._lock:
             version, age = f'"{self._name}-{self._changes}"', int(self.clock() - self._read_at)
+            view = with_affected_claims(self.shown.view, self.shown.use.claims)
             if path:
                 body = json.dumps(
                     document(
                         replace(
-                            self.shown.view,
+                            view,
                             clients=self._clients,
                             promised=self._promised,
                             provisioned=self.shown.use.provisioned,
@@ -94,7 +96,7 @@ class PageState:
                 ).encode()
                 return Response("application/json", body, version, age)
             if self._page[0] != self._changes:
-                self._page = (self._changes, page(self.shown).encode())
+                self._page = (self._changes, page(replace(self.shown, view=view)).encode())
             return Response("text/html", self._page[1], version, age)
 
     def _change(self, **values: Any) -> None:

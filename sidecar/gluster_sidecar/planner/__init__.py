@@ -38,6 +38,7 @@ from .local_rules import (
     revive_bricks,
     stop_hung_brick,
 )
+from .lost_sets import await_recovery, forget_lost_volume, replace_lost_sets
 from .op_version import raise_op_version
 from .pool import (
     await_glusterd,
@@ -52,6 +53,7 @@ from .rebalance import rebalance, watch_rebalance
 from .replacement import move_off, replace_away, replace_lost
 from .rollout import roll
 from .shrink import drain, release, watch_removal
+from .third_copy import add_third_copies, fill_third_copies
 
 __all__ = ["OWN_RULES", "RULES", "Decision", "is_leader", "needs_heals", "plan", "plan_own"]
 
@@ -82,6 +84,7 @@ RULES: Final[tuple[Rule, ...]] = (
     guard.tear_down,
     keep_members,
     guard.free_volumes,
+    forget_lost_volume,
     await_glusterd,
     guard.hold_data,
     grant_starts,
@@ -96,11 +99,15 @@ RULES: Final[tuple[Rule, ...]] = (
     create_volume,
     set_options,
     start_volume,
+    replace_lost_sets,
     replace_lost,
     replace_away,
+    fill_third_copies,
+    await_recovery,
     drain,
     move_off,
     release,
+    add_third_copies,
     expand,
     rebalance,
     roll,

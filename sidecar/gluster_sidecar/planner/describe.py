@@ -34,6 +34,8 @@ def words(step: do.Action) -> str:
             return f"raises the operating version to {version}: older releases of GlusterFS no longer start"
         case do.AddBricks(_, bricks):
             return f"adds {_bricks(bricks)}"
+        case do.AddThirdCopies(_, bricks, arbiter):
+            return f"gives each set {'an arbiter' if arbiter else 'a third copy'}: {_bricks(bricks)}"
         case do.StartRebalance():
             return "starts a rebalance, which spreads the data over all bricks"
         case do.StopRebalance():

@@ -25,20 +25,20 @@ from .actions import (
 from .engine import is_in_backoff
 from .queries import is_ready, pool_of, the_nodes, volume_of
 from .safety import why_unsafe
-from .sets import bricks_on, nodes_joining, sets_of, waiting_nodes
+from .sets import as_planned, bricks_on, nodes_joining, sets_of, waiting_nodes
 
 
 def create_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if pool_of(cluster).volume is not None:
         return
-    candidates = waiting_nodes(cluster, None)
+    candidates, settings = waiting_nodes(cluster, None), as_planned(cluster, settings)
     used = [n for n in candidates if _may_have_data(cluster.members[n], settings)]
     if used:
         yield Wait(
             f"a brick of an earlier volume, which no glusterd knows, is on the disk of {the_nodes(used)}: no"
             " volume is created before the disk is blank or the volume is known"
         )
-    elif coming := _coming(cluster):
+    elif coming := nodes_coming(cluster):
         yield Wait(f"to create the volume: {the_nodes(coming)} must join the pool first")
     elif bricks := bricks_on(cluster, sets_of(cluster, candidates, settings.replication)):
         yield from guard.hold(cluster, bricks)
@@ -54,7 +54,7 @@ def _may_have_data(member: Member, settings: Settings) -> bool:
     return bool(member.earlier)
 
 
-def _coming(cluster: Cluster) -> list[int]:
+def nodes_coming(cluster: Cluster) -> list[int]:
     """Returns the nodes about to join the pool. Waiting for them saves a rebalance later."""
     return [
         node
@@ -73,7 +73,7 @@ def set_options(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if volume is None or (volume.started and not volume.all_online):
         return
     plan, noted = cluster.plan, cluster.notes.options
-    ours = volume_options.common(volume.replica, arbiter=volume.arbiter)
+    ours = volume_options.common(volume.counted_copies, arbiter=volume.arbiter)
     wanted = {**ours, **(plan.options if plan else {})}
     if plan is None or not plan.is_read:  # the desired options are unknown: keep those already set
         wanted = {key: value for key, value in wanted.items() if key not in noted}
@@ -96,7 +96,7 @@ def taken_back(cluster: Cluster, volume: Volume) -> list[str]:
     plan = cluster.plan
     if plan is None or not plan.is_read:
         return []
-    wanted = volume_options.common(volume.replica, arbiter=volume.arbiter).keys() | plan.options.keys()
+    wanted = volume_options.common(volume.counted_copies, arbiter=volume.arbiter).keys() | plan.options.keys()
     return sorted((cluster.notes.options - wanted) & volume.options.keys())
 
 

@@ -7,6 +7,7 @@ from datetime import timedelta
 from typing import Final
 
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.third_copy import CLOSED
 from gluster_sidecar.model import Brick, Cluster, Volume
 
 from .actions import LaunchHeal, Step, Wait
@@ -49,7 +50,7 @@ def launch_heal(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     only a client saw. A client that reaches one brick later than another leaves entries unhealed for ten
     minutes."""
     volume, since = volume_of(cluster), cluster.own.heals_wait_since
-    if volume is None or since is None or cluster.at - since < PATIENCE:
+    if volume is None or since is None or cluster.at - since < PATIENCE or volume.third_copy_phase in CLOSED:
         return
     # Count only sets whose bricks all answer. An absent brick is healed when it returns.
     if not (waiting := sum(volume.heals_of(one) or 0 for one in volume.sets)):

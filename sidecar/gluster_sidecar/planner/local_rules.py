@@ -12,7 +12,16 @@ from gluster_sidecar.model import NO_HEALER, STUCK_HEALER, Brick, Cluster
 
 from .actions import DetachPeer, EndBrick, ProbePeer, RestartGlusterd, Step
 from .engine import is_in_backoff
-from .queries import each_brick, holders_of_bricks, in_a_pool, is_ready, is_well, remember_a_volume, the_nodes
+from .queries import (
+    each_brick,
+    holders_of_bricks,
+    idle_peers,
+    in_a_pool,
+    is_ready,
+    is_well,
+    remember_a_volume,
+    the_nodes,
+)
 
 RESTART_AFTER: Final = timedelta(seconds=60)
 """The minimum time between restarts of glusterd, so that a crashing brick has time to log why."""
@@ -33,13 +42,15 @@ def rejoin_pool(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     pool = cluster.pool
     if pool is None or cluster.me not in cluster.notes.peers or pool.volume is not None:
         return
-    # Only nodes with bricks can admit it: another node that lost its disk may still be listed as a peer.
-    knowing = [n for n in cluster.seniority if n in cluster.notes.peers & holders_of_bricks(cluster)]
+    # Not any peer can admit it: another node that lost its disk may still be listed as one.
+    informed = holders_of_bricks(cluster) or idle_peers(cluster)
+    knowing = [n for n in cluster.seniority if n in cluster.notes.peers & informed]
     strangers = [n for n in knowing if cluster.host(n) not in pool.peers]
     if pool.blank or 0 < len(strangers) == len(knowing):
         there = strangers or [n for n in cluster.seniority if n in cluster.notes.peers & in_a_pool(cluster)]
         if there:
-            yield ProbePeer(cluster.host(there[0]))
+            # One that has just rejoined may not know this node, and would refuse it.
+            yield ProbePeer(cluster.host(min(there, key=lambda node: bool(cluster.members[node].lost))))
     elif remember_a_volume(cluster) and may_restart(cluster):
         # If a restart did not help, probe another node: a peer can pass on only what it knows.
         again = [ProbePeer(cluster.host(n)) for n in strangers if cluster.own.restarted]
@@ -55,6 +66,13 @@ def probe_forgotten_peers(cluster: Cluster, settings: Settings) -> Iterator[Step
     followed by a restart (`restart_when_granted`) fixes that."""
     since = cluster.own.unwell_since
     if since is None or cluster.at - since < SETTLED_AFTER or cluster.own.service.disk:
+        return
+    if cluster.forgotten and cluster.own.lost:
+        # Two nodes that rejoin at once may miss each other, and then refuse each other's probes.
+        if may_restart(cluster):
+            yield RestartGlusterd(
+                f"it is in the pool again and does not know {the_nodes(cluster.forgotten)} yet"
+            )
         return
     for host in sorted(cluster.forgotten):
         if is_ready(cluster.pod(node_of_host(host) or 0)):

@@ -37,6 +37,11 @@ def said_lost(cluster: Cluster, brick: Brick) -> bool:
     return member is not None and brick.id in member.lost
 
 
+def lacks_third_copy(cluster: Cluster, volume: Volume) -> bool:
+    """Whether a third copy is wanted or added, and does not count yet."""
+    return bool(volume.third_copy_phase or (volume.replica == 2 and cluster.plan and cluster.plan.third_copy))
+
+
 def is_ready(pod: Pod | None) -> bool:
     return pod is not None and pod.ready and not pod.terminating
 
@@ -66,6 +71,14 @@ def holders_of_bricks(cluster: Cluster) -> frozenset[int]:
 def in_a_pool(cluster: Cluster) -> frozenset[int]:
     """Returns the other nodes that report having peers."""
     return _others(cluster, MemberState.PEER, MemberState.JOINED, MemberState.DRAINING)
+
+
+def idle_peers(cluster: Cluster) -> frozenset[int]:
+    """Returns the other nodes in a pool that have had no brick. They know the volume too."""
+    had_bricks = {node_of_host(brick.partition(":")[0]) for brick in cluster.notes.balanced}
+    return frozenset(
+        node for node in _others(cluster, MemberState.PEER) if had_bricks and node not in had_bricks
+    )
 
 
 def _others(cluster: Cluster, *states: MemberState) -> frozenset[int]:

@@ -53,9 +53,9 @@ def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if judges_rebalance(cluster, volume) and last and last.failures == 0:
         yield NoteBalanced(bricks)
     elif unsafe := why_unsafe(cluster, volume):
-        yield Wait(f"to spread the data: {unsafe}", alone=True)
+        yield Wait(f"to start a rebalance: {unsafe}", alone=True)
     elif late := late_clients(cluster, volume):
-        yield Wait(f"to spread the data: {late}", alone=True)
+        yield Wait(f"to start a rebalance: {late}", alone=True)
     elif is_in_backoff(cluster, step := StartRebalance(volume.name)):
         holders = (brick.node for brick in volume.bricks)
         left = left_behind(cluster, holders)

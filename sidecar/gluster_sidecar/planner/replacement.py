@@ -15,7 +15,7 @@ from . import guard
 from .actions import NoteBalanced, NoteReplaced, NoteUnproven, ReplaceBrick, SpendOverride, Step, Wait
 from .capacity import why_no_room
 from .engine import is_in_backoff, retry
-from .queries import away_since, each_brick, is_well, pool_of, volume_of
+from .queries import away_since, each_brick, is_well, pool_of, said_lost, volume_of
 from .safety import is_taken_as_right, why_unsafe, why_unsafe_to_replace
 from .sets import bricks_on, leaving_sets, waiting_nodes
 
@@ -75,7 +75,7 @@ def lacks_room(cluster: Cluster, volume: Volume, brick: Brick) -> str:
 def can_replace(cluster: Cluster, volume: Volume) -> bool:
     """Whether a lost or overdue brick could be replaced if no data were being moved."""
     still = replace(volume, rebalance=None, removal=None)
-    return any(
+    return bool(cluster.notes.given_up & volume.brick_ids) or any(
         brick.online is False
         and (
             is_lost(cluster, brick) or (is_overdue(cluster, brick) and not lacks_room(cluster, still, brick))
@@ -90,6 +90,8 @@ def _why_not(
 ) -> str:
     """Returns why the brick may not be replaced now. `onto` is the new brick's node if that needs checking;
     waiting nodes are already checked."""
+    if brick.id in cluster.notes.given_up:
+        return "that is a part of the recovery"
     if onto is not None and not guard.can_hold(cluster, onto):
         return f"the controller or claim of node {onto} is missing or being deleted"
     if is_in_backoff(cluster, step := ReplaceBrick(volume.name, brick.id, "")):
@@ -99,10 +101,14 @@ def _why_not(
 
 def is_lost(cluster: Cluster, brick: Brick) -> bool:
     """Whether the brick's node is present with a blank disk or an empty brick, and can take a new one."""
+    is_empty = said_lost(cluster, brick) or brick.id in cluster.notes.unproven
+    return is_empty and can_take_brick(cluster, brick)
+
+
+def can_take_brick(cluster: Cluster, brick: Brick) -> bool:
+    """Whether the brick's node is ready for a new one in another folder."""
     member, peer = cluster.holder(brick), pool_of(cluster).peers.get(brick.host)
     if member is None or member.place is None or brick.id == f"{brick.host}:{member.place}":
-        return False
-    if brick.id not in member.lost | cluster.notes.unproven:
         return False
     # Its glusterd learns of the volume only after it has rejoined the pool.
     knows = member.state in (MemberState.JOINED, MemberState.DRAINING)

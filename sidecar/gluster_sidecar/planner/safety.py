@@ -22,6 +22,11 @@ def in_sync(cluster: Cluster) -> bool:
 
 def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -> str:
     """Returns why a step that could cost a copy is unsafe now; empty if it is safe."""
+    pending = "the third copies are not in sync yet" if volume.third_copy_phase else ""
+    return why_unhealthy(cluster, volume, heals_matter=heals_matter) or pending
+
+
+def why_unhealthy(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -> str:
     if not volume.started:
         return "the volume is not started"
     members = {brick.host for brick in volume.bricks}
@@ -54,14 +59,30 @@ def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ..
     heal. The latter needs every leader's observations, and each node's confirmation in the current watch to
     cover the gaps.
     """
-    others = tuple(other for other in one if other != brick)
+    counted = counted_in(cluster, one)
+    others = tuple(other for other in counted if other != brick)
     if (last := copy_in_doubt(cluster, one, brick)) and is_taken_as_right(cluster, last):
         # Replace a half-added brick first: no brick blames it, so a heal would trust it.
         others = tuple(other for other in others if other == last or other.id in cluster.notes.unproven)
     if down := not_up(others):
         return f"the other copies must run, and glusterd does not see {the_bricks(down)} running"
-    if not _is_evident(cluster, volume, others, brick) and (unknown := unknown_to_memory(cluster, others)):
+    # A third copy has acknowledged no write without one of the others.
+    is_proven = brick not in counted or _is_evident(cluster, volume, others, brick)
+    if not is_proven and (unknown := unknown_to_memory(cluster, others)):
         return unknown
+    return why_pool_refuses(cluster, volume, brick)
+
+
+def counted_in(cluster: Cluster, one: tuple[Brick, ...]) -> tuple[Brick, ...]:
+    """Leaves out a third copy that has never been in sync, unless no other is left. It is no witness of what
+    the other two have written alone."""
+    volume = volume_of(cluster)
+    is_new = volume is not None and volume.third_copy_phase
+    return one[:2] if is_new and not all(is_unrecoverable(cluster, brick) for brick in one[:2]) else one
+
+
+def why_pool_refuses(cluster: Cluster, volume: Volume, brick: Brick) -> str:
+    """Returns why glusterd cannot replace that brick now, whatever its set holds."""
     peers = pool_of(cluster).peers.values()
     connected = 1 + sum(map(is_well, peers))
     if 2 * connected <= 1 + len(peers):
@@ -147,14 +168,17 @@ def entries_lacked(
     if blaming := [other for other, blamed in said.items() if blamed]:
         return sum(max(1, member.heals or 0) for b in blaming if (member := cluster.holder(b)))
     clear = sum(blamed is False for blamed in said.values())
-    if clear == len(others) or (needs_quorum(volume) and 2 * (1 + clear) > volume.replica):
+    witnesses = [other for other in its_set[: volume.counted_copies] if other.id != brick.id]
+    if all(said[other] is False for other in witnesses) or (
+        needs_quorum(volume) and 2 * (1 + clear) > volume.replica
+    ):
         return 0
     return None
 
 
 def needs_quorum(volume: Volume) -> bool:
-    """Whether a write needs a majority of its set."""
-    return volume.replica > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"
+    """Whether each write has needed a majority of its set."""
+    return volume.counted_copies > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"
 
 
 def _reported(cluster: Cluster, one: Brick, other: Brick, process: str) -> bool | None:
@@ -191,7 +215,7 @@ def copy_in_doubt(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> Bri
 
     With three copies there is always doubt, because the two missing ones were a majority.
     """
-    if not is_unrecoverable(cluster, brick):
+    if not is_unrecoverable(cluster, brick) or brick not in (one := counted_in(cluster, one)):
         return None
     volume, left = volume_of(cluster), [b for b in one if not is_unrecoverable(cluster, b)]
     if volume is None or len(left) != 1 or left[0].online is not True:

@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
-from gluster_sidecar.contract import removal
+from gluster_sidecar.contract import removal, third_copy
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.model import Brick, Cluster, Volume
 
 from . import guard
 from .queries import is_well, pool_of
+
+
+def as_planned(cluster: Cluster, settings: Settings) -> Settings:
+    """A raise of `replication` replaces no pod, so the plan may know better than the environment."""
+    if cluster.plan is None or not cluster.plan.third_copy:
+        return settings
+    return replace(settings, replication=3, arbiter=cluster.plan.third_copy == third_copy.ARBITER)
 
 
 def waiting_nodes(cluster: Cluster, volume: Volume | None) -> list[int]:
@@ -33,12 +41,12 @@ def waiting_nodes(cluster: Cluster, volume: Volume | None) -> list[int]:
 def nodes_joining(cluster: Cluster, volume: Volume, settings: Settings) -> list[int]:
     """Returns the nodes that get bricks now, in complete sets; none if the volume has enough. Bricks of
     leaving nodes do not count: a new plan is written after new nodes have joined, and may name them again."""
-    if volume.replica != settings.replication:
-        return []  # the volume keeps its replica count; the status reports the mismatch
+    if volume.replica != as_planned(cluster, settings).replication:
+        return []  # the status reports the mismatch
     missing = len(cluster.wanted) - sum(brick.node not in cluster.leaving for brick in volume.bricks)
     if missing <= 0:
         return []
-    return sets_of(cluster, waiting_nodes(cluster, volume), settings.replication, missing)
+    return sets_of(cluster, waiting_nodes(cluster, volume), volume.replica, missing)
 
 
 def sets_of(cluster: Cluster, candidates: list[int], replication: int, missing: int = 0) -> list[int]:

@@ -6,11 +6,14 @@ from gluster_sidecar.contract.data_state import DataState
 from gluster_sidecar.model import Cluster, Volume
 from gluster_sidecar.model.disk_usage import is_full
 
+from .loss import describe_loss
 from .replicas import CopyState, is_available, quorum, replica
 
 
 def data_state(cluster: Cluster) -> DataState | None:
     """Returns the state; None if it is not known."""
+    if describe_loss(cluster):
+        return DataState.UNAVAILABLE
     volume = cluster.pool.volume if cluster.pool else None
     if volume is None or not volume.started or not volume.detailed:
         return None

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from gluster_sidecar.model import Brick, Cluster, Volume
-from gluster_sidecar.planner.queries import is_ready
+from gluster_sidecar.planner.queries import is_ready, said_lost
 from gluster_sidecar.planner.safety import QUORUM_TYPE, entries_lacked, needs_quorum
 
 
@@ -51,7 +51,10 @@ def replica(
     if member is None:
         return Replica(CopyState.UNKNOWN, why="its node has no membership object that can be read")
     if brick.id in member.lost:
-        return Replica(CopyState.LOST, why="its disk was lost or replaced; it is filled from the others")
+        copies = its_set[:-1] if volume.arbiter else its_set
+        has_source = not all(said_lost(cluster, copy) for copy in copies)
+        follows = "it is filled from the others" if has_source else "no other copy is left"
+        return Replica(CopyState.LOST, why=f"its disk was lost or replaced; {follows}")
     if brick.id in cluster.notes.unproven:
         state = CopyState.DOWN if brick.online is False else CopyState.CATCHING_UP
         return Replica(state, why="it takes the place of another brick, which is not finished")
@@ -78,7 +81,7 @@ def quorum(volume: Volume) -> int:
     count = volume.options.get("cluster.quorum-count", "")
     if volume.options.get(QUORUM_TYPE) == "fixed" and count.isdecimal():
         return int(count)
-    return volume.replica // 2 + 1 if needs_quorum(volume) else 1
+    return volume.replica // 2 + 1 if needs_quorum(volume) or volume.third_copy_phase else 1
 
 
 def is_available(states: Sequence[CopyState], needed: int) -> bool | None:

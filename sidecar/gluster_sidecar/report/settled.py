@@ -13,6 +13,7 @@ from gluster_sidecar.planner.actions import SetOption
 from gluster_sidecar.planner.backoff import trial
 from gluster_sidecar.planner.encryption import is_changing
 from gluster_sidecar.planner.expand import taken_back
+from gluster_sidecar.planner.queries import lacks_third_copy
 from gluster_sidecar.planner.safety import in_sync
 from gluster_sidecar.planner.shrink import to_search
 
@@ -54,6 +55,8 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
         yield f"{len(serving)} of {len(plan.nodes)} bricks serve, nodes {format_nodes(idle)} do not" + (
             f": {why[0]}" if why else ""
         )
+    if volume and lacks_third_copy(cluster, volume):
+        yield "the third copies are not in sync yet"
     if blank := [n for n in sorted(plan.spares & held) if cluster.members[n].uuid is None]:
         yield f"spares {format_nodes(blank)} have no glusterd yet"
     if volume and (other := [k for k, v in plan.options.items() if volume.options.get(k) != v]):

@@ -30,7 +30,7 @@ def status_document(
     if volume is not None:
         word = "started" if volume.started else "stopped"
         described = f"{word}, {len(volume.sets)} sets of {volume.replica}"
-        if volume.replica != settings.replication:
+        if volume.replica != settings.replication and not (cluster.plan and cluster.plan.third_copy):
             described += f" (replication {settings.replication} is set, but a volume keeps its kind)"
     bricks = format_brick_lines(
         (number, brick.id, brick.online)
@@ -90,5 +90,7 @@ def _peers(cluster: Cluster) -> dict[str, str]:
         return {}
     nodes = {node for host in cluster.pool.peers if (node := node_of_host(host)) is not None}
     volume = cluster.pool.volume
-    holders = {brick.node for brick in volume.bricks} if volume else set()
-    return {str(StatusKey.PEERS): format_nodes((nodes | {cluster.me}) - (cluster.leaving - holders))}
+    holders = {brick.node for brick in volume.bricks if brick.node} if volume else set()
+    return {
+        str(StatusKey.PEERS): format_nodes((nodes | holders | {cluster.me}) - (cluster.leaving - holders))
+    }

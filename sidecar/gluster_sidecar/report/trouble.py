@@ -19,6 +19,7 @@ from gluster_sidecar.planner.encryption import is_changing, still_plain
 from gluster_sidecar.planner.replacement import is_overdue, lacks_room
 from gluster_sidecar.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
 
+from .loss import describe_loss, way_out
 from .member import shown
 
 UNMENDED: Final = timedelta(minutes=5)
@@ -70,7 +71,7 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
         (Kind.UNHEALED, _unhealed(cluster, volume)),
         (Kind.LOCK_WAIT, _lock_waits(cluster)),
         (Kind.COPY_IN_DOUBT, _copies_in_doubt(cluster, volume)),
-        (Kind.NO_COPY, _no_copy_left(cluster, volume)),
+        (Kind.NO_COPY, _no_copy_left(cluster)),
         (Kind.STRANDED, _stranded(cluster)),
         (Kind.NO_ROOM, _no_room(cluster, volume)),
         (Kind.GUARD, _guard_troubles(cluster, volume)),
@@ -195,7 +196,7 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
                 f" {member.copy or 'not running'}: the leader ignores the annotation"
             )
     for one in volume.sets if volume else ():
-        gone = [brick for brick in one if is_unrecoverable(cluster, brick)]
+        gone = [b for b in one if is_unrecoverable(cluster, b) and b.id not in cluster.notes.given_up]
         doubted = copy_in_doubt(cluster, one, gone[0]) if gone else None
         holder = cluster.holder(doubted) if doubted else None
         if doubted and holder and not is_taken_as_right(cluster, doubted):
@@ -213,14 +214,9 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             )
 
 
-def _no_copy_left(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
-    for number, copies in enumerate(volume.contents if volume else (), start=1):
-        if all(is_unrecoverable(cluster, brick) for brick in copies):
-            yield (
-                f"set {number} has no copy of its files left: bring back a disk of"
-                f" {queries.the_nodes(brick.host for brick in copies)}, or a snapshot of it"
-                " (docs/how-to/snapshots.md)"
-            )
+def _no_copy_left(cluster: Cluster) -> Iterator[str]:
+    if loss := describe_loss(cluster):
+        yield f"{loss} {way_out(cluster)}"
 
 
 def _stranded(cluster: Cluster) -> Iterator[str]:

@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta
+from math import inf
 from typing import Final
 
 from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
+from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.backup import Outcome, Verb
 from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.parse.backup import BackupState, backup_state
+from gluster_sidecar.kube.parse.claims import Claim
 from gluster_sidecar.kube.parse.jobs import job_troubles
 
 from .phrases import duration
-from .view import Backups, Runs
+from .view import Backups, ClaimBackup, Runs, View
 
 CLOCK_SKEW: Final = timedelta(minutes=2)
 """By the clock of its machine, a run may begin before it is due."""
 GRACE: Final = timedelta(hours=1)
+MOST_AFFECTED: Final = 20
 MOST_IDLE: Final = timedelta(hours=12)
 
 
@@ -67,10 +72,10 @@ def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backup
     settings, report = state.settings, state.report
     failed_jobs = {job.cron_job: job for job in jobs if job.has_failed}
 
-    def runs(verb: Verb, outcome: Outcome, when: str, needs: str = "") -> Runs:
-        def age(since: datetime) -> int:
-            return max(0, int((now - since).total_seconds()))
+    def age(since: datetime) -> int:
+        return max(0, int((now - since).total_seconds()))
 
+    def runs(verb: Verb, outcome: Outcome, when: str, needs: str = "") -> Runs:
         running = report.running if report.running and report.running.verb is verb else None
         # A pod that is killed, or never starts, reports nothing.
         job = failed_jobs.get(BACKUP if verb is Verb.BACKUP else REHEARSAL)
@@ -91,6 +96,7 @@ def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backup
         settings.repository,
         runs(Verb.BACKUP, report.backup, settings.schedule),
         runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, needs),
+        tuple(ClaimBackup(title, age(at)) for title, at in sorted(report.claims.items())),
     )
 
 
@@ -111,6 +117,24 @@ def facts(found: Backups | None) -> Iterator[tuple[str, str]]:
     if found:
         yield "Backup", words(found.backup)
         yield "Restore rehearsal", words(found.rehearsal)
+
+
+def with_affected_claims(view: View, claims: Iterable[Claim]) -> View:
+    """Names the claims after a loss, the least protected first. Each has files on all sets."""
+    if not view.lost:
+        return view
+    ages = {one.claim: one.seconds for one in view.backups.claims} if view.backups else {}
+    run = view.backups.backup.good_seconds if view.backups and not ages else None  # 0.2.0 has made it
+    unlisted = "no backup" if run is None else f"last good run of backups {duration(run)} ago"
+    named = [
+        f"{title} ({f'backed up {duration(ages[title])} ago' if title in ages else unlisted})"
+        for title in sorted((claim.title for claim in claims), key=lambda title: -ages.get(title, inf))
+    ]
+    return (
+        replace(view, summary=f"{view.summary} It affects {first_few(named, MOST_AFFECTED)}.")
+        if named
+        else view
+    )
 
 
 def samples(found: Backups | None) -> Samples:

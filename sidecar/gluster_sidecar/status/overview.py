@@ -22,6 +22,7 @@ from gluster_sidecar.kube.parse.jobs import job_troubles
 from gluster_sidecar.model import TaskState
 from gluster_sidecar.planner.rebalance import spread_is_due
 from gluster_sidecar.report.data import full_sets
+from gluster_sidecar.report.loss import describe_loss, way_out
 
 from . import backup, copies, rollout
 from .objects import Objects
@@ -76,6 +77,10 @@ def status(objects: Objects) -> View:
         # Unreadable machines (zones) and Events do not affect the verdict.
         unknown=(*seen.wrong, *(why for kind, why in objects.missing.items() if kind in ("pods", "lease"))),
         spread_is_due=volume is not None and spread_is_due(seen.cluster, volume),
+        loss=describe_loss(seen.cluster),
+        way_out=way_out(seen.cluster),
+        had_volume=bool(seen.cluster.notes.balanced),
+        has_blank_disks=any(member.lost for member in seen.cluster.members.values()),
     )
     verdict = judge(facts)
     return View(
@@ -93,6 +98,7 @@ def status(objects: Objects) -> View:
         unknown=(*seen.wrong, *objects.missing.values()),
         backups=backup.backups(objects.maps, objects.at),
         jobs=job_troubles(objects.maps),
+        lost=bool(facts.loss),
     )
 
 

@@ -8,6 +8,7 @@ import time
 from base64 import b64decode
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Final
@@ -31,6 +32,7 @@ from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims
 from gluster_sidecar.report.observed import Observation, unpack
 
+from .backup import with_affected_claims
 from .claims import parse_report, provisioned
 from .client_upgrades import outdated_clients
 from .clients import by_machine, promised_to
@@ -149,6 +151,9 @@ class Reader:
 
     def with_clients(self, view: View) -> View:
         """Adds clients and claims. Does nothing without a volume, because Kubernetes may be unreachable."""
+        if view.lost:
+            with suppress(SidecarError):
+                view = with_affected_claims(view, self.users(0)[0])
         if view.volume is None:
             return view
         if self._clients is None or abs(self.clock() - self._clients[0]) >= CLIENTS_AGE:

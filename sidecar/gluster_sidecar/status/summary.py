@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from gluster_sidecar.contract.amounts import count, first_few
-from gluster_sidecar.report.replicas import CopyState
+from gluster_sidecar.report.replicas import SERVES, CopyState
 
 from .phrases import duration
 from .view import Copy, Leader, Level, Set, Volume
@@ -40,6 +40,11 @@ class Facts:
     unknown: tuple[str, ...]
     spread_is_due: bool
     """New bricks wait for their first rebalance."""
+    loss: str = ""
+    """As `report.loss.describe_loss`."""
+    way_out: str = ""
+    had_volume: bool = False
+    has_blank_disks: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +56,9 @@ class Verdict:
 
 def judge(facts: Facts) -> Verdict:
     """The worst condition decides the level. The summary always describes the state of the data."""
+    if facts.loss:
+        others = (trouble for trouble in facts.troubles if facts.way_out not in trouble)
+        return Verdict(Level.OUTAGE, facts.loss, (facts.way_out, *others))
     if facts.volume is None:
         return _without_volume(facts)
     data = " ".join(_data(facts))
@@ -83,6 +91,10 @@ def _work(facts: Facts, volume: Volume) -> str:
 
 
 def _without_volume(facts: Facts) -> Verdict:
+    if facts.had_volume and facts.has_blank_disks:
+        summary = "The leader does not know the volume, and some disks are blank."
+        advice = ("Bring back the nodes that still have their disks.", facts.way_out, *facts.troubles)
+        return Verdict(Level.UNKNOWN, summary, advice)
     if facts.troubles:
         return Verdict(Level.OPERATOR, "There is no volume that is known.", facts.troubles)
     if facts.unknown or (stale := _stale(facts.leader)):
@@ -90,6 +102,8 @@ def _without_volume(facts: Facts) -> Verdict:
         return Verdict(
             Level.UNKNOWN, said if facts.unknown else f"{said} {stale}", tuple(_why_unknown(facts))
         )
+    if facts.had_volume:
+        return Verdict(Level.UNKNOWN, "The leader's glusterd does not report the volume.")
     return Verdict(Level.WORKING, "The volume is yet to be created: it cannot be mounted.", ())
 
 
@@ -162,6 +176,8 @@ def _bring_back(sets: tuple[Set, ...]) -> Iterator[str]:
     gone = [copy for one in sets if one.available is False for copy in one.copies]
     for copy in [copy for copy in gone if copy.state is not CopyState.IN_SYNC][:5]:
         yield f"Bring back {place(copy)}: {copy.why or copy.state}"
+    if any(not any(copy.state in SERVES and not copy.arbiter for copy in one.copies) for one in sets):
+        yield "If all disks of a set are gone for good: kubectl gluster recover"
 
 
 def _why_unknown(facts: Facts) -> Iterator[str]:

@@ -216,10 +216,18 @@ class Runs:
 
 
 @dataclass(frozen=True, slots=True)
+class ClaimBackup:
+    claim: str
+    seconds: int
+    """The age of its last complete backup."""
+
+
+@dataclass(frozen=True, slots=True)
 class Backups:
     repository: str
     backup: Runs
     rehearsal: Runs
+    claims: tuple[ClaimBackup, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -294,3 +302,5 @@ class View:
     """None without the setting `backup`. They do not affect the level."""
     jobs: tuple[JobTrouble, ...] = ()
     """The Jobs that wait for their pod or have failed. They do not affect the level."""
+    lost: bool = False
+    """Whether a replica set is lost, or its recovery has not ended."""

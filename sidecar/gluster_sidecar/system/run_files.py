@@ -72,6 +72,8 @@ LOCK_WAITS_FILE: Final = f"{_FOLDER}/lock-waits.json"
 STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
 """From the daemon: `Own.stranded`, formatted by `format_left`."""
 
+OBSOLETE_FILE: Final = f"{_FOLDER}/obsolete"
+"""Written by the sidecar before the start: this node's bricks that a recovery has replaced, one a line."""
 REPLACED_FILE: Final = f"{_FOLDER}/replaced"
 """From the sidecar: `planner.replaced.fenced`, one brick a line. The brick reads it whenever a client
 connects."""

@@ -44,7 +44,7 @@ def test_the_last_of_three_copies_is_trusted_only_after_an_override() -> None:
 
 def test_an_arbiter_is_never_taken_as_right() -> None:
     world = only(3, arbiter=True)
-    assert troubles(world.cluster(1))[0].startswith("set 1 has no copy of its files left")
+    assert troubles(world.cluster(1))[0].startswith("Set 1 is lost")
     assert taken(world, 3) == []
 
 

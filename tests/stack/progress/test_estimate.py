@@ -143,3 +143,9 @@ def test_small_files_take_their_time(count: int, time: str, files: str) -> None:
     estimate = of(found, count)
     assert estimate
     assert f"about {time} at 50 MB/s and, for about {files} files, 70 a second." in estimate.text
+
+
+def test_a_raise_reports_what_is_copied():
+    text = of(maps((1, 2), (3, 4)), 6, replication=3, zones=["us-central1-a", "us-central1-b"]).text
+    assert text.startswith("Each set gets a third copy: 60 GiB in")
+    assert "With two zones" in text

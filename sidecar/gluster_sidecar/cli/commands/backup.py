@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import json
 import re
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -15,19 +14,17 @@ from urllib.parse import quote
 from gluster_sidecar.backup.catalog import Backup, Listed
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, print_lines
-from gluster_sidecar.codec import decode
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.backup import Verb
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.report import shown
 from gluster_sidecar.status.json_output import plain
 
 from .backup_claims import Targets
-from .backup_jobs import JobFailed, Jobs
+from .backup_jobs import Jobs
 from .claims import new_title, table
+from .job_runner import JobFailed, exit_code
 
 JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or Kubernetes refuses"
-INTERRUPTED: Final = 130
 MOST_NAMED: Final = 30
 
 
@@ -86,15 +83,7 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
 
 def main(source: Source, options: argparse.Namespace, tell: Callable[[str], None]) -> int:
     """Returns the exit code. Raises Unavailable."""
-    try:
-        getattr(Commands(Jobs(source, tell), options), options.verb)()
-    except JobFailed as error:
-        print(f"kubectl gluster: {shown(str(error))}", file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        print("Stopped. Nothing is lost, and the same command goes on from here.", file=sys.stderr)
-        return INTERRUPTED
-    return 0
+    return exit_code(getattr(Commands(Jobs(source, tell), options), options.verb))
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +100,7 @@ class Commands:
         self.jobs.run(Verb.REHEARSAL, [], self.jobs.tell)
 
     def list(self) -> None:
-        found = self._listed(f"--claim={self.options.what}")
+        found = self.jobs.listed(f"--claim={self.options.what}")
         if self.options.output:
             print(json.dumps(plain(tuple(found)), indent=2))
             return
@@ -129,14 +118,16 @@ class Commands:
             new_title(options.name, "namespace/")  # refuses a wrong one before any job runs
         when, where = [f"--until={until.isoformat()}"] if until else [], quote(path, errors="surrogateescape")
         if options.all:
-            found = self._listed(*when)
+            found = self.jobs.listed(*when)
             backups, missing = select_all_backups(found, until)
             if gone := [one.backup.claim.title for one in found if not one.is_current]:
                 tell(
                     f"Skipping deleted or left-out claims, which you can name: {first_few(gone, MOST_NAMED)}"
                 )
         else:
-            (one,) = self._listed(f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when)
+            (one,) = self.jobs.listed(
+                f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when
+            )
             backups, missing = {new_title(options.name, one.backup.claim.title): one.backup}, ()
         Targets(self.jobs.source, tell).ensure(backups)
         words = [
@@ -152,18 +143,6 @@ class Commands:
             )
         if options.all:
             tell(f"Restored {count(len(backups), 'claim', 'claims')}")
-
-    def _listed(self, *words: str) -> Sequence[Listed]:
-        found: list[Listed] = []
-
-        def take(line: str) -> None:
-            if line.startswith("{"):
-                found.append(decode(Listed, json.loads(line)))
-            else:
-                print(shown(line), file=sys.stderr)
-
-        self.jobs.run(Verb.LIST, words, take)
-        return found
 
 
 def path_of(text: str) -> str:

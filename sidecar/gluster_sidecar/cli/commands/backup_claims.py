@@ -15,11 +15,12 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
 
-from .backup_jobs import warning
 from .claims import VOLUMES, claims_path, find
+from .job_runner import warning
 
 BIND_SECONDS: Final = 120.0
 """How long the next claim may take to be bound."""
+CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 STATIC_REQUEST: Final = "1Gi"
 
 
@@ -35,7 +36,7 @@ class Targets:
         ours = {
             one.title: one for one in claims(self.source.get(VOLUMES, {})["items"], self.source.namespace)
         }
-        classes, missing = self._classes(), dict[str, Backup]()
+        classes, missing = self.classes(), dict[str, Backup]()
         for title, backup in backups.items():
             if (found := self._claim(title)) is None:
                 missing[title] = backup
@@ -55,11 +56,11 @@ class Targets:
         for title, backup in missing.items():
             self._create(title, backup, classes)
         for title in backups:
-            self._await_bound(title)
+            self.await_bound(title)
 
-    def _classes(self) -> list[str]:
+    def classes(self) -> list[str]:
         """Returns the StorageClasses of this storage, the stack's first."""
-        found = self.source.get("/apis/storage.k8s.io/v1/storageclasses", {})["items"]
+        found = self.source.get(CLASSES, {})["items"]
         ours = [one["metadata"] for one in found if one["provisioner"] == driver_name(self.source.namespace)]
         return [
             meta["name"] for meta in sorted(ours, key=lambda it: CLUSTER_LABEL not in it.get("labels", {}))
@@ -123,7 +124,7 @@ class Targets:
         self.source.create(VOLUMES, _object("PersistentVolume", {"name": volume}, spec=spec))
         return volume
 
-    def _await_bound(self, title: str) -> None:
+    def await_bound(self, title: str) -> None:
         end = time.monotonic() + BIND_SECONDS
         while ((self._claim(title) or {}).get("status") or {}).get("phase") != "Bound":
             if time.monotonic() > end:

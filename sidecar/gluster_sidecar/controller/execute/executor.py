@@ -14,6 +14,7 @@ from gluster_sidecar.kube.client import Api
 from gluster_sidecar.planner.actions import (
     Action,
     AddBricks,
+    AddThirdCopies,
     CommitRemoval,
     CreateVolume,
     DeletePod,
@@ -87,8 +88,7 @@ class Executor:
             case DetachPeer(host, force):
                 change("peer", "detach", host, *(["force"] if force else []))
             case CreateVolume(name, replica, bricks, arbiter):
-                kind = ("replica", str(replica), *(("arbiter", "1") if arbiter else ()))
-                change("volume", "create", name, *kind, "transport", "tcp", *bricks)
+                change("volume", "create", name, *_kind(replica, arbiter), "transport", "tcp", *bricks)
             case StartVolume(name):
                 change("volume", "start", name)
             case SetOption(name, key, value):
@@ -101,6 +101,8 @@ class Executor:
                 change("volume", "set", "all", "cluster.op-version", str(version))
             case AddBricks(name, bricks):
                 change("volume", "add-brick", name, *bricks)
+            case AddThirdCopies(name, bricks, arbiter):
+                change("volume", "add-brick", name, *_kind(3, arbiter), *bricks)
             case StartRebalance(name):
                 change("volume", "rebalance", name, "start")
             case StopRebalance(name):
@@ -145,3 +147,7 @@ class Executor:
                 self._members.spend_override(node)
             case _:
                 assert_never(action)
+
+
+def _kind(replica: int, arbiter: bool) -> tuple[str, ...]:
+    return "replica", str(replica), *(("arbiter", "1") if arbiter else ())

@@ -9,12 +9,14 @@ from dataclasses import dataclass
 from gluster_sidecar.contract import (
     ENCRYPTION_ANNOTATION,
     PLAN_NAME,
+    RECOVERY_ANNOTATION,
     SETTLED_NAME,
     STATUS_NAME,
     endpoint_slice_name,
     first_release,
     member_name,
 )
+from gluster_sidecar.contract.recovery import Recovery
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
@@ -82,13 +84,15 @@ class Writer:
     def write_endpoints(self, cluster: Cluster) -> None:
         """Publishes where clients fetch the volume file, in the EndpointSlice and in the older Endpoints."""
         wanted = endpoints(cluster)
-        self._write_slice(wanted, own_stage(cluster))
+        last = cluster.notes.recovery
+        phase = Recovery(last.since, last.phase).text() if last else None
+        self._write_slice(wanted, {ENCRYPTION_ANNOTATION: own_stage(cluster), RECOVERY_ANNOTATION: phase})
         try:
             self._write_for_kube_dns({address for one in wanted for address in one["addresses"]})
         except ApiError as error:  # an older stack does not grant this, and repairs must not wait for it
             log.warning("kube-dns may not know the members: %s", error)
 
-    def _write_slice(self, wanted: list[Object], stage: str | None) -> None:
+    def _write_slice(self, wanted: list[Object], notes: Mapping[str, str | None]) -> None:
         path = (
             f"/apis/discovery.k8s.io/v1/namespaces/{self.settings.namespace}/endpointslices/"
             f"{endpoint_slice_name(self.settings.cluster_name)}"
@@ -100,9 +104,9 @@ class Writer:
             for e in document.get("endpoints") or ()
         ]
         marks = document["metadata"].get("annotations") or {}
-        if now != wanted or marks.get(ENCRYPTION_ANNOTATION) != stage:
+        if now != wanted or any(marks.get(key) != value for key, value in notes.items()):
             # One write, so that a client that finds a member also knows how to connect to it.
-            note = {"annotations": {ENCRYPTION_ANNOTATION: stage}}
+            note = {"annotations": dict(notes)}
             self.api.merge(path, {"metadata": note, "endpoints": wanted})
 
     def _write_for_kube_dns(self, wanted: set[str]) -> None:

@@ -13,6 +13,8 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api, find
 from gluster_sidecar.kube.informer import Informer
 
+_VOLUMES: Final = "/api/v1/persistentvolumes"
+_CONTENTS: Final = f"{SNAPSHOTS_API}/volumesnapshotcontents"
 CRD_SECONDS: Final = 20.0
 """How often a cluster without the snapshot controller's CRDs is asked again."""
 
@@ -32,9 +34,8 @@ class Cluster:
 
     def __init__(self, api: Api, namespace: str) -> None:
         self._api, self._driver = api, driver_name(namespace)
-        self._volumes = Informer(api, "/api/v1/persistentvolumes", {}, _unheeded, keep=self._volume)
-        contents = f"{SNAPSHOTS_API}/volumesnapshotcontents"
-        self._contents = Informer(api, contents, {}, _unheeded, CRD_SECONDS, self._content)
+        self._volumes = Informer(api, _VOLUMES, {}, _unheeded, keep=self._volume)
+        self._contents = Informer(api, _CONTENTS, {}, _unheeded, CRD_SECONDS, self._content)
         pods, clients = f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"name={CLIENT}"}
         self._clients = Informer(api, pods, clients, _unheeded, keep=_client)
 
@@ -45,6 +46,15 @@ class Cluster:
     def snapshots(self) -> dict[str, User] | None:
         """By snapshot handle."""
         return _users(self._contents)
+
+    def deleted(self) -> dict[str, str]:
+        """Returns the handles of the objects that `is_deleted`, by their paths in the API."""
+        return {
+            f"{path}/{item['metadata']['name']}": item["handle"]
+            for path, informer in ((_VOLUMES, self._volumes), (_CONTENTS, self._contents))
+            for item in informer.known() or ()
+            if item["handle"] and item["is_deleted"]
+        }
 
     def old_clients(self) -> tuple[str, ...] | None:
         found = self._clients.known()
@@ -107,6 +117,18 @@ class Cluster:
         return _reduced(item, handle if ours else "", item["spec"].get("volumeSnapshotRef"))
 
 
+def is_deleted(item: Object) -> bool:
+    """Whether a PersistentVolume or a VolumeSnapshotContent waits only for its driver."""
+    annotations = item["metadata"].get("annotations") or {}
+    if "snapshot.storage.kubernetes.io/volumesnapshot-being-deleted" in annotations:
+        return "deletionTimestamp" in item["metadata"]
+    return (
+        "pv.kubernetes.io/provisioned-by" in annotations
+        and item["spec"].get("persistentVolumeReclaimPolicy") == "Delete"
+        and (item.get("status") or {}).get("phase") == "Released"
+    )
+
+
 def _unheeded() -> None:
     """The tasks look at the mirrors in their own time."""
 
@@ -114,7 +136,7 @@ def _unheeded() -> None:
 def _reduced(item: Object, handle: str | None, owner: Object | None) -> Object:
     name = item["metadata"]["name"]
     title = f"{owner.get('namespace')}/{owner.get('name')}" if owner else name
-    return {"metadata": {"name": name}, "handle": handle, "title": title}
+    return {"metadata": {"name": name}, "handle": handle, "title": title, "is_deleted": is_deleted(item)}
 
 
 def _users(mirror: Informer) -> dict[str, User] | None:

@@ -6,6 +6,7 @@ import logging
 import threading
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -14,7 +15,7 @@ from typing import Any, Final
 from gluster_sidecar.claims import housekeeping, recount, space
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
-from gluster_sidecar.claims.records import Record
+from gluster_sidecar.claims.records import Damaged, Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
@@ -29,6 +30,7 @@ from gluster_sidecar.system.threads import keep_on
 
 from . import report
 from .cluster import Cluster
+from .deferred import DeferredDeletions
 from .evictions import Evictions
 from .publisher import Publisher
 from .service import attributes, refusing
@@ -71,6 +73,8 @@ class Leader:
         self._space = space.Space(self.provisioner, self._recount, self._announce, options.keep_trash)
         self._outbox = EventRecorder(api, pod, USERS_SECONDS)
         self._evictions = Evictions(api, self._outbox)
+        self._deferred = DeferredDeletions(api, namespace)
+        self._device: int | None = None
         self._publisher = Publisher(api, namespace)
         self.report: Report | None = None
         """The latest, with all entries."""
@@ -92,6 +96,9 @@ class Leader:
         self._every(stop, "space", space.ROUND_SECONDS, self._space.round)
         self._every(stop, "snapshot API", 5.0, lambda: self._restart_for_snapshots(stop), always=True)
         self._every(stop, "guard", 0.5, self._guard, always=True)
+        self._every(stop, "deleted objects", 2.0, self._release_deleted, always=True)
+        self._every(stop, "deferred deletions", 10.0, self._replay_deletions)
+        self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
@@ -149,6 +156,25 @@ class Leader:
         elif not self._had_snapshots_api and self._cluster.snapshots() is not None:
             log.info("restarting, because the cluster has got the CRDs of snapshots")
             stop.set()
+
+    def _restart_on_new_mount(self, stop: threading.Event) -> None:
+        """A recovery ends all mounts, and changes the records and the usage meanwhile."""
+        before, self._device = self._device, self.provisioner.store.root.stat().st_dev
+        if before not in (None, self._device):
+            log.info("restarting, because the volume was mounted again")
+            stop.set()
+
+    def _release_deleted(self) -> None:
+        if self._lease.held(clock.now()):
+            self._deferred.release(self._cluster.deleted())
+
+    def _replay_deletions(self) -> None:
+        def delete(identity: str) -> None:
+            with suppress(Damaged):  # the report lists it
+                self.provisioner.delete(identity, is_snapshot=identity.startswith("snapshot-"))
+
+        if (volumes := self._cluster.volumes()) is not None:
+            self._deferred.replay({*volumes, *(self._cluster.snapshots() or ())}, delete)
 
     def _announce(self, record: Record, reason: str, message: str) -> None:
         log.warning("%s", message)

@@ -8,17 +8,19 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc, session
 from gluster_sidecar.csi.call_limits import SHORT_SECONDS, CallLimiter
 from gluster_sidecar.csi.target_store import Record
+from gluster_sidecar.kube import Object
 from gluster_sidecar.system import filesystem
 
 from . import mounts
@@ -101,6 +103,12 @@ class Holder:
         self.pause()
         self._clients.withdraw()
 
+    def follow_recovery(self, slices: Sequence[Object]) -> None:
+        """Takes the clients' EndpointSlices. Raises ValueError."""
+        if self._targets.gate.follow(slices):
+            log.warning("lost files are being recovered, so all mounts end")
+            self._clients.restart()
+
     def sessions(self) -> dict[str, str]:
         return self._clients.sessions()
 
@@ -145,23 +153,38 @@ class Holder:
             there = mounts.at(target)
             if there and not is_ours(there):
                 raise Refusal(Code.FAILED_PRECONDITION, f"{target} has a mount of {there[-1].source} already")
-            client = self._clients.of(use)
-            self._answers_again(client)
-            with (
-                self._patience.timeout(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,
-                self._clients.serving(client, time.monotonic() + seconds) as left,
-            ):
-                self._record.put(target, use)
-                try:
-                    for refusal in self._targets.show(client, {target: use}, left).values():
-                        raise refusal
-                except BaseException:
-                    if not there:
-                        self._targets.clear(target)
+            try:
+                self._show(target, use, is_new=not there)
+            except Refusal as refusal:
+                if use.directory != claims.FOLDER:
                     raise
+                # Claims and the stack can be deleted only while the controller runs.
+                log.warning("the controller starts without its folder: %s", refusal)
+                self._targets.reserve(target, use)
+            else:
+                return
+        self._clients.revive(self._clients.of(use))
+
+    def _show(self, target: str, use: Use, *, is_new: bool) -> None:
+        self._targets.gate.require_open(use)
+        client = self._clients.of(use)
+        self._answers_again(client)
+        with (
+            self._patience.timeout(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,
+            self._clients.serving(client, time.monotonic() + seconds) as left,
+        ):
+            self._record.put(target, use)
+            try:
+                for refusal in self._targets.show(client, {target: use}, left).values():
+                    raise refusal
+            except BaseException:
+                if is_new:
+                    self._targets.clear(target)
+                raise
 
     def regroup(self, target: str, use: Use) -> None:
         """Before the first `publish`: gives all files of the claim to the pod's group. Raises Refusal."""
+        self._targets.gate.require_open(use)
         client = self._clients.of(use)
         with self._targets.alone(target, SHORT_SECONDS):
             if self._record.get(target) is not None:

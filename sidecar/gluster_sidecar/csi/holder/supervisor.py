@@ -180,8 +180,20 @@ class Clients:
                 if not self._targets.of(client.key):
                     client.stop()
             return True
+        for use in self._targets.of(client.key).values():
+            self._targets.gate.require_open(use)
         with self.serving(client, time.monotonic() + 2 * START_SECONDS):
             return self._targets.show_again(client, LOOK_SECONDS)
+
+    def restart(self) -> None:
+        """Ends all mounts in the background, and makes new ones."""
+        for client in self._all():
+            self._spawn(self._restart, client)
+
+    def _restart(self, client: Client) -> None:
+        with client.lock:
+            client.stop()
+        self.revive(client)
 
     # -- hand-overs
 

@@ -29,6 +29,7 @@ from gluster_sidecar.system import filesystem
 
 from . import bind_mount, mount_stack, mounts
 from .fuse_client import Client
+from .recovery_gate import RecoveryGate
 
 log = logging.getLogger(__name__)
 
@@ -51,6 +52,7 @@ class Targets:
 
     def __init__(self, record: Record, folder: str, remounted: Callable[[Use], None]) -> None:
         self.record = record
+        self.gate = RecoveryGate()
         self._remounted = remounted
         self._folder = folder.rstrip("/") + "/"
         self._busy: set[str] = set()
@@ -99,6 +101,8 @@ class Targets:
         wanted = {t: use for t, use in uses.items() if not there[t] or there[t][-1].device != device}
         if not wanted:
             return {}
+        for use in wanted.values():
+            self.gate.require_open(use)
         bare = [target for target in wanted if not there[target]]
         mount_stack.lower(wanted, client.place.with_name(f"{client.key}.layers"))
         try:
@@ -136,6 +140,13 @@ class Targets:
         for target, refusal in refused.items():
             log.error("%s: %s", target, refusal)
         return not refused
+
+    def reserve(self, target: str, use: Use) -> None:
+        """Publishes only the floor. `show_again` mounts the volume on it. Raises OSError."""
+        self.record.put(target, use)
+        if not mounts.at(target):
+            os.makedirs(target, mode=0o750, exist_ok=True)
+            mounts.lay_floor(target)
 
     def clear(self, target: str) -> None:
         """Unmounts, removes and forgets the target. Raises OSError if its folder is not empty."""

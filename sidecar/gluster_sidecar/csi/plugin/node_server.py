@@ -21,6 +21,9 @@ Ask = Callable[..., Any]
 
 _Rpc = csi.NodeServiceCapability.RPC
 CAPABILITIES: Final = (_Rpc.GET_VOLUME_STATS, _Rpc.VOLUME_CONDITION, _Rpc.VOLUME_MOUNT_GROUP)
+_FINAL: Final = (Code.NOT_FOUND, Code.FAILED_PRECONDITION, Code.INTERNAL)
+"""After these the kubelet deletes its vol_data.json. If it knows the volume from before a reboot, it can then
+never unmount it, and the pod stays Terminating."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,11 +75,17 @@ class Node:
             group=capability.mount.volume_mount_group,
         )
         is_unshared = claims.is_provisioned(use.directory) and "ReadWriteMany" not in modes
-        if is_unshared and use.group is not None and not use.read_only:
-            with contextlib.suppress(rpc.UnknownMethod):  # an older holder changes only the top folder
-                self.ask("regroup", target=asked.target_path, use=use.to_json())
-        self.ask("publish", target=asked.target_path, use=use.to_json())
-        if pod := volume_attributes.pod_of(asked.volume_context):
+        pod = volume_attributes.pod_of(asked.volume_context)
+        try:
+            if is_unshared and use.group is not None and not use.read_only:
+                with contextlib.suppress(rpc.UnknownMethod):  # an older holder changes only the top folder
+                    self.ask("regroup", target=asked.target_path, use=use.to_json())
+            self.ask("publish", target=asked.target_path, use=use.to_json())
+        except Refusal as refusal:
+            if pod and refusal.code in _FINAL:
+                raise Refusal(Code.UNAVAILABLE, str(refusal)) from refusal
+            raise
+        if pod:
             with contextlib.suppress(Refusal):  # an older holder refuses: the pod just gets no Events
                 self.ask("name", target=asked.target_path, pod=pod)
         return csi.NodePublishVolumeResponse()

@@ -13,6 +13,7 @@ from gluster_sidecar.contract import (
     parse_nodes,
     settled_mark,
 )
+from gluster_sidecar.contract.third_copy import ARBITER, FULL
 from gluster_sidecar.model import Member, Plan
 
 from .values import Unreadable, count_of, is_there
@@ -32,6 +33,8 @@ def plan(item: Object | None) -> Plan | None:
     grace = data.get(PlanKey.GRACE, "")
     if grace and (count_of(grace) is None or int(grace) > LONGEST_GRACE):
         raise Unreadable(PLAN_NAME, PlanKey.GRACE, grace, "no number of seconds")
+    if (third_copy := data.get(PlanKey.THIRD_COPY, "")) not in ("", FULL, ARBITER):
+        raise Unreadable(PLAN_NAME, PlanKey.THIRD_COPY, third_copy, f"neither {FULL} nor {ARBITER}")
     return Plan(
         nodes=_plan_nodes(item, PlanKey.NODES),
         spares=_plan_nodes(item, PlanKey.SPARES),
@@ -42,6 +45,8 @@ def plan(item: Object | None) -> Plan | None:
         grace_seconds=int(grace) if grace else None,
         mark=settled_mark(data),
         version=item["metadata"].get("resourceVersion", ""),
+        third_copy=third_copy,
+        zones=tuple(filter(None, data.get(PlanKey.ZONES, "").split(","))),
     )
 
 

@@ -10,12 +10,14 @@ from gluster_sidecar.contract import (
     DIFFERENCES_ANNOTATION,
     ENCRYPTED,
     ENCRYPTION_ANNOTATION,
+    RECOVERY_ANNOTATION,
     SCRUBBED_ANNOTATION,
     STATUS_NAME,
     StatusKey,
     parse_nodes,
 )
 from gluster_sidecar.contract.lists import parse_bricks
+from gluster_sidecar.contract.recovery import parse_recovery
 from gluster_sidecar.model import Notes
 
 from .values import Unreadable, count_of, stage_of
@@ -39,7 +41,15 @@ def notes(item: Object | None) -> tuple[Notes, list[str]]:
             wrong.append(str(Unreadable(STATUS_NAME, key, data[key], f"no {what}")))
             return parse("")
 
+    try:
+        recovery = parse_recovery(marks.get(RECOVERY_ANNOTATION))
+    except (ValueError, RecursionError):
+        recovery = None
+        wrong.append(
+            str(Unreadable(STATUS_NAME, RECOVERY_ANNOTATION, marks[RECOVERY_ANNOTATION], "no recovery"))
+        )
     found = Notes(
+        recovery=recovery,
         balanced=read(StatusKey.BALANCED, parse_bricks, "list of bricks"),
         rebalance_bricks=read(StatusKey.REBALANCE_BRICKS, parse_bricks, "list of bricks"),
         rebalance_after=data.get(StatusKey.REBALANCE_AFTER, ""),

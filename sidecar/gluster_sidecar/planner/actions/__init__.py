@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from .gluster import (
     AddBricks,
+    AddThirdCopies,
     CommitRemoval,
     CreateVolume,
     DetachPeer,
@@ -52,6 +53,7 @@ from .objects import (
 __all__ = [
     "Action",
     "AddBricks",
+    "AddThirdCopies",
     "CommitRemoval",
     "CreateVolume",
     "DeletePod",
@@ -112,6 +114,7 @@ Action = (
     | ResetOption
     | RaiseOpVersion
     | AddBricks
+    | AddThirdCopies
     | StartRebalance
     | StopRebalance
     | LaunchHeal

@@ -70,6 +70,15 @@ class AddBricks:
 
 
 @dataclass(frozen=True, slots=True)
+class AddThirdCopies:
+    """Adds a brick to each set of two, in the order of the sets."""
+
+    name: str
+    bricks: tuple[str, ...]
+    arbiter: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class StartRebalance:
     name: str
 

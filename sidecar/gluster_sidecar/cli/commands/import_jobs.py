@@ -1,0 +1,68 @@
+"""The Jobs of an import. They run in the claim's namespace, because a pod mounts claims only there."""
+
+from __future__ import annotations
+
+import hashlib
+import secrets
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar.contract import DOMAIN
+from gluster_sidecar.contract.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER, Kind, Verb, parse_share
+from gluster_sidecar.kube import Object
+
+from .job_runner import KEPT_SECONDS
+
+LABEL: Final = f"{DOMAIN}/import"
+
+
+def label_of(claim: str) -> str:
+    """A claim's name may be too long for a label."""
+    return hashlib.sha256(claim.encode()).hexdigest()[:16]
+
+
+@dataclass(frozen=True, slots=True)
+class ImportJobs:
+    source: str
+    claim: str
+    client: Object
+    """The spec of the storage's client pods, which has the image and the machines that can mount."""
+    machine: str = ""
+    """The only one that can mount the source now."""
+
+    def job(self, verb: Verb) -> Object:
+        labels = {LABEL: label_of(self.claim)}
+        template = {"metadata": {"labels": labels}, "spec": self._pod(verb)}
+        return {
+            "apiVersion": "batch/v1",
+            "kind": "Job",
+            "metadata": {"name": f"gluster-import-{verb}-{secrets.token_hex(3)}", "labels": labels},
+            "spec": {"backoffLimit": 0, "ttlSecondsAfterFinished": KEPT_SECONDS, "template": template},
+        }
+
+    def _pod(self, verb: Verb) -> Object:
+        share, volumes = parse_share(self.source), dict[str, Object]()
+        if share.kind is Kind.CLAIM:
+            volumes[SOURCE_FOLDER] = {"persistentVolumeClaim": {"claimName": share.name}}
+        elif share.kind is Kind.NFS:
+            volumes[SOURCE_FOLDER] = {"nfs": {"server": share.host, "path": share.name, "readOnly": True}}
+        if verb is not Verb.MEASURE:
+            volumes[TARGET_FOLDER] = {"persistentVolumeClaim": {"claimName": self.claim}}
+        container = {
+            "name": "import",
+            **{key: self.client["containers"][0][key] for key in ("image", "imagePullPolicy")},
+            "args": [*COMMAND, verb, self.source.replace("$", "$$")],  # Kubernetes would expand $(NAME)
+            "securityContext": {"runAsUser": 0, "privileged": share.kind is Kind.GLUSTERFS},  # for FUSE
+            "volumeMounts": [
+                {"name": path[1:], "mountPath": path, "readOnly": path == SOURCE_FOLDER} for path in volumes
+            ],
+            "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}},
+        }
+        return {
+            **{key: self.client.get(key) for key in ("imagePullSecrets", "nodeSelector", "affinity")},
+            "nodeName": self.machine,
+            "restartPolicy": "Never",
+            "automountServiceAccountToken": False,
+            "containers": [container],
+            "volumes": [{"name": path[1:], **volume} for path, volume in volumes.items()],
+        }

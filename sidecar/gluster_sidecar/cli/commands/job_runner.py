@@ -1,0 +1,165 @@
+"""Runs a Job and follows its log. The Job goes on if the operator's connection breaks."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import math
+import re
+import sys
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import ClassVar, Final
+
+from gluster_sidecar.contract import NOT_STARTED_ANNOTATION
+from gluster_sidecar.contract.backup import FAILED
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.report import shown
+
+from .claims import find
+
+INTERRUPTED: Final = 130
+PAUSE_SECONDS: Final = 0.5
+EXPLAIN_SECONDS: Final = 20.0
+"""After this long, it says why the pod has not started."""
+KEPT_SECONDS: Final = 24 * 3600
+"""How long a Job stays with its log after it has ended."""
+
+
+class JobFailed(Unavailable):
+    """The job has run, and has failed."""
+
+
+@dataclass(frozen=True, slots=True)
+class JobRunner:
+    """Methods raise Unavailable."""
+
+    source: Source
+    tell: Callable[[str], None]
+    start_seconds: float = math.inf
+    """After this long, a warning about a pod that has not started ends the Job."""
+
+    OUT_OF_MEMORY: ClassVar[str] = "it ran out of memory"
+
+    def execute(self, body: Object, take: Callable[[str], None]) -> None:
+        """Calls `take` with each line of the log but the failure. Ctrl-C stops the job. Raises JobFailed."""
+        name = body["metadata"]["name"]
+        self.source.create(self._path("jobs"), body)
+        try:
+            self._follow(name, take)
+        except KeyboardInterrupt:
+            self._stop(name)
+            raise
+        except JobFailed:
+            raise
+        except Unavailable as error:
+            log = f"kubectl logs -n {self.source.namespace} --follow job/{name}"
+            raise Unavailable(f"{error}; the job may go on: {log}") from error
+
+    def _stop(self, name: str) -> None:
+        self.source.merge(name, {"spec": {"activeDeadlineSeconds": 1}}, "jobs")
+
+    def _follow(self, name: str, take: Callable[[str], None]) -> None:
+        core, seen, failure = f"/api/v1/namespaces/{self.source.namespace}", 0, ""
+        pod = self._started(name)
+        while True:
+            # The log is read once more after the pod has ended, for a stream may break at any time.
+            has_ended, log = _has_ended(pod), f"{core}/pods/{pod['metadata']['name']}/log"
+            for raw in itertools.islice(self.source.watch(log, {"follow": "true"}), seen, None):
+                assert isinstance(raw, bytes)
+                if not raw.endswith(b"\n"):
+                    continue
+                line, seen = raw.decode(errors="replace").rstrip(), seen + 1
+                if line.startswith(FAILED):
+                    failure = line.removeprefix(FAILED)
+                else:
+                    take(line)
+            if has_ended:
+                break
+            time.sleep(PAUSE_SECONDS)
+            if (again := self._pod(name)) is None:
+                raise JobFailed(failure or _killed("its pod was deleted"))
+            pod = again
+        if pod["status"]["phase"] != "Succeeded":
+            raise JobFailed(failure or _killed(_end_of(pod, self.OUT_OF_MEMORY)))
+
+    def _started(self, name: str) -> Object:
+        began, said, pod = time.monotonic(), "", None
+        while True:
+            was_there, pod = pod is not None, self._pod(name)
+            if pod is None or "deletionTimestamp" in pod["metadata"]:
+                self._require_startable(name)
+            if pod and pod["status"].get("phase", "Pending") != "Pending":
+                return pod
+            if was_there and pod is None:
+                raise JobFailed(_killed("its pod was deleted"))
+            if time.monotonic() - began > EXPLAIN_SECONDS:
+                why = warning(self.source, self.source.namespace, pod["metadata"]["name"] if pod else name)
+                if why and time.monotonic() - began > self.start_seconds:
+                    self._stop(name)
+                    raise JobFailed(f"job {name} cannot start: {why}")
+                if why and why != said:
+                    self.tell(f"Waiting for job {name}: {(said := why)}")
+                time.sleep(4 * PAUSE_SECONDS)
+            time.sleep(PAUSE_SECONDS)
+
+    def _require_startable(self, name: str) -> None:
+        try:
+            item = find(self.source, self._path("jobs"), name)
+        except Unavailable:  # the operator may only be allowed to create Jobs
+            return
+        if item and (why := (item["metadata"].get("annotations") or {}).get(NOT_STARTED_ANNOTATION)):
+            raise JobFailed(f"job {name} could not start ({why}): remove the cause, and repeat the command")
+
+    def _pod(self, name: str) -> Object | None:
+        query = {"labelSelector": f"batch.kubernetes.io/job-name={name}"}
+        return next(
+            iter(self.source.get(f"/api/v1/namespaces/{self.source.namespace}/pods", query)["items"]), None
+        )
+
+    def _path(self, kind: str) -> str:
+        return f"/apis/batch/v1/namespaces/{self.source.namespace}/{kind}"
+
+
+def exit_code(work: Callable[[], None]) -> int:
+    """Runs a command that has Jobs. Raises Unavailable."""
+    try:
+        work()
+    except JobFailed as error:
+        print(f"kubectl gluster: {shown(str(error))}", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:
+        print("Stopped. Nothing is lost, and the same command goes on from here.", file=sys.stderr)
+        return INTERRUPTED
+    return 0
+
+
+def warning(source: Source, namespace: str, name: str) -> str:
+    """Returns the last warning about an object; empty if none is known."""
+    query = {"fieldSelector": f"involvedObject.name={name},type=Warning"}
+    with contextlib.suppress(Unavailable):
+        for event in source.get(f"/api/v1/namespaces/{namespace}/events", query)["items"][-1:]:
+            # The kubelet puts the whole command of a failed mount before its output.
+            return " ".join(
+                re.sub(r"mount failed: .*\nOutput:", "", event["message"], flags=re.DOTALL).split()
+            )
+    return ""
+
+
+def _has_ended(pod: Object) -> bool:
+    return pod["status"].get("phase") in ("Succeeded", "Failed")
+
+
+def _end_of(pod: Object, out_of_memory: str) -> str:
+    for container in pod["status"].get("containerStatuses") or ():
+        if (ended := container["state"].get("terminated")) and ended.get("reason") == "OOMKilled":
+            return out_of_memory
+        if ended:
+            return f"it ended with status {ended['exitCode']}"
+    return str(pod["status"].get("message") or "its pod has failed")
+
+
+def _killed(why: str) -> str:
+    return f"the job was killed ({why}); nothing is lost, and the same command goes on from here"

@@ -1,0 +1,102 @@
+"""The recovery of lost replica sets, which `kubectl gluster recover` records for all other parts. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from enum import StrEnum
+from typing import Final
+
+from gluster_sidecar.codec import decode, encode
+
+from .claims import Parameters
+
+LOST_BRICK_OPTION: Final = "user.lost-brick"
+"""Names the brick that glusterd replaces without another copy (sidecar/patches/lost-sets.patch)."""
+
+
+class Phase(StrEnum):
+    BRICKS = "bricks"
+    """The sets get empty bricks, and then their folders. No pod has the volume."""
+    FILES = "files"
+    """Only the Job that restores the files has it."""
+    DONE = "done"
+
+
+@dataclass(frozen=True, slots=True)
+class Recovery:
+    since: datetime
+    phase: Phase
+    bricks: frozenset[str] = frozenset()
+    """Those that the operator has given up."""
+    sets: tuple[int, ...] = ()
+    """Their sets' numbers; none if no node knew the volume."""
+    earlier: frozenset[str] = frozenset()
+    """The bricks of former recoveries. Their disks may still return."""
+    rolled_back: tuple[str, ...] = ()
+    """The claims that go back to their backups as a whole."""
+    mixed: tuple[str, ...] = ()
+    """Those that keep files which are newer than their backups."""
+    restores: bool = True
+
+    @property
+    def is_running(self) -> bool:
+        return self.phase is not Phase.DONE
+
+    def text(self) -> str:
+        return json.dumps(encode(self))
+
+
+def parse_recovery(text: str | None) -> Recovery | None:
+    """Raises ValueError."""
+    return decode(Recovery, json.loads(text)) if text else None
+
+
+def command(namespace: str) -> str:
+    return f"kubectl gluster recover -n {namespace}"
+
+
+class Verb(StrEnum):
+    """What the program `gluster_sidecar.recovery` does on a node."""
+
+    SURVEY = "survey"
+    FOLDERS = "folders"
+    CLAIMS = "claims"
+
+
+BUSY: Final = "an earlier run of the recovery still works on this node"
+
+
+@dataclass(frozen=True, slots=True)
+class DeclaredClaim:
+    """What Kubernetes knows of a claim."""
+
+    title: str
+    folder: str
+    """In the volume."""
+    id: str = ""
+    """Empty for a static claim."""
+    size: int = 0
+    modes: tuple[str, ...] = ()
+    options: tuple[str, ...] = ()
+    parameters: Parameters = field(default_factory=Parameters)
+    starts_empty: bool = False
+    """Whether the files that are left go to the trash."""
+
+
+@dataclass(frozen=True, slots=True)
+class Survivors:
+    """What is left of a claim."""
+
+    files: int = 0
+    changed: float = 0.0
+    """The time of the latest change, in seconds since the epoch."""
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    error: str = ""
+    survivors: Mapping[str, Survivors] = field(default_factory=dict)
+    """By title."""

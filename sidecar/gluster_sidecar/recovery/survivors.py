@@ -1,0 +1,100 @@
+"""Reads a brick of a set that is left. Follows no link, and raises OSError."""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+import struct
+from collections import deque
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.claims import files, tree
+from gluster_sidecar.contract.claims import FOLDER
+from gluster_sidecar.contract.recovery import Survivors
+
+THREADS: Final = 8
+_ACLS: Final = frozenset({"system.posix_acl_access", "system.posix_acl_default"})
+_TIMES: Final = struct.Struct(">9xqq")
+"""The ctime in `trusted.glusterfs.mdata`. That of the disk also changes with each heal."""
+_POINTER: Final = stat.S_IFREG | stat.S_ISVTX
+"""The mode of DHT's link files."""
+
+
+def _walk(top: Path, *, is_root: bool, hidden: str = "") -> Iterator[tree.Listing[os.stat_result]]:
+    for listing in tree.walk(top, lambda entry: entry.stat(follow_symlinks=False)):
+        if is_root and not listing.names:
+            listing.folders[:] = [
+                name for name in listing.folders if name != hidden and not _is_internal(name)
+            ]
+        yield listing
+
+
+def _is_internal(name: str) -> bool:
+    return name == ".glusterfs" or name.startswith(".glusterfs-anonymous-inode")
+
+
+def _pointers(listing: tree.Listing[os.stat_result]) -> list[str]:
+    return [name for name, file in listing.files.items() if file.st_mode == _POINTER and not file.st_size]
+
+
+def _changed(path: str) -> float:
+    try:
+        seconds, nanoseconds = _TIMES.unpack_from(
+            os.getxattr(path, "trusted.glusterfs.mdata", follow_symlinks=False)
+        )
+    except (OSError, struct.error):
+        return os.lstat(path).st_ctime
+    return float(seconds + nanoseconds / 1e9)
+
+
+def count(brick: Path, folder: str) -> Survivors:
+    """Counts what the brick has of a claim."""
+    total, changed = 0, 0.0
+    with tree.unless_gone(), tree.opened(brick, tuple(filter(None, folder.split("/")))):
+        for listing in _walk(brick / folder, is_root=not folder, hidden=FOLDER):
+            total += len(listing.files) - len(_pointers(listing))
+            for name in (*listing.files, *listing.folders):
+                with tree.unless_gone():
+                    changed = max(changed, _changed(f"{tree.path_of(listing.handle)}/{name}"))
+    return Survivors(total, changed)
+
+
+def spread_folders(brick: Path, mount: Path) -> None:
+    """Gives the empty sets all folders of this brick. A listing takes each folder from one set only, so until
+    then it omits folders that still have files."""
+    running = deque[Future[None]]()
+    with ThreadPoolExecutor(THREADS) as pool:
+        for listing in _walk(brick, is_root=True):
+            attributes, xattrs = os.fstat(listing.handle), files.xattrs_of(listing.handle)
+            running.append(pool.submit(_spread, mount, listing, attributes, xattrs))
+            if len(running) > 4 * THREADS or listing.folders:  # a folder before those in it
+                while running:
+                    running.popleft().result()
+        for rest in running:
+            rest.result()
+
+
+def _spread(
+    mount: Path, listing: tree.Listing[os.stat_result], wanted: os.stat_result, xattrs: Mapping[str, bytes]
+) -> None:
+    """DHT creates a folder that it looks up, and removes a link file whose target is gone."""
+    with tree.unless_gone(), tree.opened(mount, listing.names, os.O_RDONLY) as folder:
+        for name in _pointers(listing):
+            with tree.unless_gone():
+                os.stat(name, dir_fd=folder, follow_symlinks=False)
+        # The set that DHT takes the attributes from may be an empty one.
+        os.chown(folder, wanted.st_uid, wanted.st_gid)
+        for inherited in _ACLS.difference(xattrs):
+            try:
+                os.removexattr(folder, inherited)
+            except OSError as error:
+                if error.errno != errno.ENODATA:
+                    raise
+        for key, value in xattrs.items():
+            os.setxattr(folder, key, value)
+        os.chmod(folder, stat.S_IMODE(wanted.st_mode))
+        os.fsync(folder)

@@ -1,0 +1,66 @@
+"""A short-lived mount of a GlusterFS volume, for a privileged container."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.errors import SidecarError
+
+from . import libc
+
+START_SECONDS: Final = 60.0
+_DETACH: Final = 2
+
+
+class MountError(SidecarError):
+    """The text is one line for people."""
+
+
+@contextmanager
+def mounted(server: str, volume: str, flags: Sequence[str] = ()) -> Iterator[Path]:
+    """Raises MountError or OSError."""
+    with ExitStack() as undo:
+        log = Path(undo.enter_context(tempfile.NamedTemporaryFile()).name)
+        top = Path(tempfile.mkdtemp())
+        undo.callback(top.rmdir)
+        options = (f"--log-file={log}", f"--volfile-server={server}", f"--volfile-id={volume}", *flags)
+        command = ["glusterfs", "--no-daemon", "--acl", *options, str(top)]
+        client = undo.enter_context(
+            subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT)
+        )
+        undo.callback(client.terminate)
+        undo.callback(_unmount, top)
+        deadline = time.monotonic() + START_SECONDS
+        while not os.path.ismount(top):
+            if client.poll() is not None or time.monotonic() > deadline:
+                raise MountError(_cause(server, volume, log.read_text(errors="replace")))
+            time.sleep(0.1)
+        yield top
+
+
+def unreachable_bricks(top: Path) -> int:
+    """Counts those to which the mount has no connection."""
+    states = (top / ".meta/graphs/active").glob("*-client-*/private")
+    return sum("connected = 1" not in state.read_text() for state in states)
+
+
+def _unmount(top: Path) -> None:
+    with suppress(OSError):  # the client may have done it
+        libc.call("umount2", os.fsencode(top), _DETACH)
+
+
+def _cause(server: str, volume: str, log: str) -> str:
+    if "failed to fetch volume file" in log:
+        return f"{server} has no volume {volume!r}: `gluster volume list` there shows the names"
+    if "Final graph" in log:
+        return f"no brick of volume {volume!r} answers: start it, and check its hosts' names and `auth.allow`"
+    if "/dev/fuse" in log:
+        return "this machine has no /dev/fuse: load the module fuse"
+    return f"{server} does not answer: check its name, that glusterd runs, and that pods reach its port"
