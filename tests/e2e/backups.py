@@ -43,14 +43,7 @@ def start(stack, *words):
 
 
 def backup(stack, *words, code=0):
-    with start(stack, *words) as process:
-        try:
-            said = process.communicate(timeout=900)[0]
-        finally:
-            process.kill()
-    print(f"$ kubectl gluster backup {' '.join(words)}\n{said}")
-    assert process.returncode == code, said
-    return said
+    return stack.checked("backup", *words, code=code)
 
 
 def in_pod(team, pod, call):

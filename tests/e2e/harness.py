@@ -159,6 +159,17 @@ class Stack:
         with self.started(*words) as process:
             return process.communicate()[0]
 
+    def checked(self, *words: str, code: int = 0) -> str:
+        """Prints and returns both outputs of `kubectl gluster`, which must end with that code."""
+        with self.started(*words, stderr=subprocess.STDOUT) as process:
+            try:
+                output = process.communicate(timeout=900)[0]
+            finally:
+                process.kill()
+        print(f"$ kubectl gluster {' '.join(words)}\n{output}")
+        assert process.returncode == code, output
+        return output
+
     @contextmanager
     def opened(self, *words: str) -> Iterator[str]:
         """Yields the address that `kubectl gluster` prints. It serves until the block ends."""
@@ -173,7 +184,9 @@ class Stack:
         """Starts `kubectl gluster`."""
         command = [sys.executable, "-m", "gluster_sidecar.cli", *words]
         env = {**os.environ, "PYTHONPATH": str(ROOT / "sidecar"), **self.lab.environment()}
-        return subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=stderr, text=True)
+        return subprocess.Popen(
+            command, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=stderr, text=True
+        )
 
     def status(self) -> dict[str, Any]:
         return dict(json.loads(self.command("status", "-o", "json")))
