@@ -42,6 +42,8 @@ def raise_copies(stack, nodes, arbiter):
 @pytest.mark.parametrize(("sets", "arbiter"), [(2, False), (1, True)], ids=["copies", "arbiter"])
 def test_each_old_copy_may_fail_after_the_raise(stack, sets, arbiter):
     def disturb(scene):
+        if sets > 1:  # the new copies need the machines of the writers
+            stack.kubectl("uncordon", "-l", "kubernetes.io/hostname")
         raise_copies(stack, 3 * sets, arbiter)
         happened = []
         for node in range(1, 2 * sets + 1):
