@@ -130,6 +130,10 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.planner.engine": {"heard": "evaluate", "rests": "is_in_backoff"},
     "gluster_sidecar.planner.safety": {"gives_nothing_back": "is_unrecoverable"},
     "gluster_sidecar.status.snapshot": {"Picture": "ClusterSnapshot"},
+    "gluster_sidecar.system.disk": {
+        name: f"gluster_sidecar.system.mount_table:{name}"
+        for name in ("file_system_at", "mount_type", "writable")
+    },
     "gluster_sidecar.system.filesystem": {"Unavailable": "FileSystemError", "Silent": "FileSystemTimeout"},
     "gluster_sidecar.system.logs": {"bound": "rotate"},
     "gluster_sidecar.system.processes": {"Answer": "ProcessResult"},

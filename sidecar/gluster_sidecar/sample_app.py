@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Final
 
 from .system import filesystem
-from .system.disk import mount_type
+from .system.mount_table import mount_type
 
 log = logging.getLogger("gluster_sidecar.sample_app")
 

@@ -15,7 +15,7 @@ def holds(cluster: Cluster, decision: planner.Decision) -> str:
     deeds = [step for step in decision.steps if not isinstance(step, do.Wait)]
     if deeds and not (cluster.holds_lease and cluster.server1 == cluster.me):
         return "acts without being the leader"
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     in_sync = set(cluster.notes.in_sync)
     for step in deeds:
         if broken := _broken(cluster, volume, in_sync, step):

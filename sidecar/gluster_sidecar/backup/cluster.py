@@ -162,7 +162,7 @@ class Cluster:
 def placement(objects: Objects) -> object:
     """Returns a value that changes whenever files have moved between replica sets; None while they may."""
     cluster = picture(objects).cluster
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or volume.removal or volume.brick_ids != cluster.notes.balanced:
         return None
     if volume.rebalance and volume.rebalance.state is TaskState.RUNNING:

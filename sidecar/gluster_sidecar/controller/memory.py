@@ -91,7 +91,7 @@ class Memory:
             self._unwell, self._unwell_since = cluster.unwell, cluster.at if cluster.unwell else None
         self._unclean_since = (self._unclean_since or cluster.at) if cluster.own.unclean else None
         self._away = {noted: self._away.get(noted, cluster.at) for noted in cluster.notes.away.items()}
-        volume = cluster.pool.volume if cluster.pool else None
+        volume = cluster.volume
         if volume is not None and volume.third_copy_phase != self._phase[0]:
             self._phase = volume.third_copy_phase, cluster.at
         if not planner.is_leader(cluster):

@@ -13,7 +13,7 @@ from typing import Final
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.system import processes
 from gluster_sidecar.system.atomic import atomic_write
-from gluster_sidecar.system.disk import has_file_labels, mount_type, writable
+from gluster_sidecar.system.mount_table import has_file_labels, mount_type, writable
 
 log = logging.getLogger(__name__)
 

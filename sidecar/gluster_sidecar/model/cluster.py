@@ -12,7 +12,7 @@ from gluster_sidecar.contract import CLUSTER_DOMAIN, MemberState, host_name
 
 from .objects import Guarded, Member, Notes, Plan, Pod
 from .own import Own
-from .pool import Brick, Pool
+from .pool import Brick, Pool, Volume
 
 _KNOWS: Final = {MemberState.JOINED: 0, MemberState.DRAINING: 0, MemberState.PEER: 1}
 """What a node knows, according to its reported state: the volume (0), a pool (1) or nothing (2)."""
@@ -170,6 +170,11 @@ class Cluster:
             fit = (blank and self.plan is not None, not pod.ready, blank, node in leaving)
             candidates.append((*fit, knows, pod.created, node))
         return tuple([candidate[-1] for candidate in sorted(candidates)])
+
+    @property
+    def volume(self) -> Volume | None:
+        """None if there is none yet, or glusterd did not answer."""
+        return self.pool.volume if self.pool else None
 
     @property
     def server1(self) -> int | None:

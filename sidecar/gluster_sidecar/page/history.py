@@ -25,7 +25,7 @@ def history_from_observations(
     sets: tuple[Set, ...] = ()
     for place, one in enumerate(observations):
         cluster, before = one.cluster, sets
-        volume = cluster.pool.volume if cluster.pool else None
+        volume = cluster.volume
         seen = ClusterSnapshot(cluster, {}, {}, {}, ())
         sets = copies.sets(seen, volume) if volume else ()
         room = copies.room(seen, volume, "used", "free") if volume else None

@@ -42,7 +42,7 @@ def adopt_peer_config(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 def has_older(cluster: Cluster) -> bool:
     """Whether more nodes with bricks reject this node's configuration than share it. In a tie, whether it
     contains a replaced brick. Such a brick must not return, because nothing marks what it lacks."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or not cluster.against:
         return False
     replaced = any(brick.id in cluster.notes.replaced for brick in volume.bricks)

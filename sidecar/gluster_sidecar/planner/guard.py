@@ -58,7 +58,7 @@ def free_volumes(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 def hold_data(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Adds missing guards for nodes with bricks: their objects were recreated, or the cluster predates the
     guard. A failure for one node does not hold up the others."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume and not cluster.torn_down:
         unguarded = [
             brick.id

@@ -16,7 +16,7 @@ from .queries import is_ready, lacks_third_copy, not_up, pool_of, said_lost, vol
 
 def needs_heals(cluster: Cluster) -> bool:
     """Whether a rule needs the pending heals, which are expensive to query."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or not is_leader(cluster) or not volume.started:
         return False
     bricks = volume.brick_ids

@@ -20,7 +20,7 @@ def fenced(cluster: Cluster) -> list[str]:
     """
     if not cluster.notes.replaced:
         return []
-    volume, me = cluster.pool.volume if cluster.pool else None, cluster.members.get(cluster.me)
+    volume, me = cluster.volume, cluster.members.get(cluster.me)
     if volume is not None:
         present = volume.brick_ids
     elif me is not None and me.blames:  # its last report, until glusterd answers

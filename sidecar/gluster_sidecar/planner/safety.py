@@ -16,7 +16,7 @@ QUORUM_TYPE: Final = "cluster.quorum-type"
 
 def in_sync(cluster: Cluster) -> bool:
     """Whether all bricks are up and nothing waits to be healed. Also true if there is no volume."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     return cluster.pool is not None and (volume is None or not why_unsafe(cluster, volume))
 
 

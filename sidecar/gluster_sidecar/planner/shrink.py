@@ -73,7 +73,7 @@ def to_search(cluster: Cluster, node: int) -> str:
     the removal has finished. On a busy machine GlusterFS reported that everything had moved while two files
     remained on both copies. Once the bricks have left the volume, only an operator can recover such files.
     """
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     removal = volume.removal if volume else None
     if removal is None or removal.state is not TaskState.DONE:
         return ""

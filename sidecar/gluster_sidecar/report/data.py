@@ -14,7 +14,7 @@ def data_state(cluster: Cluster) -> DataState | None:
     """Returns the state; None if it is not known."""
     if describe_loss(cluster):
         return DataState.UNAVAILABLE
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or not volume.started or not volume.detailed:
         return None
     state = {brick: replica(cluster, volume, one, brick).state for one in volume.sets for brick in one}

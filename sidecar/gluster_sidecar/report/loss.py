@@ -14,7 +14,7 @@ def describe_loss(cluster: Cluster) -> str:
         return "Lost files are being recovered, and no pod has the volume until that has ended."
     if is_volume_lost(cluster):
         return "The volume is lost: all its disks are blank."
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or not (numbers := lost_sets(cluster, volume)):
         return ""
     nodes = the_nodes(brick.host for number in numbers for brick in volume.contents[number - 1])

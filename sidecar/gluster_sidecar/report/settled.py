@@ -44,7 +44,7 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
     held = {n for n, m in cluster.members.items() if m.held}
     if lacking := plan.named - held:
         yield f"nodes {format_nodes(lacking)} have no membership object"
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     holders = {brick.node for brick in volume.bricks} if volume else set()
     if leaving := [node for node in sorted(cluster.unnamed) if why_stays(cluster, node)]:
         yield f"nodes {format_nodes(leaving)} leave: {why_stays(cluster, leaving[0])}"

@@ -25,7 +25,7 @@ def status_document(
     cluster: Cluster, decision: Decision, settings: Settings, troubles: Iterable[Trouble]
 ) -> dict[str, str]:
     """Returns the data of the status object, which the leader writes."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     described = "none yet"
     if volume is not None:
         word = "started" if volume.started else "stopped"

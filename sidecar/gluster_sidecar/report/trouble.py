@@ -62,7 +62,7 @@ def troubles(cluster: Cluster) -> list[str]:
 
 
 def by_kind(cluster: Cluster) -> Iterator[Trouble]:
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     for kind, found in (
         (Kind.REJECTED_PEER, _rejected(cluster)),
         (Kind.SPLIT_BRAIN, _split_brain(cluster, volume)),
@@ -174,7 +174,7 @@ def _unhealed(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
 
 def lock_waits(cluster: Cluster) -> list[LockWait]:
     """Returns a few long waits, of bricks that are up: a node that has died cannot take its report back."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     up = {brick.node for brick in volume.bricks if brick.online} if volume else set()
     found = {wait for node, member in cluster.members.items() if node in up for wait in member.lock_waits}
     return [replace(wait, path=clipped(wait.path, NAMES_BYTES)) for wait in sorted(found)[:NAMED]]

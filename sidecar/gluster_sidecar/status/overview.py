@@ -41,7 +41,7 @@ def status(objects: Objects) -> View:
     if not objects.maps:
         return _nothing(objects)
     seen = picture(objects)
-    volume = seen.cluster.pool.volume if seen.cluster.pool else None
+    volume = seen.cluster.volume
     shown = copies.sets(seen, volume) if volume else ()
     described = (
         None

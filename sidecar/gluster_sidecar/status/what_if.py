@@ -221,7 +221,7 @@ def _why_not_lost(cluster: Cluster, volume: Volume, brick: Brick) -> str:
 def _with_heals(cluster: Cluster) -> Volume | None:
     """Returns the volume with its pending heals. The leader queries glusterd for them only when it needs
     them, so this falls back on the nodes' reports."""
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None or volume.pending:
         return volume
     holders = {brick.id: cluster.holder(brick) for brick in volume.bricks}

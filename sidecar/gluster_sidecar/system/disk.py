@@ -85,38 +85,6 @@ def usage(mount: str) -> Usage | None:
     return Usage(used * found.f_frsize, free * found.f_frsize, inodes_used, inodes_free)
 
 
-def writable(mount: str, mountinfo: str) -> bool | None:
-    """Whether the file system at `mount` is writable according to /proc/self/mountinfo; None if nothing is
-    mounted there. Reads the superblock's options, because this container's mount is always read-only."""
-    found = file_system_at(mountinfo, mount)
-    return "ro" not in found[2].split(",") if found else None
-
-
-def has_file_labels(mount: str, mountinfo: str) -> bool:
-    """Whether SELinux labels each file at `mount`, instead of the mount as a whole."""
-    file_system = file_system_at(mountinfo, mount)
-    names = {option.partition("=")[0] for option in file_system[2].split(",")} if file_system else set()
-    return "seclabel" in names and "context" not in names
-
-
-def file_system_at(mountinfo: str, directory: str) -> list[str] | None:
-    """Returns the type, source and options of the topmost file system mounted at exactly `directory`, from
-    the text of /proc/self/mountinfo; None if nothing is mounted there."""
-    found = None
-    for line in mountinfo.splitlines():
-        left, _, right = line.partition(" - ")
-        if left.split()[4] == directory:
-            found = right.split()
-    return found
-
-
-def mount_type(mountinfo: str, directory: str) -> str | None:
-    """Returns the type of the file system mounted at exactly `directory`, from the text of
-    /proc/self/mountinfo; None if nothing is mounted there."""
-    found = file_system_at(mountinfo, directory)
-    return found[0] if found else None
-
-
 FileMark = tuple[str, int, int, int]
 """A file's fingerprint: name, inode, mtime and size. It changes when the file is modified or recreated."""
 

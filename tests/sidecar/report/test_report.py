@@ -10,7 +10,7 @@ from gluster_sidecar import report
 from gluster_sidecar.model import Cluster, Pool
 from gluster_sidecar.planner import Decision
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import disk, mount_table
 
 from tests.sidecar.world import World, brick, host
 
@@ -197,6 +197,6 @@ def test_a_former_brick_folder_is_not_reused(tmp_path: Path) -> None:
 
 def test_writability_depends_on_the_file_system_not_the_containers_mount() -> None:
     line = "36 35 8:16 / /data {} shared:1 - ext4 /dev/sdb {}"
-    assert disk.writable("/data", line.format("ro,relatime", "rw")) is True
-    assert disk.writable("/data", line.format("rw,relatime", "ro,errors=remount-ro")) is False
-    assert disk.writable("/other", line.format("rw", "rw")) is None
+    assert mount_table.writable("/data", line.format("ro,relatime", "rw")) is True
+    assert mount_table.writable("/data", line.format("rw,relatime", "ro,errors=remount-ro")) is False
+    assert mount_table.writable("/other", line.format("rw", "rw")) is None

@@ -66,7 +66,7 @@ def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
 def proposal(cluster: Cluster, *, gives_up: bool) -> Recovery | None:
     """Returns the recovery of the bricks that are lost and not given up yet. Raises Unavailable while a disk
     may come back."""
-    volume, last = cluster.pool.volume if cluster.pool else None, cluster.notes.recovery
+    volume, last = cluster.volume, cluster.notes.recovery
     if volume is None:
         is_gone = any(member.lost for member in cluster.members.values())
         bricks = remembered_bricks(cluster) if is_gone else frozenset()

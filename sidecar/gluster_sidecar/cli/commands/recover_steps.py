@@ -116,7 +116,7 @@ class RecoverySteps:
         told = {""}
         while True:
             cluster, view = self.observe()
-            if volume := cluster.pool.volume if cluster.pool else None:
+            if volume := cluster.volume:
                 if back := returned_sets(cluster, volume):
                     sets = tuple(
                         sorted({*(recovery.sets or (one.number for one in view.sets))} - back.keys())

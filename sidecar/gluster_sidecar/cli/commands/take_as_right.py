@@ -75,7 +75,7 @@ def choice(objects: Objects, node: int) -> Choice:
     """Checks the node's copy. Raises Unavailable with the reason if the leader would ignore the override."""
     seen = picture(objects)
     cluster = seen.cluster
-    volume = cluster.pool.volume if cluster.pool else None
+    volume = cluster.volume
     if volume is None:
         raise Unavailable(unknown_volume(()))
     one, brick = next(((one, b) for one, b in each_brick(volume) if b.node == node), ((), None))

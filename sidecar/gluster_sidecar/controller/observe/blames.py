@@ -68,7 +68,7 @@ class Blames:
         Only a scan that began after the other brick's process was known to run can clear that brick. So a
         brick that has just returned is judged by the current marks, not by those from when it went down.
         """
-        volume = cluster.pool.volume if cluster.pool else None
+        volume = cluster.volume
         mine = volume.bricks_of(cluster.host(cluster.me)) if volume and not cluster.outcast else ()
         own_set = volume.set_of(mine[0]) if volume and mine else ()
         self._met = {brick.id: self._meet(cluster, brick) for brick in own_set}

@@ -16,7 +16,7 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner import is_leader
 from gluster_sidecar.planner.safety import entries_missing
 from gluster_sidecar.planner.shrink import to_search
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import disk, mount_table
 
 from .partners import OlderPartners
 
@@ -99,7 +99,7 @@ class OwnNode:
 
     def left(self, cluster: Cluster, mountinfo: Path, now: float) -> dict[str, tuple[int, list[str]]] | None:
         """Returns the files left in the bricks of a leaving node, or None while that cannot be known."""
-        present = disk.file_system_at(mountinfo.read_text(), self.mount)
+        present = mount_table.file_system_at(mountinfo.read_text(), self.mount)
         pool, version = cluster.pool, cluster.plan.version if cluster.plan else ""
         leaves = cluster.me in cluster.leaving and cluster.me not in cluster.notes.peers
         # An outcast's brick may run, but gets no writes: the volume's clients use another brick.

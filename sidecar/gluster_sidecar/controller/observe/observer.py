@@ -31,7 +31,7 @@ from gluster_sidecar.model import Cluster, Guarded, Own, Pool, Service, Unclean,
 from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.model.own import parse_service
 from gluster_sidecar.planner.crash_recovery import open_cut
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import disk, mount_table
 from gluster_sidecar.system.run_files import (
     BLAMES_FILE,
     BRICKS_FILE,
@@ -226,7 +226,7 @@ class Observer:
             stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),
             service=served,
             end_asked=daemon_note(self.run_directory, END_FILE) or "",
-            writable=disk.writable(self.settings.disk, self.mountinfo.read_text()),
+            writable=mount_table.writable(self.settings.disk, self.mountinfo.read_text()),
             restarted=self._restarted(),
         )
 

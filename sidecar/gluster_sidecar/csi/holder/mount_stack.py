@@ -16,8 +16,9 @@ from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.system.mount_table import Mount, parse
+
 from . import mounts
-from .mounts import Mount
 
 LOW: Final = 2
 """The floor (`mounts.FLOOR`) and the first mount, which always stay."""
@@ -94,7 +95,7 @@ def _namespaces() -> Iterator[list[Mount]]:
         try:
             namespace = os.stat(f"/proc/{process}/ns/mnt").st_ino
             if namespace not in seen:
-                found = mounts.parse(Path(f"/proc/{process}/mountinfo").read_text())
+                found = parse(Path(f"/proc/{process}/mountinfo").read_text())
                 seen.add(namespace)
                 yield found
         except OSError:

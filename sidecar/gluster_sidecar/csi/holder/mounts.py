@@ -9,11 +9,11 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
-import re
 import stat
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
+
+from gluster_sidecar.system.mount_table import Mount, parse
 
 FUSE: Final = "fuse.glusterfs"
 FLOOR: Final = "gluster-floor"
@@ -37,53 +37,6 @@ _NOFOLLOW: Final = 0x8
 _libc = ctypes.CDLL(None, use_errno=True)
 _libc.mount.argtypes = [*[ctypes.c_char_p] * 3, ctypes.c_ulong, ctypes.c_char_p]
 _libc.umount2.argtypes = [ctypes.c_char_p, ctypes.c_int]
-
-
-@dataclass(frozen=True, slots=True)
-class Mount:
-    device: str
-    """The major and minor number of the file system. Each FUSE mount has its own."""
-    point: str
-    read_only: bool
-    kind: str
-    source: str
-    number: int
-    parent: int
-    """The ID of the parent mount."""
-    shared: int
-    """The peer group to which it propagates mounts (`shared:N`); 0 for none."""
-    follows: int
-    """The peer group from which it receives mounts (`master:N`); 0 for none."""
-
-    def groups(self) -> set[int]:
-        return {self.shared, self.follows} - {0}
-
-
-def parse(mountinfo: str) -> list[Mount]:
-    """Parses /proc/self/mountinfo. At each mount point, the lowest mount comes first."""
-    return [_line(line) for line in mountinfo.splitlines()]
-
-
-def _line(line: str) -> Mount:
-    left, _, right = line.partition(" - ")
-    words, (kind, source, *_) = left.split(), right.split()
-    groups = dict(word.split(":") for word in words[6:] if ":" in word)
-    return Mount(
-        device=words[2],
-        point=_plain(words[4]),
-        read_only="ro" in words[5].split(","),
-        kind=kind,
-        source=_plain(source),
-        number=int(words[0]),
-        parent=int(words[1]),
-        shared=int(groups.get("shared", 0)),
-        follows=int(groups.get("master", 0)),
-    )
-
-
-def _plain(text: str) -> str:
-    """Decodes the kernel's octal escapes for whitespace."""
-    return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), text)
 
 
 def at(point: str) -> list[Mount]:

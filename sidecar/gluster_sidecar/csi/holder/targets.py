@@ -26,6 +26,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.system import filesystem
+from gluster_sidecar.system.mount_table import Mount
 
 from . import bind_mount, mount_stack, mounts
 from .fuse_client import Client
@@ -172,5 +173,5 @@ def client_key(use: Use) -> str:
     return digest if options == use.options else digest + claims.CLIENT_SUFFIX
 
 
-def is_ours(there: list[mounts.Mount]) -> bool:
+def is_ours(there: list[Mount]) -> bool:
     return bool(there) and there[0].source == mounts.FLOOR
