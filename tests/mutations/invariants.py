@@ -115,8 +115,8 @@ INVARIANTS: Final = (
     mutant(
         "heal: nobody launches it",
         "planner",
-        "if volume is None or since is None or cluster.at - since < PATIENCE:",
-        "if True:",
+        "since is None or cluster.at - since < PATIENCE",
+        "True",
         "controller/test_memory.py::test_heals_of_pending_entries_are_retried_with_pauses",
     ),
     mutant(
@@ -437,8 +437,8 @@ INVARIANTS: Final = (
     mutant(
         "evidence-first: evidence without quorum",
         "planner",
-        'return volume.replica > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"',
-        "return volume.replica > 2",
+        'return volume.counted_copies > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"',
+        "return volume.counted_copies > 2",
         "planner/test_evidence.py::test_three_copies_without_enough_evidence_get_no_replacement",
     ),
     mutant(
@@ -451,8 +451,8 @@ INVARIANTS: Final = (
     mutant(
         "unknown-is-not-healthy: one of two is a majority",
         "planner",
-        "if clear == len(others) or (",
-        "if clear or True or (",
+        "for other in witnesses) or (",
+        "for other in witnesses) or True or (",
         "planner/test_gaps.py::test_with_two_copies_only_the_other_copy_gives_evidence",
     ),
     mutant(
@@ -571,8 +571,8 @@ INVARIANTS: Final = (
     mutant(
         "evidence-first: a word about another brick",
         "planner",
-        "if brick.id not in member.lost | cluster.notes.unproven:",
-        "if not member.lost | cluster.notes.unproven:",
+        "is_empty = said_lost(cluster, brick) or",
+        "is_empty = any(member.lost for member in cluster.members.values()) or",
         "planner/test_failures.py::test_a_new_brick_is_not_replaced_on_a_report_about_its_predecessor",
     ),
     mutant(
@@ -690,7 +690,7 @@ INVARIANTS: Final = (
     mutant(
         "Ready waits for one that is away",
         "planner",
-        "(needs_quorum(volume) and 2 * (1 + clear) > volume.replica)",
+        "needs_quorum(volume) and 2 * (1 + clear) > volume.replica",
         "False",
         "planner/test_gaps.py::test_a_bricks_missing_entries_are_reported_by_the_rest_of_its_set",
     ),
