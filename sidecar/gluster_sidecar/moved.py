@@ -95,6 +95,7 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.controller.execute.status_writer": {"Notebook": "StatusWriter"},
     "gluster_sidecar.controller.memory": {"Memory.rests": "Memory.is_in_backoff"},
     "gluster_sidecar.csi.call_limits": {"Patience": "CallLimiter", "CallLimiter.lend": "CallLimiter.timeout"},
+    "gluster_sidecar.csi.hold": {"filter_only": "pod_filter.run"},
     "gluster_sidecar.csi.holder.pod_events": {"Told": "PodEventRecorder"},
     "gluster_sidecar.csi.plugin.node_server": {
         "READ_ONLY_MODES": "gluster_sidecar.csi.messages:READ_ONLY_MODES"
@@ -131,8 +132,20 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.planner.safety": {"gives_nothing_back": "is_unrecoverable"},
     "gluster_sidecar.status.snapshot": {"Picture": "ClusterSnapshot"},
     "gluster_sidecar.system.disk": {
-        name: f"gluster_sidecar.system.mount_table:{name}"
-        for name in ("file_system_at", "mount_type", "writable")
+        "bricks_at": "gluster_sidecar.system.brick_folders:bricks_at",
+        "never_ran": "gluster_sidecar.system.brick_folders:never_ran",
+        "next_brick": "gluster_sidecar.system.brick_folders:next_brick",
+        "pending_heals": "gluster_sidecar.system.brick_folders:pending_heals",
+        "is_there": "gluster_sidecar.system.brick_folders:exists",
+        "ran": "gluster_sidecar.system.brick_folders:used_bricks",
+        "walk": "gluster_sidecar.system.brick_files:count_by_brick",
+        "files_in": "gluster_sidecar.system.brick_files:first_few",
+        "FileMark": "gluster_sidecar.system.fingerprints:FileFingerprint",
+        "mark": "gluster_sidecar.system.fingerprints:of_file",
+        "marks": "gluster_sidecar.system.fingerprints:of_disk",
+        "file_system_at": "gluster_sidecar.system.mount_table:file_system_at",
+        "mount_type": "gluster_sidecar.system.mount_table:mount_type",
+        "writable": "gluster_sidecar.system.mount_table:writable",
     },
     "gluster_sidecar.system.filesystem": {"Unavailable": "FileSystemError", "Silent": "FileSystemTimeout"},
     "gluster_sidecar.system.logs": {"bound": "rotate"},
@@ -171,11 +184,20 @@ class AliasLoader:
 
     def exec_module(self, module: ModuleType) -> None:
         self._loader.exec_module(module)
-        for old, new in RENAMED[module.__name__].items():
-            home, _, new_name = new.rpartition(":")
-            value = attrgetter(new_name)(importlib.import_module(home) if home else module)
-            owner, _, old_name = old.rpartition(".")
-            setattr(getattr(module, owner) if owner else module, old_name, value)
+        new_names = RENAMED[module.__name__]
+
+        def resolve(old: str) -> Any:
+            if old not in new_names:
+                raise AttributeError(f"module {module.__name__!r} has no attribute {old!r}")
+            home, _, new_name = new_names[old].rpartition(":")
+            return attrgetter(new_name)(importlib.import_module(home) if home else module)
+
+        # A name in another module is resolved on use, because that module may import this one.
+        vars(module)["__getattr__"] = resolve
+        for old, new in new_names.items():
+            if ":" not in new:
+                owner, _, old_name = old.rpartition(".")
+                setattr(getattr(module, owner) if owner else module, old_name, resolve(old))
 
 
 class Forwarder:

@@ -28,7 +28,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.controller.job_watcher import JobWatcher
 from gluster_sidecar.controller.publish.writer import Writer
-from gluster_sidecar.csi import hold
+from gluster_sidecar.csi.holder.hosts_file import watch_members
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.gluster.cli import Cli
 from gluster_sidecar.kube import Object
@@ -247,7 +247,7 @@ def a_job_that_cannot_start_is_ended(site: Site) -> None:
 def names_follow(site: Site, which: str, path: str, key: str, change: Callable[[], object]) -> None:
     """Checks the watch on `path`, one of the two lists that the holder mirrors."""
     changed = threading.Event()
-    names, _, _ = hold._names(site.settings, site.api, changed)
+    names, _, _ = watch_members(site.settings, site.api, changed)
     mirror: Informer = getattr(names, which).__self__
     mirror.stop()
     follows(Informer(site.api, path, mirror._query, changed.set), changed, change, key)

@@ -33,7 +33,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.election import Lease
 from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
-from gluster_sidecar.system import disk, hosts
+from gluster_sidecar.system import brick_folders, hosts
 
 from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.world import START, brick, host, process
@@ -180,7 +180,7 @@ def large_pool(folder: Path, count: int, me: int) -> Iterator[tuple[Loop, Stored
     )
     with (
         patch.object(hosts, "write", partial(hosts.write, file=folder / "hosts")),
-        patch.object(disk, "pending_heals", lambda brick: 0),
+        patch.object(brick_folders, "pending_heals", lambda brick: 0),
     ):
         for _ in range(3):
             loop.cycle()

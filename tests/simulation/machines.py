@@ -64,7 +64,7 @@ class Machines(Traffic):
         node.shared, node.learned = Shared({node.number}), True
 
     def left(self, node: Node) -> dict[str, tuple[int, tuple[str, ...]]]:
-        """What a walk through the folders on its disk would find, as `disk.walk`."""
+        """What a walk through the folders on its disk would find, as `brick_files.count_by_brick`."""
         found = {
             path: len(data & node.removed.get(path, data)) for path, data in sorted(node.folders.items())
         }

@@ -110,7 +110,7 @@ class Node:
 
     @property
     def place(self) -> str:
-        """The path of its next brick, as `disk.next_brick` chooses it."""
+        """The path of its next brick, as `brick_folders.next_brick` chooses it."""
         taken = {b.path for b in self.own_bricks} | self.folders.keys()
         numbers = [int(name.removeprefix("/data/brick").lstrip("-") or 1) for name in taken]
         return f"/data/brick-{max(numbers) + 1}" if numbers else "/data/brick"

@@ -26,7 +26,7 @@ from gluster_sidecar.planner.encryption import own_stage
 from gluster_sidecar.planner.lost_sets import obsolete_bricks
 from gluster_sidecar.planner.replaced import fenced, own_replaced
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import clock, disk, hosts
+from gluster_sidecar.system import brick_folders, clock, hosts
 from gluster_sidecar.system.run_files import (
     MARK_FILE,
     OBSOLETE_FILE,
@@ -248,11 +248,11 @@ class Loop:
         ready = report.readiness(cluster, self._node.behind(cluster))
         self.health.readiness = ready
         brick = report.own_brick(cluster)
-        pending = disk.pending_heals(brick.path) if brick else None
+        pending = brick_folders.pending_heals(brick.path) if brick else None
         name = member_name(cluster.me)
         if name in seen.documents:
             taken = own_replaced(cluster).union([brick.path] if brick else ())
-            place = disk.next_brick(self.settings.disk, taken)
+            place = brick_folders.next_brick(self.settings.disk, taken)
             usage = seen.usage and seen.usage.rounded
             known = report.addresses(cluster).keys()
             version = self._node.op_version(self.executor.gluster) if cluster.pool else ""
@@ -263,7 +263,7 @@ class Loop:
                 pending=pending,
                 place=place,
                 usage=usage,
-                ran=disk.ran(self.settings.disk),
+                ran=brick_folders.used_bricks(self.settings.disk),
                 caught_up=bool(self._node.caught_up),
                 op_version=version,
                 max_op_version=self._node.max_op_version(self.executor.gluster),

@@ -20,7 +20,6 @@ from gluster_sidecar.contract import (
     CLIENT_FOLDER,
     FILTER_ONLY,
     NO_FILTER,
-    NODE_LABEL,
     POD_VARIABLE,
     driver_folder,
 )
@@ -29,7 +28,6 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
-from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.threads import keep_on
 from gluster_sidecar.tls.secrets import ClientKeys
@@ -37,7 +35,7 @@ from gluster_sidecar.tls.stage import Encryption
 
 from . import leftovers
 from .holder import mounts, pod_filter, succession
-from .holder.hosts_file import Names
+from .holder.hosts_file import Names, watch_members
 from .holder.pod_events import PodEventRecorder
 from .holder.service import Holder
 from .holder.succession import Succession
@@ -68,7 +66,7 @@ def main() -> int:
     except ApiError as error:
         print(f"client holder: {error}", file=sys.stderr)
         return 1
-    serve = filter_only if FILTER_ONLY in sys.argv else run
+    serve = pod_filter.run if FILTER_ONLY in sys.argv else run
     serve(settings, api, stop)
     return 0
 
@@ -76,7 +74,7 @@ def main() -> int:
 def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     """Runs the holder until `stop` is set."""
     changed = threading.Event()
-    names, node_pods, slices = _names(settings, api, changed)
+    names, node_pods, slices = watch_members(settings, api, changed)
     encryption = Encryption(ClientKeys(api, settings), changed.set)
 
     def servers() -> Sequence[str]:
@@ -88,19 +86,24 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
     folder = Path(driver_folder(settings.namespace, settings.kubelet_folder))
     folder.mkdir(parents=True, exist_ok=True)
-    record, outbox = Record(folder / leftovers.RECORD), EventRecorder(api, os.uname().nodename, USERS_SECONDS)
-    told = PodEventRecorder(record, outbox, slices.objects)
+    record, recorder = (
+        Record(folder / leftovers.RECORD),
+        EventRecorder(api, os.uname().nodename, USERS_SECONDS),
+    )
+    pod_events = PodEventRecorder(record, recorder, slices.objects)
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
-    holder = Holder(PLACE, LOGS, record, servers, settings.kubelet_folder, told.remounted, told.lost)
+    holder = Holder(
+        PLACE, LOGS, record, servers, settings.kubelet_folder, pod_events.remounted, pod_events.lost
+    )
 
     def follow_volume() -> None:
-        told.refresh()
+        pod_events.refresh()
         with suppress(ApiError, ValueError):
             holder.follow_recovery(slices.objects())
 
-    outbox.start()
+    recorder.start()
     changed.wait(FIRST_NAMES_SECONDS)
     names.refresh()
     follow_volume()
@@ -109,7 +112,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     if NO_FILTER not in sys.argv:
         pod_filter.start(settings, api, names.members, stop)
     log.info("holds the mounts of %s", settings)
-    around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, outbox)
+    around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, recorder)
     if hold(holder, folder, stop, around):
         leftovers.after_holder(folder)
 
@@ -117,40 +120,6 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 def hold(holder: Holder, folder: Path, stop: threading.Event, around: Surroundings | None = None) -> bool:
     """Serves the plugin from this pod's turn until `stop`. Returns False if another pod does by then."""
     return Succession(holder, folder, stop, around or Surroundings()).run()
-
-
-def filter_only(settings: Settings, api: Api, stop: threading.Event) -> None:
-    """Filters the pods of this machine, until `stop` is set."""
-    names, _, _ = _names(settings, api, threading.Event())
-
-    def members() -> list[str]:
-        names.refresh()
-        return names.members()
-
-    remove = pod_filter.start(settings, api, members, stop)
-    stop.wait()
-    if pod_filter.is_dismissed(settings, api):
-        remove()
-
-
-def _names(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer, Informer]:
-    """Returns the `Names`, and the informers of the nodes' pods and of the clients' EndpointSlice."""
-    labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
-    pods = Informer(
-        api,
-        f"/api/v1/namespaces/{settings.namespace}/pods",
-        {"labelSelector": f"{labels},{NODE_LABEL}"},
-        changed.set,
-    )
-    slices = Informer(
-        api,
-        f"/apis/discovery.k8s.io/v1/namespaces/{settings.namespace}/endpointslices",
-        {"labelSelector": f"kubernetes.io/service-name={settings.cluster_name}"},
-        changed.set,
-    )
-    for mirror in (pods, slices):
-        mirror.start()
-    return Names(settings, pods.objects, slices.objects), pods, slices
 
 
 def _follow(

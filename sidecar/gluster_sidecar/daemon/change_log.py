@@ -16,7 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.system.disk import bricks_at
+from gluster_sidecar.system.brick_folders import bricks_at
 
 log = logging.getLogger(__name__)
 

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from gluster_sidecar.gluster.gfid import gfid_at
 from gluster_sidecar.gluster.pending_index import scan
-from gluster_sidecar.system.disk import bricks_at
+from gluster_sidecar.system.brick_folders import bricks_at
 
 from .dirty_marking import changed_at, changed_since
 

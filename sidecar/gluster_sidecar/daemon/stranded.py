@@ -19,7 +19,7 @@ from typing import Final
 from gluster_sidecar.contract import LEFT_NAMES, format_left
 from gluster_sidecar.gluster.gfid import MARK, path_of
 from gluster_sidecar.gluster.pending_index import INDEX, MOST_ENTRIES, attributes, scan
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import brick_folders, fingerprints
 from gluster_sidecar.system.run_files import STRANDED_FILE, put
 
 log = logging.getLogger(__name__)
@@ -38,7 +38,7 @@ class StrandedFileReporter:
     client_name: Callable[[str], str | None]
     """Returns the client name of the brick with that path, while it is in the volume."""
     file: Path = Path(STRANDED_FILE)
-    _told: dict[str, disk.FileMark] | None = field(default=None, init=False)
+    _told: dict[str, fingerprints.FileFingerprint] | None = field(default=None, init=False)
     """Fingerprints of the indices when the file was last written."""
 
     def run(self, stop: threading.Event) -> None:
@@ -54,8 +54,8 @@ class StrandedFileReporter:
         for brick in running:
             if not _own_name(brick) and (name := self.client_name(brick)):
                 put(Path(brick, OWN_NAME), name)
-        idle = set(disk.bricks_at(self.mount)) - running
-        indices = {brick: mark for brick in idle if (mark := disk.mark(f"{brick}/{INDEX}"))}
+        idle = set(brick_folders.bricks_at(self.mount)) - running
+        indices = {brick: mark for brick in idle if (mark := fingerprints.of_file(f"{brick}/{INDEX}"))}
         if indices != self._told:
             found = {brick: sorted(blaming(brick)) for brick in indices}
             named = {

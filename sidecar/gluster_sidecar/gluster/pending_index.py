@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from gluster_sidecar.system.disk import never_ran
+from gluster_sidecar.system.brick_folders import never_ran
 
 from .gfid import GFID, MARK, handle_of, leads_to_a_directory
 

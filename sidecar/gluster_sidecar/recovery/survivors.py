@@ -15,13 +15,12 @@ from typing import Final
 from gluster_sidecar.claims import files, tree
 from gluster_sidecar.contract.claims import FOLDER
 from gluster_sidecar.contract.recovery import Survivors
+from gluster_sidecar.system.brick_files import is_link_file
 
 THREADS: Final = 8
 _ACLS: Final = frozenset({"system.posix_acl_access", "system.posix_acl_default"})
 _TIMES: Final = struct.Struct(">9xqq")
 """The ctime in `trusted.glusterfs.mdata`. That of the disk also changes with each heal."""
-_POINTER: Final = stat.S_IFREG | stat.S_ISVTX
-"""The mode of DHT's link files."""
 
 
 def _walk(top: Path, *, is_root: bool, hidden: str = "") -> Iterator[tree.Listing[os.stat_result]]:
@@ -37,8 +36,8 @@ def _is_internal(name: str) -> bool:
     return name == ".glusterfs" or name.startswith(".glusterfs-anonymous-inode")
 
 
-def _pointers(listing: tree.Listing[os.stat_result]) -> list[str]:
-    return [name for name, file in listing.files.items() if file.st_mode == _POINTER and not file.st_size]
+def _link_files(listing: tree.Listing[os.stat_result]) -> list[str]:
+    return [name for name, file in listing.files.items() if is_link_file(file)]
 
 
 def _changed(path: str) -> float:
@@ -56,7 +55,7 @@ def count(brick: Path, folder: str) -> Survivors:
     total, changed = 0, 0.0
     with tree.unless_gone(), tree.opened(brick, tuple(filter(None, folder.split("/")))):
         for listing in _walk(brick / folder, is_root=not folder, hidden=FOLDER):
-            total += len(listing.files) - len(_pointers(listing))
+            total += len(listing.files) - len(_link_files(listing))
             for name in (*listing.files, *listing.folders):
                 with tree.unless_gone():
                     changed = max(changed, _changed(f"{tree.path_of(listing.handle)}/{name}"))
@@ -83,7 +82,7 @@ def _spread(
 ) -> None:
     """DHT creates a folder that it looks up, and removes a link file whose target is gone."""
     with tree.unless_gone(), tree.opened(mount, listing.names, os.O_RDONLY) as folder:
-        for name in _pointers(listing):
+        for name in _link_files(listing):
             with tree.unless_gone():
                 os.stat(name, dir_fd=folder, follow_symlinks=False)
         # The set that DHT takes the attributes from may be an empty one.

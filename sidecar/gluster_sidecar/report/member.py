@@ -41,8 +41,8 @@ def own_member(
     left: Mapping[str, tuple[int, Sequence[str]]] | None = None,
     searched: str = "",
 ) -> dict[str, str]:
-    """Returns the data of this node's member object. For `ran`, `left` and `searched`, see `disk.ran`,
-    `Member.left` and `MemberKey.SEARCHED`.
+    """Returns the data of this node's member object. For `ran`, `left` and `searched`, see
+    `brick_folders.used_bricks`, `Member.left` and `MemberKey.SEARCHED`.
 
     While glusterd does not answer, its last reported values stay: unknown is not "gone" (invariant
     `unknown-is-not-healthy`).

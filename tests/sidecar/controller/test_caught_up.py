@@ -10,7 +10,7 @@ from gluster_sidecar.controller.observe import observer
 from gluster_sidecar.controller.observe.local import OwnNode
 from gluster_sidecar.daemon.liveness import find_processes, running_bricks
 from gluster_sidecar.model import Blame, Cluster, Notes
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import brick_folders
 
 from tests.sidecar.controller.test_resync import PROCESS, well
 from tests.sidecar.world import brick
@@ -76,7 +76,7 @@ def test_a_brick_whose_folder_is_not_on_the_disk_is_lost(
     monkeypatch: pytest.MonkeyPatch, there: bool | None, lost: bool, glusterd: bool
 ) -> None:
     """While glusterd rejoins and does not know the volume yet, the node uses the leader's notes."""
-    monkeypatch.setattr(disk, "is_there", lambda path: there if path == "/data/brick" else True)
+    monkeypatch.setattr(brick_folders, "exists", lambda path: there if path == "/data/brick" else True)
     noted = replace(seen(glusterd=glusterd), notes=Notes(in_sync=frozenset({brick(NODE), brick(4)})))
     assert observer._lost(noted) == (frozenset({brick(NODE)}) if lost else frozenset())
 

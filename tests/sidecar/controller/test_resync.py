@@ -27,7 +27,7 @@ from gluster_sidecar.kube.events import Events
 from gluster_sidecar.model import Blame, Cluster, Service
 from gluster_sidecar.model.disk_usage import Usage, is_full
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import disk, hosts
+from gluster_sidecar.system import fingerprints, hosts
 
 from tests.sidecar.kube.test_election import OneLease
 from tests.sidecar.planner.test_failures import formed
@@ -269,26 +269,26 @@ def test_a_standby_leaves_the_lease_to_senior_nodes(site: Callable[[int], Site])
 
 
 def test_a_disk_change_alters_the_fingerprint_without_reading_files(tmp_path: Path) -> None:
-    assert disk.marks(str(tmp_path)) is None
+    assert fingerprints.of_disk(str(tmp_path)) is None
     store = tmp_path / "glusterd"
     for folder in ("peers", "vols/data"):
         (store / folder).mkdir(parents=True)
     for file in ("glusterd.info", "vols/data/info"):
         (store / file).write_text("x")
-    first = disk.marks(str(tmp_path))
-    assert first == disk.marks(str(tmp_path))
+    first = fingerprints.of_disk(str(tmp_path))
+    assert first == fingerprints.of_disk(str(tmp_path))
     (store / "peers/u").write_text("x")
-    second = disk.marks(str(tmp_path))
+    second = fingerprints.of_disk(str(tmp_path))
     assert second != first
     os.utime(store / "vols/data/info", ns=(1, 1))
-    assert disk.marks(str(tmp_path)) != second
+    assert fingerprints.of_disk(str(tmp_path)) != second
     index = tmp_path / "brick/.glusterfs/indices/xattrop"
     index.mkdir(parents=True)
-    third = disk.marks(str(tmp_path))
+    third = fingerprints.of_disk(str(tmp_path))
     (index / "xattrop-base").touch()
-    assert disk.marks(str(tmp_path)) == third, "a folder more, and nothing pending"
+    assert fingerprints.of_disk(str(tmp_path)) == third, "a folder more, and nothing pending"
     (index / "entry").touch()
-    assert disk.marks(str(tmp_path)) != third
+    assert fingerprints.of_disk(str(tmp_path)) != third
 
 
 def document(kind: Kind, **data: str) -> dict[str, Any]:

@@ -16,7 +16,7 @@ from gluster_sidecar.kube import parse
 from gluster_sidecar.model import Guarded
 from gluster_sidecar.planner import actions as do
 from gluster_sidecar.planner import guard
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import brick_files
 
 from tests.sidecar.world import World, brick, host
 
@@ -43,7 +43,10 @@ def test_a_walk_skips_link_files_and_internal_files(tmp_path: Path) -> None:
     (tmp_path / "glusterd").mkdir()
     (link := left / "moved").touch()
     link.chmod(0o1000)
-    assert disk.walk(str(tmp_path)) == {f"{tmp_path}/brick": (0, []), f"{tmp_path}/brick-2": (0, [])}
+    assert brick_files.count_by_brick(str(tmp_path)) == {
+        f"{tmp_path}/brick": (0, []),
+        f"{tmp_path}/brick-2": (0, []),
+    }
     link.chmod(0o1644)
     (left / ".glusterfs").mkdir()
     (left / ".glusterfs/file").write_text("a person's, by that name")
@@ -51,7 +54,7 @@ def test_a_walk_skips_link_files_and_internal_files(tmp_path: Path) -> None:
     os.mkfifo(left / "fifo")
     for number in range(9):
         (tmp_path / f"brick-2/{number}").touch()
-    found = disk.walk(str(tmp_path))
+    found = brick_files.count_by_brick(str(tmp_path))
     assert found
     assert found[f"{tmp_path}/brick"] == (4, ["a/b/.glusterfs/file", "a/b/fifo", "a/b/moved", "a/b/symlink"])
     assert found[f"{tmp_path}/brick-2"] == (9, ["0", "1", "2", "3", "4"])
@@ -61,11 +64,11 @@ def test_a_link_file_with_content_is_a_partly_migrated_file(tmp_path: Path) -> N
     (tmp_path / "brick").mkdir()
     (file := tmp_path / "brick/half").write_text("x")
     file.chmod(0o1000)
-    assert disk.walk(str(tmp_path)) == {f"{tmp_path}/brick": (1, ["half"])}
+    assert brick_files.count_by_brick(str(tmp_path)) == {f"{tmp_path}/brick": (1, ["half"])}
 
 
 def test_a_disk_that_cannot_be_read_is_not_known_to_be_empty(tmp_path: Path) -> None:
-    assert disk.walk(str(tmp_path / "absent")) is None
+    assert brick_files.count_by_brick(str(tmp_path / "absent")) is None
 
 
 # --- what is read

@@ -20,7 +20,7 @@ from gluster_sidecar.kube import parse
 from gluster_sidecar.model import Blame, Cluster
 from gluster_sidecar.planner import actions as do
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import disk
+from gluster_sidecar.system import brick_folders
 
 from tests.sidecar.controller.test_caught_up import NODE, node_that_has_caught_up, seen
 from tests.sidecar.planner.test_failures import formed, lose_disk
@@ -201,15 +201,15 @@ def test_an_unproven_brick_is_not_started_and_its_node_is_not_ready(unproven: bo
 
 def test_a_brick_that_never_ran_has_no_pending_heals(tmp_path: Path) -> None:
     """Otherwise the leader would distrust the only copy with the data, and never replace the empty one."""
-    assert disk.pending_heals(str(tmp_path)) is None, "no brick"
+    assert brick_folders.pending_heals(str(tmp_path)) is None, "no brick"
     (tmp_path / ".glusterfs").mkdir()
-    assert disk.pending_heals(str(tmp_path)) == 0
+    assert brick_folders.pending_heals(str(tmp_path)) == 0
     (index := tmp_path / ".glusterfs/indices").mkdir()
-    assert disk.pending_heals(str(tmp_path)) is None, "it ran, and cannot tell"
+    assert brick_folders.pending_heals(str(tmp_path)) is None, "it ran, and cannot tell"
     (index / "xattrop").mkdir()
     for name in ("xattrop-base", "an-entry"):
         (index / "xattrop" / name).touch()
-    assert disk.pending_heals(str(tmp_path)) == 1
+    assert brick_folders.pending_heals(str(tmp_path)) == 1
 
 
 def test_a_new_brick_does_not_inherit_the_lost_bricks_downtime() -> None:

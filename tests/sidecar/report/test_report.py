@@ -10,7 +10,7 @@ from gluster_sidecar import report
 from gluster_sidecar.model import Cluster, Pool
 from gluster_sidecar.planner import Decision
 from gluster_sidecar.report import trouble
-from gluster_sidecar.system import disk, mount_table
+from gluster_sidecar.system import brick_folders, mount_table
 
 from tests.sidecar.world import World, brick, host
 
@@ -177,20 +177,20 @@ def test_clients_are_sent_to_members_with_a_running_brick_only() -> None:
 
 def test_a_former_brick_folder_is_not_reused(tmp_path: Path) -> None:
     mount = tmp_path
-    assert disk.next_brick(str(mount)) == str(mount / "brick")
+    assert brick_folders.next_brick(str(mount)) == str(mount / "brick")
     (mount / "brick").mkdir()
-    assert disk.next_brick(str(mount)) == str(mount / "brick-2")
-    assert disk.ran(str(mount)) == []
+    assert brick_folders.next_brick(str(mount)) == str(mount / "brick-2")
+    assert brick_folders.used_bricks(str(mount)) == []
     (mount / "brick/.glusterfs").mkdir()
-    assert disk.ran(str(mount)) == [], "glusterd made it, and nothing ran in it"
+    assert brick_folders.used_bricks(str(mount)) == [], "glusterd made it, and nothing ran in it"
     (mount / "brick/file").touch()
-    assert disk.ran(str(mount)) == [str(mount / "brick")]
+    assert brick_folders.used_bricks(str(mount)) == [str(mount / "brick")]
     (mount / "brick/file").unlink()
     (mount / "brick/.glusterfs").rmdir()
-    assert disk.next_brick(str(mount), {str(mount / "brick-2")}) == str(mount / "brick-3")
-    assert disk.next_brick(str(mount / "absent")) is None
+    assert brick_folders.next_brick(str(mount), {str(mount / "brick-2")}) == str(mount / "brick-3")
+    assert brick_folders.next_brick(str(mount / "absent")) is None
     (mount / "brick").rmdir()
-    assert disk.next_brick(str(mount), {str(mount / "brick-2")}) == str(mount / "brick-3"), (
+    assert brick_folders.next_brick(str(mount), {str(mount / "brick-2")}) == str(mount / "brick-3"), (
         "no name comes back"
     )
 

@@ -16,7 +16,7 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner import is_leader
 from gluster_sidecar.planner.safety import entries_missing
 from gluster_sidecar.planner.shrink import to_search
-from gluster_sidecar.system import disk, mount_table
+from gluster_sidecar.system import brick_files, fingerprints, mount_table
 
 from .partners import OlderPartners
 
@@ -36,7 +36,7 @@ class OwnNode:
     """The process of this node's brick if it is in sync (`Own.processes`), else empty."""
     partners: OlderPartners | None = None
     """Answers for the copies that do not report on this node's brick."""
-    _versioned: tuple[disk.FileMark | None, str] = None, ""
+    _versioned: tuple[fingerprints.FileFingerprint | None, str] = None, ""
     """The fingerprint of glusterd.info, and glusterd's operating version at that time."""
     _max_op_version: str | None = None
     _walked: tuple[float, str, dict[str, tuple[int, list[str]]] | None] | None = None
@@ -74,7 +74,7 @@ class OwnNode:
     def op_version(self, gluster: Gluster) -> str:
         """Returns the operating version of this node's glusterd, or an empty string if the query fails.
         Queries again only when glusterd.info has changed."""
-        mark = disk.mark(f"{self.mount}/glusterd/glusterd.info")
+        mark = fingerprints.of_file(f"{self.mount}/glusterd/glusterd.info")
         if mark != self._versioned[0]:
             try:
                 answer = gluster.ask("volume", "get", "all", "cluster.op-version")
@@ -110,7 +110,7 @@ class OwnNode:
         if not leaves or serves or lingers or cluster.own.problem or not present:
             self._walked = None
         elif not self._walked or version != self._walked[1] or now - self._walked[0] > WALK_SECONDS:
-            self._walked = now, version, disk.walk(self.mount)
+            self._walked = now, version, brick_files.count_by_brick(self.mount)
         return self._walked[2] if self._walked else None
 
     def searched(self, cluster: Cluster) -> str:
@@ -121,6 +121,6 @@ class OwnNode:
         if not asked or brick is None:
             self._searched = ""
         elif asked != self._searched.partition("\n")[0]:
-            found = disk.files_in(brick.path)
+            found = brick_files.first_few(brick.path)
             self._searched = "" if found is None else "\n".join([asked, *map(report.shown, found)])
         return self._searched

@@ -31,7 +31,7 @@ from gluster_sidecar.model import Cluster, Guarded, Own, Pool, Service, Unclean,
 from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.model.own import parse_service
 from gluster_sidecar.planner.crash_recovery import open_cut
-from gluster_sidecar.system import disk, mount_table
+from gluster_sidecar.system import brick_folders, disk, fingerprints, mount_table
 from gluster_sidecar.system.run_files import (
     BLAMES_FILE,
     BRICKS_FILE,
@@ -103,7 +103,7 @@ class Observer:
     def mark(self) -> resync.Mark | None:
         """Fingerprints the state without a gluster command; None if the disk is unreadable. Raises
         ApiError."""
-        on_disk = disk.marks(self.settings.disk)
+        on_disk = fingerprints.of_disk(self.settings.disk)
         if on_disk is None:
             return None
         led = [mirror for mirror in (self.controllers, self.claims) if mirror and mirror.started]
@@ -125,7 +125,9 @@ class Observer:
         certificate_ends = f"{ENCRYPTION_FOLDER}/{secrets.ENDS}"
         notes = [daemon_note(self.run_directory, name) for name in (*told_by_daemon, certificate_ends)]
         told = self._told()
-        since = disk.mark(f"{self.run_directory}/glusterd.socket")  # glusterd recreates it at each start
+        since = fingerprints.of_file(
+            f"{self.run_directory}/glusterd.socket"
+        )  # glusterd recreates it at each start
         coordination = self._read.coordination.again()
         own = [coordination(item) for item in documents if item["metadata"]["name"] == mine]
         others = [coordination(item) for item in documents if item["metadata"]["name"] != mine]
@@ -273,7 +275,9 @@ def _lost(cluster: Cluster) -> frozenset[str]:
         names = frozenset(brick.id for brick in cluster.pool.volume.bricks)
     else:
         names = cluster.notes.in_sync | cluster.notes.balanced
-    return frozenset(n for n in names if n.startswith(mine) and disk.is_there(n.removeprefix(mine)) is False)
+    return frozenset(
+        n for n in names if n.startswith(mine) and brick_folders.exists(n.removeprefix(mine)) is False
+    )
 
 
 def daemon_note(run_directory: Path, name: str) -> str | None:

@@ -16,10 +16,12 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.contract import ENCRYPTION_ANNOTATION, GLUSTERD_PORT, Stage
+from gluster_sidecar.contract import ENCRYPTION_ANNOTATION, GLUSTERD_PORT, NODE_LABEL, Stage
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.client import Api
+from gluster_sidecar.kube.informer import Informer
 from gluster_sidecar.kube.parse import pod
 from gluster_sidecar.system import hosts
 
@@ -155,6 +157,26 @@ class Names:
         for one in asked.values():
             one.cancel()  # if it is still queued
         return {name for name, one in asked.items() if one.done() and not one.cancelled() and one.result()}
+
+
+def watch_members(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer, Informer]:
+    """Returns the `Names`, and the informers of the nodes' pods and of the clients' EndpointSlice."""
+    labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
+    pods = Informer(
+        api,
+        f"/api/v1/namespaces/{settings.namespace}/pods",
+        {"labelSelector": f"{labels},{NODE_LABEL}"},
+        changed.set,
+    )
+    slices = Informer(
+        api,
+        f"/apis/discovery.k8s.io/v1/namespaces/{settings.namespace}/endpointslices",
+        {"labelSelector": f"kubernetes.io/service-name={settings.cluster_name}"},
+        changed.set,
+    )
+    for informer in (pods, slices):
+        informer.start()
+    return Names(settings, pods.objects, slices.objects), pods, slices
 
 
 def _known(objects: Objects) -> list[Object]:

@@ -16,7 +16,22 @@ from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.system.threads import keep_on
 
+from .hosts_file import watch_members
 from .stale_tables import StaleTables
+
+
+def run(settings: Settings, api: Api, stop: threading.Event) -> None:
+    """Runs the filter in a pod of its own, until `stop` is set."""
+    names, _, _ = watch_members(settings, api, threading.Event())
+
+    def members() -> list[str]:
+        names.refresh()
+        return names.members()
+
+    remove = start(settings, api, members, stop)
+    stop.wait()
+    if is_dismissed(settings, api):
+        remove()
 
 
 def start(
@@ -43,19 +58,19 @@ def start(
         remove()
         return remove
     machine = os.uname().nodename
-    outbox = EventRecorder(api, machine, rules.UNFILTERED_SECONDS)
+    recorder = EventRecorder(api, machine, rules.UNFILTERED_SECONDS)
 
-    def run(stop: threading.Event) -> None:
+    def maintain(stop: threading.Event) -> None:
         while not stop.wait(TURN_SECONDS):
             # Report first, so that a turn that keeps raising is reported too.
             if event := failure(settings, machine, gate.wrong):
-                outbox.put(event)
+                recorder.put(event)
             gate.turn()
             if not gate.wrong:  # an old holder's table filters until ours does
                 stale.turn()
 
-    outbox.start()
-    keep_on("pods", run, stop, gate.distrust)
+    recorder.start()
+    keep_on("pods", maintain, stop, gate.distrust)
     return remove
 
 
@@ -63,10 +78,10 @@ def is_dismissed(settings: Settings, api: Api) -> bool:
     """Whether the filter's DaemonSet is being deleted. Otherwise this pod has a successor, and the ports must
     stay closed until that starts. A destroy may have deleted the pod's account and rights already."""
     try:
-        found = api.get(f"/apis/apps/v1/namespaces/{settings.namespace}/daemonsets/{FILTER}")
+        daemon_set = api.get(f"/apis/apps/v1/namespaces/{settings.namespace}/daemonsets/{FILTER}")
     except ApiError as error:
         return error.status in (401, 403, 404)
-    return "deletionTimestamp" in found["metadata"]
+    return "deletionTimestamp" in daemon_set["metadata"]
 
 
 def failure(settings: Settings, machine: str, wrong: str) -> Event | None:
