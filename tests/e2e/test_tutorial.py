@@ -11,7 +11,8 @@ import pytest
 
 from lab import classes
 from lab.images import PRODUCT
-from tests.e2e.harness import ROOT, Stack, new_stack
+from tests.e2e.harness import ROOT, Stack
+from tests.package import installing
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -19,10 +20,8 @@ HEALTHY = "until kubectl gluster status; do sleep 2; done"
 ON_THE_LAB = {
     "REGISTRY/gluster-stack:1": PRODUCT,
     "storageClass NAME": f"storageClass {classes.LOCAL}",
-    # The lab has its own state, Python packages and image.
+    # The lab has its own state and image.
     "pulumi login --local": "",
-    "pulumi install": "",
-    ".venv/bin/pip install -e .": "",
     "image: nginx": f"image: {PRODUCT}\n          args: [sleep, infinity]",
     # The reader waits.
     "kubectl gluster status\n": f"{HEALTHY}\n",
@@ -43,7 +42,7 @@ def commands() -> str:
 def test_the_tutorial_works_as_written(stack: Stack, tmp_path: Path) -> None:
     stack.destroy()
     stack.lab.offer_classes()
-    new_stack(stack.lab, tmp_path, "unused")  # for its copy of the project
+    installing.install(tmp_path, installing.wheel(tmp_path))  # step 1
     kubeconfig = shutil.copy(stack.lab.paths.kubeconfig, tmp_path)  # the tutorial changes it
     own = {"KUBECONFIG": str(kubeconfig), "PULUMI_SKIP_CONFIRMATIONS": "true"}
     done = subprocess.run(
