@@ -152,7 +152,8 @@ def chosen(of_claim: Sequence[Backup], identity: str, until: datetime | None) ->
     found = [one for one in of_claim if (one.id.startswith(identity) if identity else one.fits(until))]
     if not found or (identity and len(found) > 1):
         by_id = f"{'several backups' if found else 'no backup'} whose ID begins with {identity}"
-        lack = by_id if identity else "no complete backup" + " from that time" * bool(until)
+        by_time = "no complete backup from that time" if until else "no complete backup"
+        lack = by_id if identity else by_time
         raise Unavailable(f"{title} has {lack}: `kubectl gluster backup list {title}` shows what there is")
     return found[-1]
 

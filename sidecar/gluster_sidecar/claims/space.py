@@ -50,6 +50,17 @@ def _logging_errors(claim: Record) -> Iterator[None]:
         log.warning("no room is kept for %s: %s", claim.id, error)
 
 
+@dataclass(frozen=True, slots=True)
+class _Demand:
+    """A claim's need for room in one round."""
+
+    used: int
+    requested: int = 0
+    """The bytes of a request that only the trash can make room for."""
+    has_grown: bool = False
+    is_blocked: bool = False
+
+
 @dataclass(slots=True)
 class Space:
     """One thread calls `round`. It raises OSError or Refusal. `announce` gets the reason and text of an
@@ -59,8 +70,7 @@ class Space:
     recount: Recount
     announce: Callable[[Record, str, str], None]
     keeps_trash: bool = False
-    _used: dict[str, int] = field(default_factory=dict)
-    _waiting: dict[str, int] = field(default_factory=dict)
+    _demands: dict[str, _Demand] = field(default_factory=dict)
     _terms: dict[str, dict[str, int]] = field(default_factory=dict)
 
     def round(self) -> None:
@@ -83,7 +93,34 @@ class Space:
     def _make_room(
         self, records: Sequence[Record], claims: Sequence[Record], needs_inodes: bool
     ) -> dict[str, int]:
-        """Returns the usage beyond which a claim needs the trash's room, for those that can get there."""
+        """Purges one entry of the trash if its room is needed. Returns the usage beyond which a claim needs
+        that room, for those that can get there."""
+        trash, is_removing = self._expendable(records)
+        if not (trash or is_removing):
+            self._demands = {}
+            return {}
+        # A file must fit on one set, so the fullest counts.
+        room = min(Bricks(self.provisioner.store.root).rooms(), key=lambda room: room.free)
+        spare, is_low = max(0, room.free - int(RESERVE * room.size)), room.free < LOW * room.size
+        promised = sum(max(0, claim.size - self.recount.used.get(claim.id, 0)) for claim in claims)
+        is_tight = needs_inodes or (is_low and promised > spare)
+        watched = [claim for claim in claims if is_tight or claim.size > spare]
+        self._demands = demands = self._read_demands(watched, spare, room.size)
+        is_needed = (
+            any(demand.is_blocked for demand in demands.values())
+            or (is_tight and any(demand.has_grown for demand in demands.values()))
+            or (is_low and self.provisioner.copies.bytes_left() > spare)
+        )
+        if is_needed and not is_removing and not self._frees_more(room):
+            self._purge(trash[0])
+        return {
+            claim.id: max(1, demand.used + spare)
+            for claim in watched
+            if (demand := demands.get(claim.id)) and demand.used + spare < claim.size
+        }
+
+    def _expendable(self, records: Sequence[Record]) -> tuple[list[Record], bool]:
+        """Returns the trash in the order of its removal, and whether a removal is about to free room."""
         staying = {record.needs for record in records} | self.provisioner.unremoved
         others = [
             record
@@ -91,33 +128,26 @@ class Space:
             if record.id not in staying and (record.is_snapshot or not self.keeps_trash)
         ]
         trash = [record for record in others if record.state is State.TRASHED]
-        is_removing = any(record.state is State.REMOVING for record in others)
-        before, self._used, backed = self._used, {}, dict[str, int]()
-        waiting, self._waiting = self._waiting, {}
-        if not (trash or is_removing):
-            return backed
-        # A file must fit on one set, so the fullest counts.
-        room = min(Bricks(self.provisioner.store.root).rooms(), key=lambda room: room.free)
-        spare, is_low = max(0, room.free - int(RESERVE * room.size)), room.free < LOW * room.size
-        promised = sum(max(0, claim.size - self.recount.used.get(claim.id, 0)) for claim in claims)
-        is_tight = needs_inodes or (is_low and promised > spare)
-        is_wanted = is_low and self.provisioner.copies.bytes_left() > spare
-        for claim in (claim for claim in claims if is_tight or claim.size > spare):
+        trash.sort(key=lambda record: (not record.is_snapshot, record.trashed or record.created))
+        return trash, any(record.state is State.REMOVING for record in others)
+
+    def _read_demands(self, claims: Sequence[Record], spare: int, capacity: int) -> dict[str, _Demand]:
+        demands = {}
+        for claim in claims:
             with _logging_errors(claim):
                 meter = Meter(self.provisioner.store.folder(claim.id))
-                used = self._used[claim.id] = meter.used()
-                # A request counts from its second report: the first can outlive its wait.
-                earlier, wanted = waiting.get(claim.id, 0), meter.take_wanted()
-                if spare < (wanted or earlier) < room.size:
-                    is_wanted |= bool(wanted and earlier)
-                    self._waiting[claim.id] = wanted or earlier
-                is_wanted |= is_tight and used > before.get(claim.id, used)
-                backed[claim.id] = max(1, used + spare) if used + spare < claim.size else 0
-        if is_wanted and not is_removing and not self._frees_more(room):
-            self._purge(
-                min(trash, key=lambda record: (not record.is_snapshot, record.trashed or record.created))
-            )
-        return backed
+                used, reported = meter.used(), meter.take_wanted()
+                before = self._demands.get(claim.id, _Demand(used))
+                requested = reported or before.requested
+                needs_trash = spare < requested < capacity
+                demands[claim.id] = _Demand(
+                    used,
+                    requested if needs_trash else 0,
+                    has_grown=used > before.used,
+                    # A request counts from its second report: the first can outlive its wait.
+                    is_blocked=needs_trash and bool(reported and before.requested),
+                )
+        return demands
 
     def _frees_more(self, before: Room) -> bool:
         """A disk shows the room of removed files only after its next commit."""

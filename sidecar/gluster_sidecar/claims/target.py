@@ -69,7 +69,8 @@ class Target:
                 )
                 for name, inode, copy in self._manifest.compare(folder):
                     if inode and inode.copy == copy:
-                        folders += [inode.id] * inode.is_folder
+                        if inode.is_folder:
+                            folders.append(inode.id)
                         continue
                     if copy is not None:
                         _remove(name, handle)

@@ -25,7 +25,8 @@ def measure(top: Path, say: Callable[[str], None]) -> Measured:
                 names += 1
                 if stat.S_ISREG(entry.st_mode) and entry.st_ino not in linked:
                     lengths += entry.st_size
-                    linked.update([entry.st_ino] * (entry.st_nlink > 1))
+                    if entry.st_nlink > 1:
+                        linked.add(entry.st_ino)
                 has_acls = has_acls or _has_acl(path)
             if time.monotonic() - told_at > PROGRESS_SECONDS:
                 say(f"Counted {names} files and folders")

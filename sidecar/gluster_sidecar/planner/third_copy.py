@@ -25,6 +25,7 @@ from .sets import bricks_on, waiting_nodes
 FENCE_TIME: Final = timedelta(seconds=15)
 """A brick applies an option after the command has returned. One that takes longer than the ping timeout has
 lost its clients anyway."""
+_NEXT_PHASE: Final[dict[str, Phase]] = {Phase.HELD: Phase.FENCED, Phase.FENCED: Phase.FILLING}
 
 
 def add_third_copies(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -84,18 +85,23 @@ def fill_third_copies(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     volume = volume_of(cluster)
     if volume is None or not (phase := volume.third_copy_phase):
         return
-    lasts = cluster.at - (cluster.own.phase_since or cluster.at)
-    if phase == Phase.HELD:
-        why, following = "clients get a minute to learn of them" * (lasts < LATE_CLIENTS), Phase.FENCED
-    elif phase == Phase.FENCED:
-        dropping = "the bricks drop clients that know only two copies" * (lasts < FENCE_TIME)
-        why, following = dropping or _why_closed(cluster, volume), Phase.FILLING
-    else:
-        why, following = why_unhealthy(cluster, volume), Phase.IN_SYNC
-    if why:
+    if why := _why_phase_lasts(cluster, volume):
         yield Wait(f"to fill the third copies: {why}", alone=True)
     else:
-        yield SetOption(volume.name, OPTION, following.value)
+        yield SetOption(volume.name, OPTION, _NEXT_PHASE.get(phase, Phase.IN_SYNC).value)
+
+
+def _why_phase_lasts(cluster: Cluster, volume: Volume) -> str:
+    elapsed = cluster.at - (cluster.own.phase_since or cluster.at)
+    match volume.third_copy_phase:
+        case Phase.HELD:
+            return "clients get a minute to learn of them" if elapsed < LATE_CLIENTS else ""
+        case Phase.FENCED if elapsed < FENCE_TIME:
+            return "the bricks drop clients that know only two copies"
+        case Phase.FENCED:
+            return _why_closed(cluster, volume)
+        case _:
+            return why_unhealthy(cluster, volume)
 
 
 def _why_closed(cluster: Cluster, volume: Volume) -> str:

@@ -93,7 +93,8 @@ class ClaimFolders:
         if names := [name for name in os.listdir(folder) if claim.folder or name != FOLDER]:
             identity = f"{REMAINS}{uuid4()}"
             (data := self._store.folder(identity) / DATA).mkdir(parents=True)
+            # The record comes first, so that an interrupted move leaves its files under the claim's name.
             self._trash(identity, claim.title)
             for name in names:
                 os.rename(name, data / name, src_dir_fd=folder)
-            self._trash(identity, claim.title)
+            self._trash(identity, claim.title)  # again, now that there are files to count

@@ -110,7 +110,7 @@ def words(runs: Runs) -> str:
         said.append(f"one began {duration(runs.running_seconds)} ago and has not ended")
     if runs.failure:
         said.append(f"the last one FAILED: {runs.failure}")
-    return "OVERDUE: " * runs.overdue + "; ".join(said)
+    return ("OVERDUE: " if runs.overdue else "") + "; ".join(said)
 
 
 def facts(found: Backups | None) -> Iterator[tuple[str, str]]:

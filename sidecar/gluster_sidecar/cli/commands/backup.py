@@ -130,11 +130,11 @@ class Commands:
             )
             backups, missing = {new_title(options.name, one.backup.claim.title): one.backup}, ()
         Targets(self.jobs.source, tell).ensure(backups)
-        words = [
-            f"--path={where}",
-            *["--overwrite"] * options.overwrite,
-            *["--resume"] * (not options.origin),
-        ]
+        words = [f"--path={where}"]
+        if options.overwrite:
+            words.append("--overwrite")
+        if not options.origin:
+            words.append("--resume")
         self.jobs.run(Verb.RESTORE, [*words, *(f"{one.id}={title}" for title, one in backups.items())], tell)
         if missing:
             raise JobFailed(
@@ -196,10 +196,9 @@ def _table(found: Sequence[Listed], *, of_one: bool) -> Iterator[str]:
         backup = one.backup
         notes = [] if backup.is_complete else ["INCOMPLETE"]
         if not of_one:
-            notes += [
-                count(one.backups, "backup", "backups"),
-                *["deleted or left out"] * (not one.is_current),
-            ]
+            notes.append(count(one.backups, "backup", "backups"))
+            if not one.is_current:
+                notes.append("deleted or left out")
         cells = (backup.short, backup.time, str(backup.files), size(backup.bytes), ", ".join(notes))
         rows.append((backup.claim.title, *cells))
     return table(rows)

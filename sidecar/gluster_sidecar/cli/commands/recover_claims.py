@@ -109,9 +109,12 @@ def loss_table(affected: Sequence[AffectedClaim], now: datetime) -> Iterator[str
     for claim in affected:
         if claim.backup and not claim.has_namesake:
             age = f"{duration((now - claim.backup.at).total_seconds())} ago"
-            lost = f"changes since {claim.backup.time} UTC" + ", on the lost disks" * bool(claim.left.files)
+            lost = f"changes since {claim.backup.time} UTC"
+            if claim.left.files:
+                lost += ", on the lost disks"
         else:
             age, lost = "none", "all other files" if claim.left.files else "all files"
-            lost += "; --roll-back takes a backup that is older than this claim" * claim.has_namesake
+            if claim.has_namesake:
+                lost += "; --roll-back takes a backup that is older than this claim"
         rows.append((claim.title, count(claim.left.files, "file", "files"), age, lost))
     return table(rows)

@@ -82,13 +82,14 @@ class Scrub:
         """Yields the differences. If it raises Unavailable, the results so far are valid but incomplete."""
         with ThreadPoolExecutor(len(self.copies)) as pool:
             listed = [self._list(pool, copy) for copy in self.copies]
-            found = suspects(self._counted(aligned(listed)), self.arbiter)
-            while places := tuple(islice(found, AT_ONCE)):
+            suspected = suspects(self._counted(aligned(listed)), self.arbiter)
+            while places := tuple(islice(suspected, AT_ONCE)):
                 yield from confirmed(places, self.arbiter, lambda some: self._look(pool, some), self.wait)
 
     def _counted(self, rows: Iterator[Row]) -> Iterator[Row]:
         for row in rows:
-            self.entries += not row[0].piece
+            if not row[0].piece:  # a large file has a row for each piece
+                self.entries += 1
             yield row
 
     def _list(self, pool: ThreadPoolExecutor, copy: Copy) -> Iterator[InventoryEntry]:

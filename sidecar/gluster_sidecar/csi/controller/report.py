@@ -54,7 +54,8 @@ def _entry(sources: Sources, record: Record) -> Entry:
     if job := sources.provisioner.copies.running(record.id):
         note = job.progress()
     elif end := expiry(record, sources.trash_days):
-        note = "kept for the next backup, " * record.is_snapshot + f"until {end:%Y-%m-%d %H:%M} UTC"
+        until = f"until {end:%Y-%m-%d %H:%M} UTC"
+        note = f"kept for the next backup, {until}" if record.is_snapshot else until
     elif state is State.READY and users is not None and user is None and not is_new:
         state = State.ORPHAN
     elif record.is_view:
