@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import sqlite3
 import tempfile
@@ -10,6 +9,8 @@ import threading
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
+
+from gluster_sidecar.system.atomic import atomic_write
 
 from .ranges import CHUNK
 
@@ -44,11 +45,8 @@ class Database:
         """Replaces the file as a whole."""
         with self._lock:
             self._connection.commit()
-        with self._file.open("rb") as source, file.with_suffix(".new").open("wb") as draft:
-            shutil.copyfileobj(source, draft, CHUNK)
-            draft.flush()
-            os.fsync(draft.fileno())
-        file.with_suffix(".new").rename(file)
+        with self._file.open("rb") as source, atomic_write(file, fsync=True) as draft:
+            shutil.copyfileobj(source, draft.buffer, CHUNK)
 
     def close(self) -> None:
         self._connection.close()

@@ -4,6 +4,7 @@ import os
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.csi.holder import mounts
 from gluster_sidecar.system.atomic import atomic_write
 from gluster_sidecar.system.nofollow import open_directory
 
@@ -28,3 +29,13 @@ def test_no_link_is_followed(tmp_path: Path, names: list[str]) -> None:
     (tmp_path / "link").symlink_to("real")
     with pytest.raises(NotADirectoryError), open_directory(tmp_path, names, os.O_RDONLY):
         pass
+
+
+def test_the_holder_creates_a_pods_directory_but_not_behind_a_link(tmp_path: Path) -> None:
+    handle = mounts.open_directory(str(tmp_path), "team/app", make=True)
+    assert os.path.samefile(handle, tmp_path / "team/app")
+    os.close(handle)
+    (tmp_path / "link").symlink_to("team")
+    with pytest.raises(NotADirectoryError):
+        mounts.open_directory(str(tmp_path), "link/other", make=True)
+    assert os.listdir(tmp_path / "team") == ["app"]

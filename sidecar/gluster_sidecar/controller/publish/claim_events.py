@@ -17,6 +17,7 @@ from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.kube.informer import PAGE
+from gluster_sidecar.kube.paging import list_pages
 from gluster_sidecar.kube.parse.claims import Claim, claims
 from gluster_sidecar.report.data import data_state
 
@@ -76,13 +77,8 @@ class Users:
         self._told = state
 
     def _claims(self) -> list[Claim]:
-        found, rest = list[Claim](), ""
-        while True:
-            start = {"continue": rest} if rest else {}
-            page = self.api.get("/api/v1/persistentvolumes", {"limit": str(PAGE), **start})
-            found += claims(page["items"], self.settings.namespace)
-            if not (rest := page["metadata"].get("continue", "")):
-                return found
+        pages = list_pages(self.api.get, "/api/v1/persistentvolumes", PAGE)
+        return [claim for page in pages for claim in claims(page["items"], self.settings.namespace)]
 
     def _tell_holders(self, state: DataState) -> None:
         core = f"/api/v1/namespaces/{self.settings.namespace}"

@@ -13,6 +13,7 @@ import stat
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.system import nofollow
 from gluster_sidecar.system.mount_table import Mount, parse
 
 FUSE: Final = "fuse.glusterfs"
@@ -149,31 +150,22 @@ def clear(target: str) -> None:
 
 
 def open_directory(root: str, path: str, *, make: bool) -> int:
-    """Opens the folder `path` under `root`. The caller closes the descriptor. Raises OSError.
-
-    Never follows a symbolic link, because any writer to the volume could point one outside it.
-    """
-    flags = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
-    here = os.open(root, flags)
-    for part in path.split("/") if path else ():
-        try:
+    """Opens the folder `path` under `root`, and follows no link. The caller closes the descriptor. Raises
+    OSError."""
+    with contextlib.ExitStack() as opened:
+        folder = opened.enter_context(nofollow.open_directory(root, (), os.O_RDONLY))
+        for name in path.split("/") if path else ():
             if make:
                 with contextlib.suppress(FileExistsError):
-                    _make(part, here, flags)
-            below = os.open(part, flags, dir_fd=here)
-        finally:
-            os.close(here)
-        here = below
-    return here
+                    _make(name, folder)
+            folder = opened.enter_context(nofollow.open_directory(name, (), os.O_RDONLY, dir_fd=folder))
+        return os.dup(folder)
 
 
-def _make(name: str, parent: int, flags: int) -> None:
+def _make(name: str, parent: int) -> None:
     """Creates a folder of root. It would inherit the fsGroup that a pod has given to its parent."""
     os.mkdir(name, 0o755, dir_fd=parent)
-    made = os.open(name, flags, dir_fd=parent)
-    try:
-        if os.fstat(made).st_mode & stat.S_ISGID:
-            os.fchown(made, -1, 0)
-            os.fchmod(made, 0o755)
-    finally:
-        os.close(made)
+    with nofollow.open_directory(name, (), os.O_RDONLY, dir_fd=parent) as folder:
+        if os.fstat(folder).st_mode & stat.S_ISGID:
+            os.fchown(folder, -1, 0)
+            os.fchmod(folder, 0o755)
