@@ -20,6 +20,7 @@ from tests.integration.sharing import (
     traffic,
 )
 from tests.sharing.promises import FUTURE
+from tests.tries import assert_repeatable, await_fresh
 
 __all__ = ["start"]
 
@@ -29,8 +30,6 @@ KERNEL = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2]))
 NODES = (1, 2, 3)
 A, B = CLIENTS
 NAMES = [f"f{number}" for number in range(30)]
-BEFORE_IT_ENDS = 150
-"""Seconds to wait for a change. After twice as many, the lease would end by itself."""
 PAST_THE_TIMEOUTS = 2.1
 
 
@@ -62,17 +61,18 @@ def sides(pool, start):
 
 
 def seen(condition):
-    wait_for("the change", condition, BEFORE_IT_ENDS)
+    await_fresh("the change", condition)
 
 
 def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
     _, reader = sides
 
     def needs_none():
+        lease(pool, reader)  # a pause of the machine ends all leases
         asked = requests(pool, lambda: reader.each([("read", name) for name in NAMES]))
         return asked["OPEN"] == len(NAMES) and asked.get("LOOKUP", 0) < len(NAMES) / 3
 
-    wait_for("the opens alone suffice", needs_none)
+    assert_repeatable("the opens alone suffice", needs_none)
 
 
 def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
@@ -90,7 +90,7 @@ def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
         asked = requests(pool, lambda: reader.each([("read", f"{folder}/{name}") for name in NAMES]))
         return len(NAMES) <= asked["LOOKUP"] < 1.5 * len(NAMES)
 
-    wait_for("each open takes one lookup", takes_one)
+    assert_repeatable("each open takes one lookup", takes_one)
 
 
 def test_a_listed_file_is_fetched_from_one_copy(pool, start):
@@ -109,7 +109,7 @@ def test_a_listed_file_is_fetched_from_one_copy(pool, start):
         assert reader.each([("call", "listdir", folder), ("read", f"{folder}/f")]) == [["f"], text]
         return received() - before < 2 * len(text)
 
-    wait_for("the contents come once", comes_once)
+    assert_repeatable("the contents come once", comes_once)
 
 
 def test_an_open_sees_each_change_at_once(sides):
@@ -244,4 +244,4 @@ def test_the_first_open_of_a_listed_file_fills_the_page_cache(pool, start):
         assert {name: reader.pread(fd) for name, fd in fds.items()} == texts
         return cached == [1, 1, 1, 3]
 
-    wait_for("the contents came with the open", are_stored, BEFORE_IT_ENDS)
+    assert_repeatable("the contents came with the open", are_stored)

@@ -11,6 +11,7 @@ from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 from bench import pool as bench
 from bench import staleness
 from lab import rootfs
+from tests.tries import ROUND_SECONDS, STALE_ROUNDS, assert_repeatable
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -30,6 +31,10 @@ def test_every_change_is_seen_by_other_clients(pool: bench.Pool, profile: str) -
     """An entry that stays cached forever is a wrong file in a pod. `make bench` prints the delays."""
     pool.create(profile, {**COMMON, **PROFILES[profile]})
     with pool.mounted(profile, "here") as here, pool.mounted(profile, "there") as there:
-        longest = pool.files(Path(staleness.__file__), here, there, "3")
-    never = {kind for kind, seconds in longest.items() if seconds >= staleness.PATIENCE_SECONDS}
-    assert never == set()
+
+        def is_timely() -> bool:
+            delays = pool.files(Path(staleness.__file__), here, there, "1")
+            assert max(delays.values()) < staleness.PATIENCE_SECONDS, delays
+            return max(delays.values()) < STALE_ROUNDS * ROUND_SECONDS
+
+        assert_repeatable("each change is seen in time", is_timely)

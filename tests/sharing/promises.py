@@ -8,11 +8,11 @@ from itertools import zip_longest
 
 import pytest
 
-from tests.integration.commands import wait_for
 from tests.sharing.folders import Folders
 from tests.sharing.programs import LINE, lines_of
 from tests.sharing.remote import together
 from tests.sharing.single_calls import Attributes, Contents
+from tests.tries import await_fresh
 
 SIZES = pytest.mark.parametrize("size", [10, 200_000], ids=["small", "large"])
 """A small file comes with the answer to a lookup, and has a cache of its own."""
@@ -98,7 +98,7 @@ class CloseToOpen:
         for letter in "bc":
             b.pread(fd)
             a.write("f", letter * size, FUTURE)
-            wait_for("the change", lambda new=letter: b.stat("f") and b.pread(fd) == new * size)
+            await_fresh("the change", lambda new=letter: b.stat("f") and b.pread(fd) == new * size)
 
     def test_a_write_dates_a_file_from_the_future_anew(self, start):
         a = start(0)

@@ -39,7 +39,7 @@ def test_only_the_listed_differences_from_stock(tmp_path, options):
             lines(DIFFERENCES, test, options),
             lines(UNSTEADY, test, options),
         )
-        print(f"{test}: {found}", flush=True)
+        print(f"{test}: {found} (runs: {next(runs) - 1})", flush=True)
         return found
 
     tests = selected()

@@ -15,7 +15,8 @@ def runs(text):
     ("ours", "stock", "listed", "found"),
     [
         ("", "", "", PASSES),
-        ("7|", "", "", PASSES),
+        ("7||", "", "", PASSES),
+        ("7||7|7", "||", "", "differs from stock in 7; then 7; then 7"),
         ("7", "7 9", "", LIKE_STOCK),
         ("7 9", "9", "7", ON_PURPOSE),
         ("7 9|7 9|7 9", "9|9|9", "", "differs from stock in 7; then 7; then 7"),

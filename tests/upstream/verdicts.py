@@ -19,14 +19,18 @@ def lines(entries, test, options):
 
 
 def verdict(ours, stock, listed, unsteady=()):
-    """Returns one of the three verdicts, or else what differs. `ours` and `stock` run the test."""
-    on_stock, unexplained = set(unsteady), []
-    for _ in range(ATTEMPTS):
+    """Returns one of the three verdicts, or else what differs. `ours` and `stock` run the test. After an
+    unexplained failure it must pass twice."""
+    on_stock, unexplained, has_passed = set(unsteady), [], False
+    while len(unexplained) < ATTEMPTS:
         failed = ours()
         if failed - listed - on_stock:
             on_stock |= stock()
         if not (own := failed - listed - on_stock):
-            return ON_PURPOSE if failed - on_stock else LIKE_STOCK if failed else PASSES
+            if has_passed or not unexplained:
+                return ON_PURPOSE if failed - on_stock else LIKE_STOCK if failed else PASSES
+            has_passed = True
+            continue
         unexplained.append(", ".join(sorted(own)))
         if CRASH in own:  # luck at the next attempt does not excuse it
             break

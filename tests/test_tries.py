@@ -1,0 +1,20 @@
+"""Neither luck nor patience passes a test of a cache."""
+
+from itertools import cycle
+
+import pytest
+
+from tests import tries
+
+
+def test_a_fast_path_may_be_missed_but_must_not_be_rare() -> None:
+    tries.assert_repeatable("fast", cycle([False, True]).__next__)
+    with pytest.raises(AssertionError, match="only in 1 of 10 tries"):
+        tries.assert_repeatable("fast", cycle([True] + [False] * 19).__next__)
+
+
+def test_a_stale_answer_must_end_within_its_rounds(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(tries, "ROUND_SECONDS", 0)
+    tries.await_fresh("new", iter([False] * 8 + [True]).__next__)
+    with pytest.raises(AssertionError, match="still stale"):
+        tries.await_fresh("new", iter([False] * 20 + [True]).__next__)

@@ -1,0 +1,30 @@
+"""Checks of caches and fast paths, which `wait_for` would pass on one lucky try."""
+
+import time
+from collections.abc import Callable
+
+ROUND_SECONDS = 0.25
+"""A client asks its bricks for changes this often (TICK in fuse-leases.c)."""
+STALE_ROUNDS = 16
+"""Twice the rounds of the two seconds that docs/sharing.md allows."""
+SUCCESSES, TRIES = 3, 10
+
+
+def await_fresh(what: str, is_fresh: Callable[[], bool]) -> None:
+    """Counts stale answers instead of seconds, so a busy machine or a call that blocks costs one round."""
+    for _ in range(STALE_ROUNDS):
+        if is_fresh():
+            return
+        time.sleep(ROUND_SECONDS)
+    raise AssertionError(f"still stale after {STALE_ROUNDS} polling rounds: {what}")
+
+
+def assert_repeatable(what: str, attempt: Callable[[], bool]) -> None:
+    """For a fast path that a pause of the machine can make a client miss."""
+    successes = 0
+    for _ in range(TRIES):
+        if attempt():
+            successes += 1
+        if successes == SUCCESSES:
+            return
+    raise AssertionError(f"only in {successes} of {TRIES} tries: {what}")
