@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from lab.glusterfs import series
+from lab.tools import programs
 from tests import sanitizer
 from tests.effort import THOROUGH_MINUTES
 
@@ -26,6 +27,17 @@ class Part:
     environment: dict[str, str] = field(default_factory=dict)
     sanitized: bool = False
     """Whether GlusterFS is built with AddressSanitizer."""
+    real_provider: bool = False
+    """Whether Pulumi's Kubernetes provider is built, so that the stand-in cannot take its place."""
+
+    def variables(self) -> dict[str, str]:
+        """Builds what the part needs, and returns its whole environment."""
+        variables = {"PYTEST_TIMEOUT": str(60 * THOROUGH_MINUTES), **os.environ, **self.environment}
+        if self.sanitized:
+            variables |= sanitizer.environment()
+        if self.real_provider:
+            variables["PATH"] = f"{programs.kubernetes_provider(print)}:{variables['PATH']}"
+        return variables
 
 
 def files(*patterns):
@@ -89,6 +101,8 @@ PARTS = {
     "backup-cluster": Part(e2e("backup", "backup_days", "backup_jobs")),
     "recovery": Part(e2e("recovery"), ("-rP",)),
     "third-copy": Part(e2e("third_copy"), ("-rP",)),
+    "provider-life": Part(e2e("life"), real_provider=True),
+    "provider-third-copy": Part(e2e("third_copy"), ("-rP", "-k", "copies"), real_provider=True),
     "import": Part(e2e("import"), ("-rP",)),
     "claims-suite": Part(e2e("storage_suite"), ("-s",)),
     "posix": Part(e2e("posix", "sharing")),
@@ -134,9 +148,7 @@ def run(name):
     """Returns whether the part passed, and a line about it."""
     part, began = PARTS[name], time.monotonic()
     command = [sys.executable, "-m", "pytest", "--durations=10", *part.options, *part.files]
-    environment = os.environ | part.environment | (sanitizer.environment() if part.sanitized else {})
-    environment.setdefault("PYTEST_TIMEOUT", str(60 * THOROUGH_MINUTES))
-    passed = subprocess.run(command, cwd=ROOT, env=environment).returncode == 0
+    passed = subprocess.run(command, cwd=ROOT, env=part.variables()).returncode == 0
     return passed, f"{name}: {'passed' if passed else 'FAILED'} in {(time.monotonic() - began) / 60:.1f} min"
 
 

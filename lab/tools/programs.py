@@ -10,7 +10,8 @@ from lab.tools.go import Program
 from lab.tools.progress import Say
 
 NO_DEBUG: Final = "-ldflags=-s -w"
-QUICK: Final = ("-gcflags=all=-N -l -dwarf=false", NO_DEBUG)
+UNOPTIMISED: Final = "-gcflags=all=-N -l -dwarf=false"
+QUICK: Final = (UNOPTIMISED, NO_DEBUG)
 """Flags for a program that is mostly idle. Without optimisation it compiles in two thirds of the time."""
 
 KUBERNETES: Final = "v1.34.4"
@@ -75,6 +76,18 @@ YAML_HOST: Final = Program(
     ("-tags=osusergo,grpcnotrace", "-gcflags=all=-dwarf=false", NO_DEBUG),
 )
 
+_PROVIDER_VERSION: Final = "4.0.0-20260115033456-f47bc2d6f199"
+KUBERNETES_PROVIDER: Final = Program(
+    "provider",
+    f"(pulumi-kubernetes v{_PROVIDER_VERSION})",
+    (".",),
+    (
+        UNOPTIMISED,
+        f"{NO_DEBUG} -X github.com/pulumi/pulumi-kubernetes/provider/v4/pkg/version.Version="
+        + _PROVIDER_VERSION,
+    ),
+)
+
 LINEARIZABLE: Final = Program("linearizable", "(porcupine v1.3.1)", (".",), (NO_DEBUG,))
 
 
@@ -112,6 +125,11 @@ def yaml_host(say: Say) -> Path:
     """Returns Pulumi's language host for YAML programs. Only tests use it."""
     made = cache.obtain(YAML_HOST.folder, lambda draft: go.build(YAML_HOST, draft, say))
     return made / "pulumi-language-yaml"
+
+
+def kubernetes_provider(say: Say) -> Path:
+    """A folder with Pulumi's own `pulumi-resource-kubernetes`. Only tests use it."""
+    return cache.obtain(KUBERNETES_PROVIDER.folder, lambda draft: go.build(KUBERNETES_PROVIDER, draft, say))
 
 
 def linearizable(say: Say) -> Path:

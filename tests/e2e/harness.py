@@ -87,6 +87,10 @@ class Stack:
         for key, value in config.items():
             self.pulumi("config", "set", key, value if isinstance(value, str) else json.dumps(value))
 
+    def preview(self) -> dict[str, Any]:
+        output = self.pulumi("preview", "--json")
+        return json.loads(output[output.index("{") :])  # warnings about plugins come first
+
     def up(self) -> str:
         return self.pulumi("up", "--yes", "--skip-preview")
 

@@ -8,6 +8,7 @@ import shutil
 import signal
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import pytest
 from gluster_sidecar.firewall.rules import pods_table_name
@@ -31,10 +32,10 @@ def checksums(stack: Stack) -> dict[str, str]:
     return {name: digest for digest, name in (line.split() for line in lines)}
 
 
-def steps(preview: str) -> dict[str, list[str]]:
+def steps(preview: dict[str, Any]) -> dict[str, list[str]]:
     """Operations of `pulumi preview --json`, by kind: the names of the resources."""
     found: dict[str, list[str]] = {}
-    for step in json.loads(preview[preview.index("{") :])["steps"]:
+    for step in preview["steps"]:
         if step["op"] not in ("same", "refresh"):
             found.setdefault(step["op"], []).append(step["urn"].split("::")[-1])
     return found
@@ -63,14 +64,14 @@ def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -
 
 @pytest.mark.thorough
 def test_a_preview_without_a_change_is_empty(stack: Stack) -> None:
-    assert steps(stack.pulumi("preview", "--json")) == {}
+    assert steps(stack.preview()) == {}
     stack.pulumi("preview", "--expect-no-changes", "--refresh")
 
 
 def test_growth_only_adds(stack: Stack, written: dict[str, str]) -> None:
     before = stack.pods()
     stack.set(nodeCount=4)
-    planned = steps(stack.pulumi("preview", "--json"))
+    planned = steps(stack.preview())
     assert set(planned) == {"create", "update"}
     assert [urn.rpartition("::")[2] for urn in planned["update"]] == ["gluster-plan", "gluster-settled"]
     stack.up()
@@ -261,7 +262,7 @@ def test_a_new_template_rolls_one_node_at_a_time(stack: Stack, written: dict[str
 
 def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> None:
     stack.set(nodeCount=2, spareCount=0)
-    planned = steps(stack.pulumi("preview", "--json"))
+    planned = steps(stack.preview())
     assert set(planned) == {"delete", "update"}
     output = stack.up()
     member = (

@@ -1,6 +1,5 @@
 """`pulumi up` raises two sets of two copies to three, under the writers of `make chaos`."""
 
-import json
 import os
 import signal
 from contextlib import contextmanager
@@ -27,7 +26,7 @@ def switched_off(stack, node):
 def raise_copies(stack, nodes, arbiter):
     pods = stack.pods()
     stack.set(replication=3, arbiter=arbiter, nodeCount=nodes)
-    preview = json.loads(stack.pulumi("preview", "--json"))
+    preview = stack.preview()
     assert preview["changeSummary"].keys() == {"create", "update", "same"}
     assert "will be copied" in str(preview["diagnostics"])
     with stack.start("up", "--yes", "--skip-preview") as killed:
