@@ -126,6 +126,7 @@ def refusals(stack: Stack, namespace: str) -> list[str]:
     return [one["message"] for one in conditions if one.get("reason") == "Unschedulable"]
 
 
+@pytest.mark.thorough
 def test_a_pod_that_is_deleted_comes_back_and_heals(stack: Stack, written: dict[str, str]) -> None:
     old = stack.pod(2)
     stack.kubectl("delete", "pod", old, "--wait=false")
@@ -158,6 +159,7 @@ def test_a_removed_machine_rejoins_as_a_new_one(stack: Stack, written: dict[str,
     assert checksums(stack) == written
 
 
+@pytest.mark.thorough
 def test_the_leaders_machine_loses_power(stack: Stack, written: dict[str, str]) -> None:
     server1 = int(stack.data("gluster-status", "actor"))
     if stack.machine(stack.app_pod()) == stack.machine(stack.pod(server1)):
@@ -208,6 +210,7 @@ def test_a_lost_local_disk_is_replaced_as_documented(stack: Stack, written: dict
 @pytest.mark.skipif(STORAGE_CLASS == classes.LOCAL, reason="a local disk is a folder")
 def test_a_lost_disk_gets_a_new_brick_and_its_data_back(stack: Stack, written: dict[str, str]) -> None:
     """The machine dies, its disk is replaced by a blank one: nobody has to do anything."""
+    wait_for("all copies are in sync", lambda: stack.in_sync() == 4)
     node = next(n for n in (2, 3, 4) if stack.machine(stack.pod(n)) != stack.machine(stack.app_pod()))
     machine = stack.machine(stack.pod(node))
     stack.lab.power_off(machine, soft=True)

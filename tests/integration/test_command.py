@@ -53,6 +53,7 @@ def test_one_version_of_a_file_is_kept_and_the_other_is_put_aside(pool: Pool) ->
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_of_two_files_with_one_name_one_is_kept_too(pool: Pool) -> None:
     """This happens when two copies serve alone, one after the other. GlusterFS lists no such file."""
     all_well(pool)

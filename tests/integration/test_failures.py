@@ -49,6 +49,7 @@ def test_a_glusterd_that_was_killed_is_started_again(pool: Pool, unharmed: None)
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None) -> None:
     """A program that does not append would leave a hole of the old length before its next line."""
     log = "/var/log/glusterfs/bricks/data-brick.log"
@@ -61,6 +62,7 @@ def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_lost_disk_is_filled_again_on_a_new_path(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     uuid = pool.data("gluster-member-2")["uuid"]
@@ -94,6 +96,7 @@ def test_another_nodes_disk_is_not_touched(pool: Pool, unharmed: None) -> None:
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_read_only_disk_is_reported(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     pool.power_off(4)

@@ -116,6 +116,7 @@ def test_a_node_that_was_drained_joins_again_in_a_new_folder(pool: Pool, sums: d
     assert read(pool) == sums
 
 
+@pytest.mark.thorough
 def test_a_power_cut_and_return_heals_without_a_command(pool: Pool, sums: dict[str, str]) -> None:
     spread(pool)
     pool.power_off(2)
@@ -133,6 +134,7 @@ def test_a_power_cut_and_return_heals_without_a_command(pool: Pool, sums: dict[s
 
 
 def test_teardown_releases_all_members_and_moves_nothing(pool: Pool) -> None:
+    spread(pool)
     before = sorted(bricks(pool))
     pool.kubectl("delete", "configmap", "gluster-plan")
     pool.kubectl("delete", "configmap", *(f"gluster-member-{n}" for n in (1, 2, 3, 4)), "--wait=false")

@@ -75,6 +75,7 @@ def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
     assert_repeatable("the opens alone suffice", needs_none)
 
 
+@pytest.mark.thorough
 def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
     """fuse-stored-contents.patch. md-cache would hide a second one within a second of the listing. A busy
     machine can lose its leases meanwhile, so this has several tries."""

@@ -7,7 +7,11 @@ from tests.integration.sharing import applications, shared_volume
 from tests.sharing.promises import BusyLogs, Promises
 
 pytestmark = [pytest.mark.lab]
-STACKS = ["1x3 general", "2x2 general", pytest.param("2x2 small-files", marks=pytest.mark.thorough)]
+STACKS = [
+    "2x2 general",
+    pytest.param("1x3 general", marks=pytest.mark.thorough),
+    pytest.param("2x2 small-files", marks=pytest.mark.thorough),
+]
 
 
 @pytest.fixture(scope="module", params=STACKS)
