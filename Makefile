@@ -1,5 +1,5 @@
 # Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
-.PHONY: up down status env shell check lint types layers unit test real prepare thorough
+.PHONY: up down status env shell check lint types layers unit test warm-up real prepare thorough
 .PHONY: source rebuild series chaos browser mutants bench posix reference format help venv
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
@@ -44,7 +44,11 @@ unit: venv
 real thorough: export GOGC := 300
 
 test: venv ## The check, and each guarantee once on real parts, as root: what CI runs
-	@$(MAKE) --no-print-directory --keep-going check real
+	@$(MAKE) --no-print-directory --keep-going warm-up unit real
+
+# mypy uses one core, and the builds begin with downloads.
+warm-up: venv
+	@$(MAKE) --no-print-directory --keep-going --jobs=2 prepare lint types layers
 
 # These tests wait more than they work, so four workers share two cores.
 real: prepare

@@ -22,6 +22,11 @@ CLIENT_MODULE: Final = "github.com/kubernetes-csi/external-snapshotter/client/v8
 _DOCKERFILE: Final = 'FROM scratch\nCOPY {0} /{0}\nENTRYPOINT ["/{0}"]\n'
 
 
+def archives_folder() -> Path:
+    """Where the `archives` are, or will be."""
+    return cache.folder("csi-images", programs.CSI.folder.name, _DOCKERFILE, *IMAGES)
+
+
 def archives(say: Say) -> Path:
     """Returns a folder with a docker archive of each sidecar."""
     built = programs.csi(say)
@@ -30,7 +35,7 @@ def archives(say: Say) -> Path:
         for name in IMAGES:
             archive_of(built / name, _own_name(name), draft / f"{name}.tar", say)
 
-    return cache.obtain(cache.folder("csi-images", built.name, _DOCKERFILE, *IMAGES), make)
+    return cache.obtain(archives_folder(), make)
 
 
 def archive_of(program: Path, name: str, archive: Path, say: Say) -> None:

@@ -66,19 +66,18 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         SIDECAR / "gluster_sidecar",
         package or "",
     )
-    sidecars = csi_images.archives(say)
     version = run(["containerd", "--version"])  # an older version may not read a newer one's data
     target = cache.folder(
         "images",
         FORMAT,
         *sources,
         pause.parent.name,
-        sidecars.name,
+        csi_images.archives_folder().name,
         *csi_images.references().values(),
         *debian.OPTIONS,
         version,
     )
-    folder = cache.obtain(target, lambda draft: _make(draft, pause, package, sidecars, say), keep_seconds=600)
+    folder = cache.obtain(target, lambda draft: _make(draft, pause, package, say), keep_seconds=600)
     return Images(folder / "template", folder / "gluster-stack.tar")
 
 
@@ -123,7 +122,7 @@ def clone(template: Path, target: Path) -> None:
     draft.rename(target)
 
 
-def _make(draft: Path, pause: Path, package: Path | None, sidecars: Path, say: Say) -> None:
+def _make(draft: Path, pause: Path, package: Path | None, say: Say) -> None:
     buildah.check_base(SIDECAR / "Dockerfile")
     store = buildah.store(say)
     progress = Progress("image gluster-stack:dev", say)
@@ -144,6 +143,7 @@ def _make(draft: Path, pause: Path, package: Path | None, sidecars: Path, say: S
             store.export(name, archive)
         store.prune()
         store.close()
+    sidecars = csi_images.archives(say)  # only now, so that GlusterFS need not wait for their compiler
     progress.show("unpacking")
     fill(draft / "template", images, sidecars)
     progress.done(f"{progress.title}: built in {progress.elapsed:.0f} s")
