@@ -38,7 +38,7 @@ from gluster_stack.resources.status_page import declare_page
 from gluster_stack.resources.tls_secrets import declare_keys
 from gluster_stack.values.outputs import checked
 from gluster_stack.values.problems import Problem, Say, refuse
-from gluster_stack.values.validators import shown
+from gluster_stack.values.validators import format_value
 
 TYPE: Final = "gluster-stack:index:GlusterCluster"
 
@@ -187,4 +187,6 @@ def _say(problem: Problem) -> str:
     >>> _say(Problem("node_count", 3, "must be even", 4))
     'node_count=3: must be even; 4 would do'
     """
-    return f"{problem.field}={shown(problem.value)}: {problem.why}; {shown(problem.mend)} would do"
+    return (
+        f"{problem.field}={format_value(problem.value)}: {problem.why}; {format_value(problem.mend)} would do"
+    )

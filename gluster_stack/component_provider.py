@@ -21,7 +21,7 @@ from gluster_stack import claim, cluster
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.config.validation import problems
 from gluster_stack.values.problems import Problem
-from gluster_stack.values.validators import shown
+from gluster_stack.values.validators import format_value
 
 PACKAGE: Final = "gluster-stack"
 VERSION: Final = __version__
@@ -118,7 +118,7 @@ def host() -> Host:
 
 
 def _details(problem: Problem) -> InputPropertyErrorDetails:
-    reason = f"is {shown(problem.value)}: {problem.why}; {shown(problem.mend)} would do"
+    reason = f"is {format_value(problem.value)}: {problem.why}; {format_value(problem.mend)} would do"
     return {"property_path": camel_case(problem.field), "reason": reason}
 
 

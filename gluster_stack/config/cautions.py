@@ -10,7 +10,7 @@ from gluster_sidecar.contract.settings import MACHINES
 from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.values.validators import shown
+from gluster_stack.values.validators import format_value
 
 TWO_COPIES: Final = (
     "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
@@ -46,6 +46,7 @@ def cautions(args: GlusterClusterArgs) -> Iterator[str]:
     for key in args.ignored_options():
         unsupported, why = UNSUPPORTED[key]
         yield (
-            f"volumeOptions has {key} {shown(args.volume_options[key])}, which is not applied: it must stay"
+            f"volumeOptions has {key} {format_value(args.volume_options[key])},"
+            f" which is not applied: it must stay"
             f" {'off' if unsupported else 'on'}, because {why}. Remove it from volumeOptions."
         )

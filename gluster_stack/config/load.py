@@ -24,7 +24,7 @@ from gluster_stack.config.validation import problems
 from gluster_stack.connection import target
 from gluster_stack.values import spelling
 from gluster_stack.values.problems import Problem
-from gluster_stack.values.validators import shown
+from gluster_stack.values.validators import format_value
 
 CONTEXT_KEY: Final = "kubeContext"
 _GOOGLE: Final = ("project", "zone")
@@ -118,7 +118,7 @@ def line(problem: Problem) -> str:
 
 def _line(key: str, value: object, why: str, command: str) -> str:
     """Formats one error line. An empty value means that the setting was never set."""
-    said = "is not set:" if value == "" else f"is {_hidden(key) or shown(value)}:"
+    said = "is not set:" if value == "" else f"is {_hidden(key) or format_value(value)}:"
     return f"{key} {said} {why}; fix it with `{command}`"
 
 
@@ -171,7 +171,10 @@ def _of_target(own: pulumi.Config) -> Iterator[str]:
     context, named = own.get(CONTEXT_KEY), target.Target.of()
     if context and named.context and context != named.context:
         key = f"{own.name}:{CONTEXT_KEY}"
-        why = f"disagrees with kubernetes:context, which is {shown(named.context)}, so remove one of them"
+        why = (
+            f"disagrees with kubernetes:context, which is {format_value(named.context)},"
+            f" so remove one of them"
+        )
         yield _line(key, context, why, _remove(key))
     if named.kubeconfig and not named.file and "clusters" not in named.kubeconfig:
         key = f"{target.NAMESPACE}:kubeconfig"

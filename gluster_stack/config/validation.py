@@ -61,7 +61,7 @@ def _of_backup(value: Mapping[str, Any]) -> list[Problem]:
     try:
         backup_settings.parse(value)
     except backup_settings.Invalid as wrong:
-        why = f"{validators.shown(wrong.key)} {wrong}"
+        why = f"{validators.format_value(wrong.key)} {wrong}"
         return [Problem("backup", {wrong.key: wrong.value}, why, {wrong.key: wrong.mend})]
     return []
 

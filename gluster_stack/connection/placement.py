@@ -48,14 +48,14 @@ def placements(controllers: Sequence[Object], pods: Sequence[Object]) -> dict[st
         for owner in pod["metadata"].get("ownerReferences", ())
         if pod["spec"].get("nodeName")
     }
-    found = {}
+    placements = {}
     for controller in controllers:
         name, template = controller["metadata"]["name"], controller["spec"]["template"]
         affinity = template["spec"]["affinity"].get("nodeAffinity", {})
         terms = affinity.get("preferredDuringSchedulingIgnoredDuringExecution")
-        found[name] = Placement(
+        placements[name] = Placement(
             mark=template["metadata"]["annotations"][TEMPLATE_ANNOTATION],
             preferred=terms[0]["preference"]["matchFields"][0]["values"][0] if terms else "",
             current=machines.get(name, ""),
         )
-    return found
+    return placements

@@ -19,7 +19,7 @@ from gluster_stack.disks.interface import Disk
 from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
 from gluster_stack.values.problems import Problem
 from gluster_stack.values.spelling import CHOICES
-from gluster_stack.values.validators import Check, between, each, like, one_of, shown
+from gluster_stack.values.validators import Check, between, each, format_value, like, one_of
 
 DRIVER: Final = "pd.csi.storage.gke.io"
 ZONE_KEY: Final = "topology.gke.io/zone"
@@ -67,11 +67,11 @@ def _zones(value: Any) -> str | None:
 def _labels(value: Any) -> str | None:
     for key, label in value.items():
         if not (isinstance(key, str) and _LABEL_KEY.fullmatch(key)):
-            return f"has {shown(key)}, which is not a valid label key at Google"
+            return f"has {format_value(key)}, which is not a valid label key at Google"
         if key in (CLUSTER_LABEL, NODE_LABEL):
             return f"has {key}, which the stack sets itself"
         if not (isinstance(label, str) and _LABEL_VALUE.fullmatch(label)):
-            return f"has {shown(label)}, which is not a valid label value at Google"
+            return f"has {format_value(label)}, which is not a valid label value at Google"
     return None
 
 

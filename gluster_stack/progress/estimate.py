@@ -37,8 +37,8 @@ class Reported:
     inodes: Mapping[int, int]
     """The used inodes of each member that reports them."""
 
-    def files_of(self, one: Sequence[int | None]) -> int:
-        return files_in_set(self.inodes.get(node or 0) for node in one)
+    def files_of(self, nodes: Sequence[int | None]) -> int:
+        return files_in_set(self.inodes.get(node or 0) for node in nodes)
 
     def disks_of(self, one: Sequence[int | None]) -> list[Disk]:
         return [self.disks.get(node or 0, Disk(None, None)) for node in one]

@@ -36,7 +36,7 @@ Check = Callable[[Any], str | None]
 """Returns why a value is invalid, or None if it is valid."""
 
 
-def shown(value: object) -> str:
+def format_value(value: object) -> str:
     """A value on one line, shortened."""
     if contains_output(value):
         return "an Output"
@@ -64,7 +64,7 @@ def each(pattern: str, what: str) -> Check:
     def check(value: Any) -> str | None:
         for item in value:
             if not (isinstance(item, str) and re.fullmatch(pattern, item)):
-                return f"has {shown(item)}, which is not a valid {what}"
+                return f"has {format_value(item)}, which is not a valid {what}"
         return None
 
     return check
@@ -86,16 +86,17 @@ def brick_name(value: Any) -> str | None:
 def volume_options(value: Any) -> str | None:
     for key, option in value.items():
         if not (isinstance(key, str) and _OPTION.fullmatch(key)):
-            return f"has {shown(key)}, which is not a volume option such as network.ping-timeout"
+            return f"has {format_value(key)}, which is not a volume option such as network.ping-timeout"
         if not (isinstance(option, str | int | float) and _OPTION_VALUE.fullmatch(str(option))):
-            return f"has {shown(option)}, which is not a valid option value"
+            return f"has {format_value(option)}, which is not a valid option value"
     return None
 
 
 def claim_parameters(value: Any) -> str | None:
     for key, given in value.items():
         if not (isinstance(key, str) and isinstance(given, str)):
-            return f'has {shown(key)} {shown(given)}, which must be a text, such as "0750" for a mode'
+            entry = f"{format_value(key)} {format_value(given)}"
+            return f'has {entry}, which must be a text, such as "0750" for a mode'
     try:
         claims.parameters(value)
     except Refusal as refusal:
@@ -106,24 +107,24 @@ def claim_parameters(value: Any) -> str | None:
 def selector(value: Any) -> str | None:
     for key, label in value.items():
         if not (isinstance(key, str) and _LABEL_KEY.fullmatch(key)):
-            return f"has {shown(key)}, which is not a valid label key"
+            return f"has {format_value(key)}, which is not a valid label key"
         if not (isinstance(label, str) and LABEL_VALUE.fullmatch(label)):
-            return f"has {shown(label)}, which is not a valid label value"
+            return f"has {format_value(label)}, which is not a valid label value"
     return None
 
 
 def tolerations(value: Any) -> str | None:
     for item in value:
         if not isinstance(item, Mapping) or not item.keys() <= _TOLERATION.keys():
-            return f"has {shown(item)}: a toleration has only the keys {', '.join(_TOLERATION)}"
+            return f"has {format_value(item)}: a toleration has only the keys {', '.join(_TOLERATION)}"
         for key, given in item.items():
             allowed = _TOLERATION[key]
             if isinstance(allowed, tuple) and given not in allowed:
-                return f"has the {key} {shown(given)}: it is one of {', '.join(allowed)}"
+                return f"has the {key} {format_value(given)}: it is one of {', '.join(allowed)}"
             if isinstance(allowed, type) and (not isinstance(given, allowed) or isinstance(given, bool)):
-                return f"has the {key} {shown(given)}, which must be {WORD[allowed]}"
+                return f"has the {key} {format_value(given)}, which must be {WORD[allowed]}"
         if why := _toleration(item):
-            return f"has {shown(item)}: {why}"
+            return f"has {format_value(item)}: {why}"
     return None
 
 
@@ -135,9 +136,9 @@ def _toleration(item: Mapping[str, Any]) -> str | None:
     if not exists and not key:
         return "without a key the operator must be Exists"
     if key and not _LABEL_KEY.fullmatch(key):
-        return f"{shown(key)} is not a valid taint key"
+        return f"{format_value(key)} is not a valid taint key"
     if not LABEL_VALUE.fullmatch(item.get("value", "")):
-        return f"{shown(item['value'])} is not a valid taint value"
+        return f"{format_value(item['value'])} is not a valid taint value"
     if "tolerationSeconds" in item and item.get("effect") != "NoExecute":
         return "tolerationSeconds goes with the effect NoExecute"
     return None
@@ -146,11 +147,11 @@ def _toleration(item: Mapping[str, Any]) -> str | None:
 def amounts(value: Any) -> str | None:
     for key, amount in value.items():
         if key not in _RESOURCES:
-            return f"has {shown(key)}, which is none of {', '.join(_RESOURCES)}"
+            return f"has {format_value(key)}, which is none of {', '.join(_RESOURCES)}"
         number = quantity(str(amount)) if isinstance(amount, str | int | float) else None
         if number is None or isinstance(amount, bool) or number < 0:
-            return f"has {shown(amount)}, which is not a quantity such as 500m or 1Gi"
+            return f"has {format_value(amount)}, which is not a quantity such as 500m or 1Gi"
         if not spelling.is_plausible(key, number):
             unit = "processors" if key == "cpu" else "bytes"
-            return f"has the {key} {shown(amount)}, which means {number.normalize():,f} {unit}"
+            return f"has the {key} {format_value(amount)}, which means {number.normalize():,f} {unit}"
     return None

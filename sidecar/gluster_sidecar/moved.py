@@ -94,12 +94,15 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.cli.remote": {"ask": "run_tool"},
     "gluster_sidecar.controller.execute.status_writer": {"Notebook": "StatusWriter"},
     "gluster_sidecar.controller.memory": {"Memory.rests": "Memory.is_in_backoff"},
+    "gluster_sidecar.controller.node_watcher": {"tell": "write_addresses"},
+    "gluster_sidecar.controller.publish.claim_events": {"Users.tell": "Users.announce"},
     "gluster_sidecar.csi.call_limits": {"Patience": "CallLimiter", "CallLimiter.lend": "CallLimiter.timeout"},
     "gluster_sidecar.csi.hold": {"filter_only": "pod_filter.run"},
     "gluster_sidecar.csi.holder.pod_events": {"Told": "PodEventRecorder"},
     "gluster_sidecar.csi.plugin.node_server": {
         "READ_ONLY_MODES": "gluster_sidecar.csi.messages:READ_ONLY_MODES"
     },
+    "gluster_sidecar.daemon.blame_reporter": {"BlameReporter.tell": "BlameReporter.report"},
     "gluster_sidecar.daemon.checkpoint": {"Durable": "Checkpointer", "life": "boot_token"},
     "gluster_sidecar.daemon.dirty_marking": {"Marker": "DirtyMarker"},
     "gluster_sidecar.daemon.glusterd": {"Running": "GlusterdHandle"},
@@ -110,13 +113,20 @@ RENAMED: dict[str, dict[str, str]] = {
         "ask": "probe",
         "parts": "find_processes",
     },
-    "gluster_sidecar.daemon.rebalance_failures": {"Unmoved": "RebalanceFailureReporter"},
+    "gluster_sidecar.daemon.lock_waits": {"LockWaits.tell": "LockWaits.report"},
+    "gluster_sidecar.daemon.rebalance_failures": {
+        "Unmoved": "RebalanceFailureReporter",
+        "RebalanceFailureReporter.tell": "RebalanceFailureReporter.report",
+    },
     "gluster_sidecar.daemon.shd_watchdog": {
         "Progress": "HealWatchdog",
         "unknown": "find_orphans",
         "end_useless": "kill_orphaned_and_stuck",
     },
-    "gluster_sidecar.daemon.stranded": {"Stranded": "StrandedFileReporter"},
+    "gluster_sidecar.daemon.stranded": {
+        "Stranded": "StrandedFileReporter",
+        "StrandedFileReporter.tell": "StrandedFileReporter.report",
+    },
     "gluster_sidecar.daemon.tls_required": {"Closed": "TlsRequiredMarker"},
     "gluster_sidecar.errors": {"NONSENSE": "MALFORMED_OBJECT_ERRORS"},
     "gluster_sidecar.firewall.exposure": {"Door": "ExposureListener"},
@@ -130,7 +140,13 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_sidecar.page.state": {"Board": "PageState"},
     "gluster_sidecar.planner.engine": {"heard": "evaluate", "rests": "is_in_backoff"},
     "gluster_sidecar.planner.safety": {"gives_nothing_back": "is_unrecoverable"},
-    "gluster_sidecar.status.snapshot": {"Picture": "ClusterSnapshot"},
+    "gluster_sidecar.report": {"shown": "printable"},
+    "gluster_sidecar.report.member": {"shown": "printable"},
+    "gluster_sidecar.report.observed": {"said": "describe_decision"},
+    "gluster_sidecar.status.snapshot": {
+        "Picture": "ClusterSnapshot",
+        "ClusterSnapshot.said": "ClusterSnapshot.value",
+    },
     "gluster_sidecar.system.disk": {
         "bricks_at": "gluster_sidecar.system.brick_folders:bricks_at",
         "never_ran": "gluster_sidecar.system.brick_folders:never_ran",
@@ -167,6 +183,7 @@ RENAMED: dict[str, dict[str, str]] = {
     "gluster_stack.resources.rbac": {"let_see": "allow_cluster_reads", "let_tell": "allow_events"},
     "gluster_stack.values.outputs": {"is_late": "contains_output"},
     "gluster_stack.values.spelling": {"usual": "normalize"},
+    "gluster_stack.values.validators": {"shown": "format_value"},
 }
 """For each module, its old names and the new ones. `MODULE:NAME` is in another module."""
 _EMPTIED = "gluster_sidecar.world"

@@ -59,7 +59,7 @@ REPAIRS: Final = (
     mutant(
         "repairs: an arbiter is taken as right",
         "planner",
-        "volume.arbiter and last == one[-1]",
+        "volume.arbiter and last == replica_set[-1]",
         "False",
         "planner/test_majority_lost.py::test_an_arbiter_is_never_taken_as_right",
     ),

@@ -28,7 +28,7 @@ from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 
 from . import catalog, run
 from .cluster import Cluster
@@ -63,7 +63,7 @@ class Attempt:
 
 
 def say(line: str) -> None:
-    print(shown(line), flush=True)
+    print(printable(line), flush=True)
 
 
 def _now() -> datetime:
@@ -156,7 +156,7 @@ class Job:
         try:
             yield attempt
         except BaseException as error:
-            attempt.failure = shown(str(error) or repr(error))
+            attempt.failure = printable(str(error) or repr(error))
             raise
         finally:
             about, outbox = (

@@ -160,8 +160,8 @@ def chosen(of_claim: Sequence[Backup], identity: str, until: datetime | None) ->
 
 def resumed(wanted: Backup, begun: str, backups: Iterable[Backup]) -> Backup:
     """Returns the claim's complete backup with which a restore has begun, or else the wanted one."""
-    same = (one for one in backups if begun and one.is_complete and one.id.startswith(begun))
-    return next((one for one in same if one.claim.title == wanted.claim.title), wanted)
+    same = (backup for backup in backups if begun and backup.is_complete and backup.id.startswith(begun))
+    return next((backup for backup in same if backup.claim.title == wanted.claim.title), wanted)
 
 
 def newest(backups: Iterable[Backup]) -> dict[str, Backup]:

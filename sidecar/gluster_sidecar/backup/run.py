@@ -61,7 +61,10 @@ class Run:
         began, storage = self.clock(), self.cluster.identity()
         claims = self._wanted()
         backups = self._opened(storage, had_repository=had_repository)
-        parents, complete = catalog.newest(backups), catalog.newest(one for one in backups if one.is_complete)
+        parents, complete = (
+            catalog.newest(backups),
+            catalog.newest(backup for backup in backups if backup.is_complete),
+        )
         self.confirmed.update({title: backup.at for title, backup in complete.items()})
         self.snapshots.remove_leftovers()
         try:

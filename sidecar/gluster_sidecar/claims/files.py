@@ -122,11 +122,11 @@ def write(name: str, folder: int, file: File, pace: Pace, *, syncs: bool = True)
     finish_special(name, folder, found)
 
 
-def finish_special(name: str, folder: int, found: os.stat_result) -> None:
-    os.chown(name, found.st_uid, found.st_gid, dir_fd=folder, follow_symlinks=False)
-    if not stat.S_ISLNK(found.st_mode):
-        os.chmod(name, stat.S_IMODE(found.st_mode), dir_fd=folder)
-    os.utime(name, ns=(found.st_atime_ns, found.st_mtime_ns), dir_fd=folder, follow_symlinks=False)
+def finish_special(name: str, folder: int, attributes: os.stat_result) -> None:
+    os.chown(name, attributes.st_uid, attributes.st_gid, dir_fd=folder, follow_symlinks=False)
+    if not stat.S_ISLNK(attributes.st_mode):
+        os.chmod(name, stat.S_IMODE(attributes.st_mode), dir_fd=folder)
+    os.utime(name, ns=(attributes.st_atime_ns, attributes.st_mtime_ns), dir_fd=folder, follow_symlinks=False)
 
 
 def _fill(handle: int, file: File, pace: Pace) -> None:

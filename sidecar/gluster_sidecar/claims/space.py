@@ -47,7 +47,7 @@ def _logging_errors(claim: Record) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        log.warning("no room is kept for %s: %s", claim.id, error)
+        log.warning("cannot reserve space for claim %s: %s", claim.id, error)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ import sys
 from typing import Final, TypeAlias
 
 from gluster_sidecar.kube.access import Unavailable, source
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 from gluster_sidecar.status.reader import Reader
 
 UNKNOWN: Final = 2
@@ -39,7 +39,7 @@ def connect(options: argparse.Namespace) -> Reader:
 
 def print_lines(*lines: str) -> None:
     """Prints lines with control characters escaped, because they contain untrusted names."""
-    print(*map(shown, lines), sep="\n", flush=True)
+    print(*map(printable, lines), sep="\n", flush=True)
 
 
 def confirm(question: str) -> bool:

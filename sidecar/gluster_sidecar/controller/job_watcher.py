@@ -51,7 +51,7 @@ class JobWatcher:
                         if item["metadata"]["name"] == STATUS_NAME:
                             self.check(item, datetime.now(UTC))  # noqa: TID251
                 except (ApiError, *MALFORMED_OBJECT_ERRORS) as error:
-                    log.info("the Jobs are not checked: %s", error)
+                    log.info("cannot check for stuck Jobs: %s", error)
 
         threading.Thread(target=run, name="jobs", daemon=True).start()
 
@@ -68,7 +68,7 @@ class JobWatcher:
             try:
                 self._end(job, status)
             except ApiError as error:
-                log.warning("Job %s is not ended yet: %s", job.name, error)
+                log.warning("cannot stop Job %s yet: %s", job.name, error)
 
     def _end(self, job: Job, status: Object) -> None:
         """By compare-and-swap, because its pod may have started meanwhile."""

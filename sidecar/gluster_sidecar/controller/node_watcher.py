@@ -55,14 +55,14 @@ def _is_address(text: str) -> bool:
     return "%" not in text  # rejects an address that is scoped to one link
 
 
-def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
+def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
     """Updates the file. If the machines are not known, leaves it unchanged and returns the reason."""
     try:
         found, strange = addresses(nodes())
     except ApiError as error:
         return str(error)
     for text in strange:
-        log.warning("%r, which a Node has, is no address: it is set aside", text)
+        log.warning("ignoring the invalid Node address %r", text)
     if not found:
         return "no Node has an address"  # keep the old list rather than lock everyone out
     text = "".join(f"{address}\n" for address in found)
@@ -75,16 +75,16 @@ def tell(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)
 def follow(api: Api) -> None:
     """Updates the file in its own thread, so that a new machine need not wait for a cycle of the loop."""
     changed = threading.Event()
-    mirror = Informer(api, NODES, {}, changed.set, keep=essentials)
+    informer = Informer(api, NODES, {}, changed.set, keep=essentials)
 
     def run() -> None:
         before = ""
         while changed.wait():
             changed.clear()
-            wrong = tell(mirror.objects)
+            wrong = write_addresses(informer.objects)
             if wrong and not before:
-                log.warning("the machines stay as they were known last: %s", wrong)
+                log.warning("keeping the last known Node addresses: %s", wrong)
             before = wrong
 
-    mirror.start()
+    informer.start()
     threading.Thread(target=run, name="machines", daemon=True).start()

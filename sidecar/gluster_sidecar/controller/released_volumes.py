@@ -39,7 +39,7 @@ def free_for_clients(api: Api, namespace: str) -> None:
     try:
         volumes = api.get(VOLUMES, {"labelSelector": f"{STORAGE_LABEL}={namespace}"})["items"]
     except ApiError as error:
-        log.info("the volumes of the claims are not known: %s", error)
+        log.info("cannot read the PersistentVolumes of the nodes: %s", error)
         return
     for volume in volumes:
         try:

@@ -133,7 +133,7 @@ def _follow(
             names.refresh()
             encryption.follow(names.stage)
         except OSError as error:
-            log.error("the hosts file stays as it is: %s", error)
+            log.error("cannot update the hosts file: %s", error)
 
 
 if __name__ == "__main__":

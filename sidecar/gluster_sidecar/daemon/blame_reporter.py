@@ -45,12 +45,12 @@ class BlameReporter:
         while not stop.is_set():
             began = time.thread_time()
             try:
-                self.tell()
+                self.report()
             except OSError as error:
                 log.error("cannot report pending heals: %s", error)
             stop.wait(min(max(LEAST_REST, REST * (time.thread_time() - began)), MOST_REST))
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Writes the fields of `BlameReport` for each brick that could be scanned."""
         began, found = self.clock(), dict[str, tuple[str, list[str]]]()
         unhealed = dict[str, list[str]]()

@@ -72,15 +72,15 @@ class GlusterdHandle:
 
     def parts(self) -> list[liveness.GlusterProcess]:
         """Returns glusterd and the processes that it started."""
-        found, child = liveness.find_processes(), self.child
+        processes, child = liveness.find_processes(), self.child
         if child is not None and child.poll() is None:
             with contextlib.suppress(OSError):
                 boot = Path("/proc/sys/kernel/random/boot_id").read_text()[:8]
                 process = liveness.process_of(child.pid, boot)
-                found.append(
+                processes.append(
                     liveness.GlusterProcess(liveness.Kind.GLUSTERD, child.pid, process, GLUSTERD_SOCKET)
                 )
-        return found
+        return processes
 
 
 def end(child: subprocess.Popen[bytes]) -> None:

@@ -153,9 +153,9 @@ def processor_seconds(pid: int) -> float:
         return 0.0
 
 
-def running_bricks(found: Iterable[GlusterProcess]) -> list[str]:
-    """Returns `PROCESS PATH` for each brick in `found`."""
-    return sorted(f"{part.process} {part.path}" for part in found if part.kind is Kind.BRICK)
+def running_bricks(processes: Iterable[GlusterProcess]) -> list[str]:
+    """Returns `PROCESS PATH` for each brick."""
+    return sorted(f"{part.process} {part.path}" for part in processes if part.kind is Kind.BRICK)
 
 
 @dataclass(slots=True)
@@ -262,12 +262,12 @@ class Watcher:
         self._answered_at.pop(part.process, None)
         self._started.discard(part.process)  # it may linger on a hung disk, but no longer serves
 
-    def _end_as_asked(self, found: Iterable[GlusterProcess]) -> None:
+    def _end_as_asked(self, processes: Iterable[GlusterProcess]) -> None:
         try:
             process = self.end_file.read_text().strip()
         except FileNotFoundError:
             return
-        for part in found:
+        for part in processes:
             # Skip the kill if the disk has recovered meanwhile.
             if part.kind is Kind.BRICK and part.process == process and (wrong := self.disk.wrong()):
                 self._end(part, f"serves nobody, because {wrong}")
@@ -276,18 +276,20 @@ class Watcher:
                 self._taken_out_at = self.clock()
         self.end_file.unlink(missing_ok=True)
 
-    def _tell(self, found: list[GlusterProcess]) -> None:
-        bricks = [part for part in found if part.kind is Kind.BRICK]
+    def _tell(self, processes: list[GlusterProcess]) -> None:
+        bricks = [part for part in processes if part.kind is Kind.BRICK]
         started = running_bricks(part for part in bricks if part.process in self._started)
         self._served |= {part.pid for part in bricks if part.process in self._started}
         self._served &= self.expected()
         service = Service(
             crashed=bool(self._served - {part.pid for part in bricks}),
             silent=frozenset(part.path for part in bricks if part.process in self._silent_since),
-            glusterd_silent=any(p.kind is Kind.GLUSTERD and p.process in self._silent_since for p in found),
+            glusterd_silent=any(
+                p.kind is Kind.GLUSTERD and p.process in self._silent_since for p in processes
+            ),
             disk=self.disk.wrong(),
-            healer=any(part.kind is Kind.HEALER for part in found),
-            healer_stuck=bool(self.stuck_healers(found)),
+            healer=any(part.kind is Kind.HEALER for part in processes),
+            healer_stuck=bool(self.stuck_healers(processes)),
             may_end=self.clock() - self._taken_out_at >= self._pause,
             ended=tuple(self._ended),
             exposed=self.exposed(),

@@ -59,9 +59,9 @@ class LockWaits:
 
     def run(self, stop: threading.Event) -> None:
         while not stop.wait(EVERY_SECONDS):
-            self.tell()
+            self.report()
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Also removes what a dead brick has left, before its process ID is used again. Raises OSError."""
         found = set[str]()
         reports = [*self.file.parent.glob(REPORTS)]

@@ -66,9 +66,9 @@ class RebalanceFailureReporter:
 
     def run(self, stop: threading.Event) -> None:
         while not stop.wait(EVERY_SECONDS):
-            self.tell()
+            self.report()
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Raises OSError if the log cannot be read."""
         size = self.log.stat().st_size if self.log.exists() else 0
         if size == self._read:

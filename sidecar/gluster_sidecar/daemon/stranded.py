@@ -44,11 +44,11 @@ class StrandedFileReporter:
     def run(self, stop: threading.Event) -> None:
         while not stop.wait(LOOK_SECONDS):
             try:
-                self.tell()
+                self.report()
             except OSError as error:
                 log.warning("old bricks cannot be read: %s", error)
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Writes `Own.stranded`, if an index has changed. Raises OSError."""
         running = {line.partition(" ")[2] for line in self.running()}
         for brick in running:

@@ -12,7 +12,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.backup import FAILED
 from gluster_sidecar.contract.imports import SOURCE_FOLDER, TARGET_FOLDER, Kind, Share, Verb, parse_share
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 from gluster_sidecar.system.volume_mount import mounted, unreachable_bricks
 
 from .measure import measure
@@ -20,7 +20,7 @@ from .rsync import Copy, ImportFailed
 
 
 def say(line: str) -> None:
-    print(shown(line), flush=True)
+    print(printable(line), flush=True)
 
 
 @contextmanager

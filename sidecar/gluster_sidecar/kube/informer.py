@@ -80,7 +80,7 @@ class Informer:
             try:
                 self._list_and_watch()
             except WatchTimeout as silence:
-                log.info("%s: lists again", silence)  # at once; the copy is trusted unless that fails
+                log.info("%s: relisting", silence)  # at once; the copy is trusted unless that fails
                 continue
             except ApiError as error:
                 self._distrust(str(error))

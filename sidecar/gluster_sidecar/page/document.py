@@ -117,7 +117,7 @@ def _facts(view: View) -> Iterator[Element]:
         where = f"node {leader.node}" if leader.node else f"pod {leader.pod}"
         follows = tag("small", f"If it fails, node {leader.next} leads.") if leader.next else None
         yield _fact("Leader", f"{where}: {leader.doing or 'has nothing to do'} ", follows)
-    yield from (_fact(name, *prose(said)) for name, said in (*backup.facts(view.backups), *jobs.facts(view)))
+    yield from (_fact(name, *prose(text)) for name, text in (*backup.facts(view.backups), *jobs.facts(view)))
     if waits := unplanned(view):
         yield _fact("Not as planned yet", *prose(waits), class_="wide")
 

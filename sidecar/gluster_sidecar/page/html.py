@@ -8,7 +8,7 @@ from datetime import datetime, tzinfo
 from typing import Final
 from xml.etree.ElementTree import Element, tostring
 
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 
 Child = Element | str | None
 _LAST_COMMAND: Final = re.compile(r"(?<=: )(?:kubectl|crictl) (?:gluster|exec|logs|delete) [^`]+$")
@@ -21,14 +21,14 @@ def tag(name: str, /, *children: Child, **attributes: str | int | None) -> Eleme
     '<p class="x">a &lt;b&gt; <b>c</b> &amp; d</p>'
     """
     given = {key.rstrip("_").replace("_", "-"): value for key, value in attributes.items()}
-    made = Element(name, {key: shown(str(value)) for key, value in given.items() if value is not None})
+    made = Element(name, {key: printable(str(value)) for key, value in given.items() if value is not None})
     for child in children:
         if isinstance(child, Element):
             made.append(child)
         elif child and len(made):
-            made[-1].tail = (made[-1].tail or "") + shown(child)
+            made[-1].tail = (made[-1].tail or "") + printable(child)
         elif child:
-            made.text = (made.text or "") + shown(child)
+            made.text = (made.text or "") + printable(child)
     return made
 
 

@@ -51,7 +51,9 @@ def why_unhealthy(cluster: Cluster, volume: Volume, *, heals_matter: bool = True
     return ""
 
 
-def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ...], brick: Brick) -> str:
+def why_unsafe_to_replace(
+    cluster: Cluster, volume: Volume, replica_set: tuple[Brick, ...], brick: Brick
+) -> str:
     """Returns why the rest of a brick's set cannot yet be trusted with the data.
 
     A missing brick cannot report what it had, so the others must be known to have every write. Either their
@@ -59,9 +61,9 @@ def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ..
     heal. The latter needs every leader's observations, and each node's confirmation in the current watch to
     cover the gaps.
     """
-    counted = counted_in(cluster, one)
+    counted = counted_in(cluster, replica_set)
     others = tuple(other for other in counted if other != brick)
-    if (last := copy_in_doubt(cluster, one, brick)) and is_taken_as_right(cluster, last):
+    if (last := copy_in_doubt(cluster, replica_set, brick)) and is_taken_as_right(cluster, last):
         # Replace a half-added brick first: no brick blames it, so a heal would trust it.
         others = tuple(other for other in others if other == last or other.id in cluster.notes.unproven)
     if down := not_up(others):
@@ -73,12 +75,16 @@ def why_unsafe_to_replace(cluster: Cluster, volume: Volume, one: tuple[Brick, ..
     return why_pool_refuses(cluster, volume, brick)
 
 
-def counted_in(cluster: Cluster, one: tuple[Brick, ...]) -> tuple[Brick, ...]:
+def counted_in(cluster: Cluster, replica_set: tuple[Brick, ...]) -> tuple[Brick, ...]:
     """Leaves out a third copy that has never been in sync, unless no other is left. It is no witness of what
     the other two have written alone."""
     volume = volume_of(cluster)
     is_new = volume is not None and volume.third_copy_phase
-    return one[:2] if is_new and not all(is_unrecoverable(cluster, brick) for brick in one[:2]) else one
+    return (
+        replica_set[:2]
+        if is_new and not all(is_unrecoverable(cluster, brick) for brick in replica_set[:2])
+        else replica_set
+    )
 
 
 def why_pool_refuses(cluster: Cluster, volume: Volume, brick: Brick) -> str:
@@ -127,7 +133,9 @@ def _is_evident(cluster: Cluster, volume: Volume, others: tuple[Brick, ...], gon
     if cluster.notes.unproven & {brick.id for brick in others}:
         return False  # nobody knows what such a brick lacks, so nobody blames it
     if needs_quorum(volume) and 2 * len(others) > volume.replica:
-        said = {(one, other): blames(cluster, one, other) for one, other in permutations(others, 2)}
+        said = {
+            (accuser, other): blames(cluster, accuser, other) for accuser, other in permutations(others, 2)
+        }
         blamed = {other for (_, other), is_blamed in said.items() if is_blamed}
         with_contents = {brick for copies in volume.contents for brick in copies}
         return None not in said.values() and bool(with_contents & set(others) - blamed)
@@ -139,12 +147,12 @@ def _last_report_clears(cluster: Cluster, gone: Brick, others: tuple[Brick, ...]
     return all(b.id in last and not last[b.id].blamed for b in others)
 
 
-def blames(cluster: Cluster, one: Brick, other: Brick) -> bool | None:
-    """Whether `one` reports that the running process of `other` lacks something; None without a report."""
+def blames(cluster: Cluster, accuser: Brick, other: Brick) -> bool | None:
+    """Whether `accuser` reports that the running process of `other` lacks changes; None without a report."""
     holder = cluster.holder(other)
     if holder is None or holder.brick != other.id or not holder.process:
         return None
-    return _reported(cluster, one, other, holder.process)
+    return _reported(cluster, accuser, other, holder.process)
 
 
 def entries_missing(cluster: Cluster, brick: Brick) -> int | None:
@@ -181,10 +189,10 @@ def needs_quorum(volume: Volume) -> bool:
     return volume.counted_copies > 2 and volume.options.get(QUORUM_TYPE, "auto") == "auto"
 
 
-def _reported(cluster: Cluster, one: Brick, other: Brick, process: str) -> bool | None:
-    """Whether `one` blames that process of `other`; None if it has not reported on that process."""
-    member = cluster.holder(one)
-    blame = member.blames.get(other.id) if member is not None and member.brick == one.id else None
+def _reported(cluster: Cluster, accuser: Brick, other: Brick, process: str) -> bool | None:
+    """Whether `accuser` blames that process of `other`; None if it has not reported on that process."""
+    member = cluster.holder(accuser)
+    blame = member.blames.get(other.id) if member is not None and member.brick == accuser.id else None
     return blame.blamed if blame is not None and blame.process == process else None
 
 
@@ -209,20 +217,20 @@ def is_unrecoverable(cluster: Cluster, brick: Brick) -> bool:
     return said_lost(cluster, brick)
 
 
-def copy_in_doubt(cluster: Cluster, one: tuple[Brick, ...], brick: Brick) -> Brick | None:
+def copy_in_doubt(cluster: Cluster, replica_set: tuple[Brick, ...], brick: Brick) -> Brick | None:
     """Returns the last copy of a set in which `brick` `is_unrecoverable`, if neither reports nor notes show
     that this copy has every write. An operator must then decide.
 
     With three copies there is always doubt, because the two missing ones were a majority.
     """
-    if not is_unrecoverable(cluster, brick) or brick not in (one := counted_in(cluster, one)):
+    if not is_unrecoverable(cluster, brick) or brick not in (replica_set := counted_in(cluster, replica_set)):
         return None
-    volume, left = volume_of(cluster), [b for b in one if not is_unrecoverable(cluster, b)]
+    volume, left = volume_of(cluster), [b for b in replica_set if not is_unrecoverable(cluster, b)]
     if volume is None or len(left) != 1 or left[0].online is not True:
         return None
     (last,) = left
-    if len(one) > 2:
-        is_empty = last.id in cluster.notes.unproven or (volume.arbiter and last == one[-1])
+    if len(replica_set) > 2:
+        is_empty = last.id in cluster.notes.unproven or (volume.arbiter and last == replica_set[-1])
         return None if is_empty else last
     known = last.id in cluster.notes.in_sync or _is_evident(cluster, volume, (last,), brick)
     return None if known else last

@@ -5,7 +5,7 @@ Pure: `controller.publish` writes the results to Kubernetes.
 
 from __future__ import annotations
 
-from .member import own_disk, own_member, shown
+from .member import own_disk, own_member, printable
 from .network import addresses, endpoints
 from .ready import Readiness, own_brick, readiness
 from .settled import member_order, settled_document
@@ -19,9 +19,9 @@ __all__ = [
     "own_brick",
     "own_disk",
     "own_member",
+    "printable",
     "readiness",
     "settled_document",
     "shape",
-    "shown",
     "status_document",
 ]

@@ -21,7 +21,7 @@ FEW: Final = 20
 """The maximum number of addresses listed."""
 
 
-def shown(name: str) -> str:
+def printable(name: str) -> str:
     """Escapes unprintable characters, so that a name displays on one line."""
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in name)
 
@@ -54,9 +54,9 @@ def own_member(
         MemberKey.CAUGHT_UP: (cluster.notes.watch or NO_WATCH) if caught_up else "",
         MemberKey.UNCLEAN: format_unclean(cluster.own.unclean),
         MemberKey.MARKED: format_marked(marked(cluster)),
-        MemberKey.UNHEALED: "\n".join(map(shown, cluster.own.unhealed)),
-        MemberKey.UNMOVED: "\n".join(map(shown, cluster.own.unmoved)),
-        MemberKey.LOCK_WAITS: "\n".join(map(shown, cluster.own.lock_waits)),
+        MemberKey.UNHEALED: "\n".join(map(printable, cluster.own.unhealed)),
+        MemberKey.UNMOVED: "\n".join(map(printable, cluster.own.unmoved)),
+        MemberKey.LOCK_WAITS: "\n".join(map(printable, cluster.own.lock_waits)),
         MemberKey.STRANDED: format_left(found) if (found := stranded(cluster)) else "",
         MemberKey.MAX_OP_VERSION: max_op_version,
         MemberKey.PLACE: place or "",

@@ -28,10 +28,10 @@ class Observation:
     cluster: Cluster
     rule: str
     said: tuple[str, ...]
-    """The result of `said` for the decision."""
+    """The result of `describe_decision`."""
 
 
-def said(decision: Decision) -> tuple[str, ...]:
+def describe_decision(decision: Decision) -> tuple[str, ...]:
     """Each step in words: what is waited for, or done."""
     return tuple(step.reason if isinstance(step, Wait) else words(step) for step in decision.steps)
 

@@ -186,5 +186,10 @@ def parse(said: str) -> Pace:
         move, scan = (Move(*map(int, found[key])) if key in found else None for key in ("move", "scan"))
     except (ValueError, TypeError, AttributeError, OverflowError):
         return Pace()
-    numbers = (filled, hours, *healed.values(), *(n for one in (move, scan) if one for n in astuple(one)))
+    numbers = (
+        filled,
+        hours,
+        *healed.values(),
+        *(n for progress in (move, scan) if progress for n in astuple(progress)),
+    )
     return Pace(healed, filled, hours, move, scan) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()

@@ -20,7 +20,7 @@ from gluster_sidecar.planner.replacement import is_overdue, lacks_room
 from gluster_sidecar.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
 
 from .loss import describe_loss, way_out
-from .member import shown
+from .member import printable
 
 UNMENDED: Final = timedelta(minutes=5)
 """How long the heal backlog may fail to shrink before it is reported. Heals are launched meanwhile."""
@@ -222,7 +222,7 @@ def _no_copy_left(cluster: Cluster) -> Iterator[str]:
 def _stranded(cluster: Cluster) -> Iterator[str]:
     for node, member in sorted(cluster.members.items()):
         for path, (count, names) in member.stranded.items():
-            some = clipped(shown(", ".join(names)), NAMES_BYTES)
+            some = clipped(printable(", ".join(names)), NAMES_BYTES)
             yield (
                 f"node {node} was replaced, and at least {count} entries of its old brick {path} have writes"
                 f" that the volume lacks, such as {some}: copy what you need into the volume,"

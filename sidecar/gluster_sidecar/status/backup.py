@@ -123,7 +123,7 @@ def with_affected_claims(view: View, claims: Iterable[Claim]) -> View:
     """Names the claims after a loss, the least protected first. Each has files on all sets."""
     if not view.lost:
         return view
-    ages = {one.claim: one.seconds for one in view.backups.claims} if view.backups else {}
+    ages = {backup.claim: backup.seconds for backup in view.backups.claims} if view.backups else {}
     run = view.backups.backup.good_seconds if view.backups and not ages else None  # 0.2.0 has made it
     unlisted = "no backup" if run is None else f"last good run of backups {duration(run)} ago"
     named = [

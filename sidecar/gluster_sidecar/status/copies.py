@@ -22,12 +22,12 @@ AHEAD: Final = 12
 """The leader's six hours of history give a forecast of three days, as in the alert GlusterDiskFullSoon."""
 
 
-def sets(picture: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
-    found, healed = [], pace(picture).healed
+def sets(snapshot: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
+    found, healed = [], pace(snapshot).healed
     for number, one in enumerate(volume.sets, start=1):
         copies = tuple(
             _with_pace(
-                _copy(picture, volume, one, brick, arbiter=volume.arbiter and brick is one[-1]),
+                _copy(snapshot, volume, one, brick, arbiter=volume.arbiter and brick is one[-1]),
                 healed.get(brick.node or 0),
             )
             for brick in one
@@ -36,11 +36,11 @@ def sets(picture: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
     return tuple(found)
 
 
-def pace(picture: ClusterSnapshot) -> Pace:
+def pace(snapshot: ClusterSnapshot) -> Pace:
     """Returns the rates that the leader measured. They are unknown while there is no leader."""
-    renewed = parse_time(picture.lease.get("renewTime"))
-    stale = renewed is None or (picture.cluster.at - renewed).total_seconds() > STALE_SECONDS
-    return Pace() if stale else parse(picture.said(STATUS_NAME, StatusKey.PACE))
+    renewed = parse_time(snapshot.lease.get("renewTime"))
+    stale = renewed is None or (snapshot.cluster.at - renewed).total_seconds() > STALE_SECONDS
+    return Pace() if stale else parse(snapshot.value(STATUS_NAME, StatusKey.PACE))
 
 
 def _with_pace(copy: Copy, fewer_an_hour: int | None) -> Copy:
@@ -50,10 +50,12 @@ def _with_pace(copy: Copy, fewer_an_hour: int | None) -> Copy:
     return replace(copy, fewer_an_hour=fewer_an_hour, seconds_left=seconds)
 
 
-def _copy(picture: ClusterSnapshot, volume: Volume, one: Bricks, brick: Brick, *, arbiter: bool) -> Copy:
-    host, member = picture.host(brick.node), picture.cluster.holder(brick)
-    said = picture.said(member_name(member.node), MemberKey.WHY) if member else ""
-    state, entries, why = replica(picture.cluster, volume, one, brick, host.silent, said)
+def _copy(
+    snapshot: ClusterSnapshot, volume: Volume, replica_set: Bricks, brick: Brick, *, arbiter: bool
+) -> Copy:
+    host, member = snapshot.host(brick.node), snapshot.cluster.holder(brick)
+    said = snapshot.value(member_name(member.node), MemberKey.WHY) if member else ""
+    state, entries, why = replica(snapshot.cluster, volume, replica_set, brick, host.silent, said)
     return Copy(
         node=brick.node,
         machine=host.machine,
@@ -61,7 +63,7 @@ def _copy(picture: ClusterSnapshot, volume: Volume, one: Bricks, brick: Brick, *
         brick=brick.id,
         state=state,
         entries=entries,
-        why=short(why, picture.cluster.namespace),
+        why=short(why, snapshot.cluster.namespace),
         arbiter=arbiter,
         machine_answers=host.answers,
         pod=host.pod,
@@ -76,26 +78,26 @@ def _disk(member: Member | None) -> Room | None:
     return Room(member.used, member.free)
 
 
-def room(picture: ClusterSnapshot, volume: Volume, used: str, free: str) -> Room | None:
+def room(snapshot: ClusterSnapshot, volume: Volume, used: str, free: str) -> Room | None:
     """Returns the result of `planner.capacity.room_of` as a `Room`."""
-    found = room_of(picture.cluster, volume, used, free)
+    found = room_of(snapshot.cluster, volume, used, free)
     return Room(*found) if found else None
 
 
-def forecast(picture: ClusterSnapshot, room: Room | None) -> Forecast | None:
+def forecast(snapshot: ClusterSnapshot, room: Room | None) -> Forecast | None:
     """Estimates when the volume will be full. One hour cannot predict a week, so the forecast reaches at most
     `AHEAD` times the observed period."""
-    seen = pace(picture)
+    seen = pace(snapshot)
     if room is None or not seen.filled or not seen.hours:
         return None
     seconds = 3600 * room.free // seen.filled
     return Forecast(seconds, seen.hours) if seconds <= AHEAD * 3600 * seen.hours else None
 
 
-def progress(picture: ClusterSnapshot) -> Progress | None:
+def progress(snapshot: ClusterSnapshot) -> Progress | None:
     """Goes by the bytes or by the files, whichever take longer."""
-    seen = pace(picture)
-    move, scan = (one if one and 0 < one.left <= one.total else None for one in (seen.move, seen.scan))
+    seen = pace(snapshot)
+    move, scan = (task if task and 0 < task.left <= task.total else None for task in (seen.move, seen.scan))
     if move and scan and seconds_for(size=move.total) > seconds_for(files=scan.total):
         scan = None
     if (slower := scan or move) is None:
@@ -108,15 +110,17 @@ def progress(picture: ClusterSnapshot) -> Progress | None:
     )
 
 
-def idle(picture: ClusterSnapshot, volume: Volume | None) -> tuple[Idle, ...]:
+def idle(snapshot: ClusterSnapshot, volume: Volume | None) -> tuple[Idle, ...]:
     """Nodes without a brick of the volume."""
     holders = {brick.node for brick in volume.bricks} if volume else set()
     found = []
-    for node, member in sorted(picture.cluster.members.items()):
+    for node, member in sorted(snapshot.cluster.members.items()):
         if node not in holders:
-            host = picture.host(node)
-            state = "spare" if member.spare else "leaves" if node in picture.cluster.leaving else member.state
-            why = host.silent or picture.said(member_name(node), MemberKey.WHY)
-            why = short(why, picture.cluster.namespace)
+            host = snapshot.host(node)
+            state = (
+                "spare" if member.spare else "leaves" if node in snapshot.cluster.leaving else member.state
+            )
+            why = host.silent or snapshot.value(member_name(node), MemberKey.WHY)
+            why = short(why, snapshot.cluster.namespace)
             found.append(Idle(node, host.machine, host.zone, str(state), why, host.pod))
     return tuple(found)

@@ -61,13 +61,13 @@ def status(objects: Objects) -> View:
             progress=copies.progress(seen),
         )
     )
-    split_brain = seen.said(STATUS_NAME, StatusKey.SPLIT_BRAIN)
+    split_brain = seen.value(STATUS_NAME, StatusKey.SPLIT_BRAIN)
     facts = Facts(
         volume=described,
         sets=shown,
         leader=(leader := _leader(objects, seen)),
         troubles=(
-            *seen.said(STATUS_NAME, StatusKey.TROUBLE).splitlines(),
+            *seen.value(STATUS_NAME, StatusKey.TROUBLE).splitlines(),
             *_unfiltered(objects),
             *rollout.obstacles(seen, shown),
         ),
@@ -153,7 +153,7 @@ def _leader(objects: Objects, seen: ClusterSnapshot) -> Leader | None:
         return None
     node = next((p.node for p in seen.cluster.pods if p.name == pod), None)
     others = (other for other in seen.cluster.seniority if other != node)
-    _, _, waits = seen.said(STATUS_NAME, StatusKey.DOING).partition(": ")
+    _, _, waits = seen.value(STATUS_NAME, StatusKey.DOING).partition(": ")
     return Leader(
         node=node,
         pod=pod,
@@ -169,9 +169,9 @@ def _waits(seen: ClusterSnapshot) -> str:
     if PLAN_NAME not in seen.data:
         return "there is no plan: `pulumi up` writes it, and a destroy deletes it first"
     if SETTLED_NAME in seen.data:
-        settled = rollout.old_answer(seen) or seen.said(SETTLED_NAME, SettledKey.SETTLED)
+        settled = rollout.old_answer(seen) or seen.value(SETTLED_NAME, SettledKey.SETTLED)
     else:  # a stack of the first release
-        settled = seen.said(PLAN_NAME, first_release.MARK)
+        settled = seen.value(PLAN_NAME, first_release.MARK)
     holds = settled == settled_mark(seen.data[PLAN_NAME])
     return "" if holds else short(settled, seen.cluster.namespace) or "the plan is new"
 

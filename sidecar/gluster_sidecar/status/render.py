@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from gluster_sidecar.contract.amounts import about, coarse, count, size
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 from gluster_sidecar.report.replicas import CopyState
 
 from . import jobs
@@ -110,7 +110,7 @@ def unplanned(view: View) -> str:
 def _wrap(text: str, width: int, indent: str) -> list[str]:
     """Wraps text and escapes control characters, because file names and messages are untrusted."""
     return textwrap.wrap(
-        shown(text), width, subsequent_indent=indent, break_on_hyphens=False, drop_whitespace=True
+        printable(text), width, subsequent_indent=indent, break_on_hyphens=False, drop_whitespace=True
     ) or [""]
 
 
@@ -206,7 +206,7 @@ def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
 
 def _table(rows: Iterable[Row], width: int) -> Iterator[list[str]]:
     """Yields the lines of each row. The last column wraps in place, or below the row if it is too narrow."""
-    rows = [tuple(map(shown, row)) for row in rows]
+    rows = [tuple(map(printable, row)) for row in rows]
     widths = [max(len(row[i]) for row in rows) for i in range(len(rows[0]) - 1)]
     for row in rows:
         before = "".join(f"{cell:<{size}}  " for cell, size in zip(row, widths, strict=False))

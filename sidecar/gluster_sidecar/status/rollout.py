@@ -54,7 +54,7 @@ def _unready(seen: ClusterSnapshot, template: str, nodes: Sequence[int]) -> Iter
         waited, is_new = cluster.at - host.unready_since, pod.template == template
         if waited < PATIENCE and not (is_new and host.cannot_start):
             continue
-        why = short(host.silent or seen.said(member_name(node), MemberKey.WHY), cluster.namespace)
+        why = short(host.silent or seen.value(member_name(node), MemberKey.WHY), cluster.namespace)
         undo = ". If the new image or settings are the cause, correct them and run `pulumi up`"
         yield (
             f"the roll to the new image or settings waits for node {node}, whose pod has not been ready for"

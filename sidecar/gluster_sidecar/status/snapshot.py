@@ -60,7 +60,7 @@ class ClusterSnapshot:
     def host(self, node: int | None) -> Host:
         return self.hosts.get(node or 0, Host())
 
-    def said(self, name: str, key: str) -> str:
+    def value(self, name: str, key: str) -> str:
         """What a ConfigMap holds under a key; empty if it has none."""
         return str(self.data.get(name, {}).get(key) or "")
 

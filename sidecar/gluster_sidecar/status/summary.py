@@ -173,10 +173,13 @@ def _keep(sets: tuple[Set, ...]) -> Iterator[str]:
 
 
 def _bring_back(sets: tuple[Set, ...]) -> Iterator[str]:
-    gone = [copy for one in sets if one.available is False for copy in one.copies]
+    gone = [copy for replica_set in sets if replica_set.available is False for copy in replica_set.copies]
     for copy in [copy for copy in gone if copy.state is not CopyState.IN_SYNC][:5]:
         yield f"Bring back {place(copy)}: {copy.why or copy.state}"
-    if any(not any(copy.state in SERVES and not copy.arbiter for copy in one.copies) for one in sets):
+    if any(
+        not any(copy.state in SERVES and not copy.arbiter for copy in replica_set.copies)
+        for replica_set in sets
+    ):
         yield "If all disks of a set are gone for good: kubectl gluster recover"
 
 

@@ -16,7 +16,7 @@ from gluster_sidecar.planner.describe import words
 from gluster_sidecar.planner.engine import evaluate
 from gluster_sidecar.planner.safety import unknown_to_memory, why_unsafe, why_unsafe_to_replace
 from gluster_sidecar.planner.shrink import drain
-from gluster_sidecar.report.observed import Observation, said
+from gluster_sidecar.report.observed import Observation, describe_decision
 from gluster_sidecar.report.replicas import CopyState
 
 from .phrases import short, state_of
@@ -175,7 +175,7 @@ def replay(observations: Iterable[Observation], settings: Settings) -> Iterator[
     """Yields the recorded decision for each observation, with this release's decision if it differs."""
     for one in observations:
         decision = plan(one.cluster, settings)
-        now = (decision.rule, said(decision))
+        now = (decision.rule, describe_decision(decision))
         at = one.cluster.at.isoformat(sep=" ", timespec="seconds")
         line = f"{at}  node {one.cluster.me}  {one.rule}: {'; '.join(one.said) or 'nothing to do'}"
         other = "" if now == (one.rule, one.said) else f"{now[0]}: {'; '.join(now[1]) or 'nothing to do'}"

@@ -88,7 +88,7 @@ class NodeKeys:
         try:
             since = str(int(time.time()))  # noqa: TID251
             self._write(secret, made, bundle(made.certificate, _text(secret, TRUSTED)), {SINCE: since})
-            log.info("a new authority signs the certificates of this cluster")
+            log.info("a new CA signs the certificates of this cluster")
         except Conflict:
             log.info("another node has just created the CA")
 

@@ -128,12 +128,12 @@ class Inventory:
     def answer(self) -> InventoryPage:
         if self.question.places is not None:
             return InventoryPage(tuple(self._again(place) for place in self.question.places))
-        until, found = time.monotonic() + LIST_SECONDS, list[InventoryEntry]()
+        until, entries = time.monotonic() + LIST_SECONDS, list[InventoryEntry]()
         for held in self._all():
-            found.append(held)
-            if len(found) == MOST_ENTRIES or time.monotonic() > until:
-                return InventoryPage(tuple(found), more=True)
-        return InventoryPage(tuple(found))
+            entries.append(held)
+            if len(entries) == MOST_ENTRIES or time.monotonic() > until:
+                return InventoryPage(tuple(entries), more=True)
+        return InventoryPage(tuple(entries))
 
     def _all(self) -> Iterator[InventoryEntry]:
         after, top = self.question.after, self.question.path
@@ -148,9 +148,9 @@ class Inventory:
     def _again(self, place: Place) -> InventoryEntry:
         if not _is_inside(self.brick, place[0]):
             return InventoryEntry(*place)
-        found = self._held(place) or InventoryEntry(*place)
+        entry = self._held(place) or InventoryEntry(*place)
         above = os.path.dirname(place[0])
-        return replace(found, marked=_is_marked(self.brick + place[0]) or _is_marked(self.brick + above))
+        return replace(entry, marked=_is_marked(self.brick + place[0]) or _is_marked(self.brick + above))
 
     def _held(self, place: Place) -> InventoryEntry | None:
         """Returns None if the brick lacks the place, or has only a link file that points to another set."""

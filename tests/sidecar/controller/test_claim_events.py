@@ -105,7 +105,7 @@ class Leader:
         before, end = len(self.server.events), self.now + seconds
         while self.now < end:
             documents = {STATUS_NAME: {"data": {StatusKey.TOLD: self.server.told}}}
-            self.users.tell(Seen(self.world.cluster(1), documents), self.now)
+            self.users.announce(Seen(self.world.cluster(1), documents), self.now)
             self.now += 5
             while posts and (wait := self.box.send()) is not None and wait < 1:
                 self.now += wait

@@ -15,7 +15,7 @@ from gluster_sidecar.controller.publish.observations import MOST_BYTES, PUBLISH_
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.actions import LaunchHeal, Wait
-from gluster_sidecar.report.observed import pack, said, slim, unpack
+from gluster_sidecar.report.observed import describe_decision, pack, slim, unpack
 from hypothesis import given, settings
 
 from tests.sidecar.clusters import clusters
@@ -41,7 +41,7 @@ class Written:
 def test_omitted_fields_change_no_decision(case: tuple[Cluster, Settings]) -> None:
     cluster, chosen = case
     before, after = planner.plan(cluster, chosen), planner.plan(slim(cluster), chosen)
-    assert (before.rule, said(before)) == (after.rule, said(after))
+    assert (before.rule, describe_decision(before)) == (after.rule, describe_decision(after))
 
 
 def test_a_replay_decides_the_same() -> None:
@@ -66,7 +66,7 @@ def test_a_replay_decides_the_same() -> None:
     assert {"invite", "create_volume", "drain", "watch_removal", "release"} <= {one.rule for one in found}
     for one in found:
         again = planner.plan(one.cluster, world.settings)
-        assert (again.rule, said(again)) == (one.rule, one.said)
+        assert (again.rule, describe_decision(again)) == (one.rule, one.said)
 
 
 def test_observations_are_published_rarely_and_before_idling() -> None:

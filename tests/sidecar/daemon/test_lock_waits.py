@@ -27,11 +27,11 @@ def test_only_the_reports_of_running_bricks_count(tmp_path):
     )
     for suffix, name in (("7", "a\tb"), ("7~", "draft"), ("8", "dead")):
         (tmp_path / f"lock-waits.{suffix}").write_text(wait(name))
-    waits.tell()
+    waits.report()
     assert json.loads(waits.file.read_text()) == [f"<gfid:{GFID}>/a\tb: gke-a-1 waits for gke-b-2"]
     assert not (tmp_path / "lock-waits.8").exists()
     (tmp_path / "lock-waits.7").unlink()
-    waits.tell()
+    waits.report()
     assert json.loads(waits.file.read_text()) == []
 
 

@@ -56,18 +56,18 @@ def test_all_reasons_are_found_for_the_last_run_only() -> None:
 
 
 def test_reasons_are_reported_when_the_log_grows(tmp_path: Path) -> None:
-    teller = RebalanceFailureReporter(tmp_path / "data-rebalance.log", tmp_path / "run" / "unmoved.json")
-    teller.tell()
-    assert json.loads(teller.file.read_text()) == []
-    teller.log.write_text(
+    reporter = RebalanceFailureReporter(tmp_path / "data-rebalance.log", tmp_path / "run" / "unmoved.json")
+    reporter.report()
+    assert json.loads(reporter.file.read_text()) == []
+    reporter.log.write_text(
         STARTED + dht("File migration skipped for /\udcff.").encode("utf-8", "replace").decode()
     )
-    teller.tell()
-    assert len(json.loads(teller.file.read_text())) == 1
-    with teller.log.open("a") as log:
+    reporter.report()
+    assert len(json.loads(reporter.file.read_text())) == 1
+    with reporter.log.open("a") as log:
         log.write(STARTED)
-    teller.tell()
-    assert json.loads(teller.file.read_text()) == []
+    reporter.report()
+    assert json.loads(reporter.file.read_text()) == []
 
 
 def seen() -> Cluster:

@@ -52,15 +52,15 @@ def test_node_objects_are_trimmed() -> None:
 
 def test_the_last_known_machines_are_kept(tmp_path: Path) -> None:
     file = tmp_path / "run/machines"
-    assert node_watcher.tell(lambda: [node(("InternalIP", "10.0.0.2"))], file) == ""
+    assert node_watcher.write_addresses(lambda: [node(("InternalIP", "10.0.0.2"))], file) == ""
 
     def away() -> list[dict[str, Any]]:
         raise ApiError("no answer")
 
-    assert node_watcher.tell(away, file) == "no answer"
-    assert "no Node" in node_watcher.tell(list, file)
+    assert node_watcher.write_addresses(away, file) == "no answer"
+    assert "no Node" in node_watcher.write_addresses(list, file)
     assert file.read_text() == "10.0.0.2\n"
-    assert node_watcher.tell(lambda: [node(("InternalIP", "10.0.0.3"))], file) == ""
+    assert node_watcher.write_addresses(lambda: [node(("InternalIP", "10.0.0.3"))], file) == ""
     assert file.read_text() == "10.0.0.3\n"
 
 

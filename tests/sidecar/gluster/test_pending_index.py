@@ -123,7 +123,7 @@ def test_the_daemons_report_is_parsed(tmp_path: Path, monkeypatch: pytest.Monkey
     times = iter((5.0, 6.0))
     monkeypatch.setattr(blame_reporter, "scan", found.get)
     file = tmp_path / "run" / "blames"
-    BlameReporter(lambda: [f"7.1 {path}" for path in found], file, lambda: next(times)).tell()
+    BlameReporter(lambda: [f"7.1 {path}" for path in found], file, lambda: next(times)).report()
     told = parse_report(file.read_text())
     blamed = {
         "/data/brick": ("7.1", frozenset({"data-client-1"})),
@@ -139,10 +139,10 @@ def test_entries_that_blame_others_for_long_are_named(
     now, entries, file = [0.0], {"a", "b"}, tmp_path / "blames"
     monkeypatch.setattr(blame_reporter, "scan", lambda path: Scan(frozenset({"c"}), frozenset(entries)))
     monkeypatch.setattr(blame_reporter, "path_of", lambda brick, gfid: f"/{gfid}")
-    teller = BlameReporter(lambda: ["7.1 /data/brick"], file, lambda: now[0])
+    reporter = BlameReporter(lambda: ["7.1 /data/brick"], file, lambda: now[0])
 
     def named() -> tuple[str, ...]:
-        teller.tell()
+        reporter.report()
         told = parse_report(file.read_text())
         assert told
         assert told.oldest == now[0], "the first entry is there all the time"
@@ -160,7 +160,7 @@ def test_entries_that_blame_others_for_long_are_named(
     now[0] += blame_reporter.LASTING_SECONDS
     assert len(named()) == blame_reporter.NAMED
     entries.clear()
-    teller.tell()
+    reporter.report()
     assert (told := parse_report(file.read_text()))
     assert told.oldest is None
 

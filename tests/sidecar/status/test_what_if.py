@@ -8,7 +8,7 @@ import pytest
 from gluster_sidecar import planner
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.model import Cluster
-from gluster_sidecar.report.observed import Observation, said
+from gluster_sidecar.report.observed import Observation, describe_decision
 from gluster_sidecar.status import what_if
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.view import View
@@ -89,7 +89,7 @@ def test_explain_shows_each_rules_reason() -> None:
         written.world.apply(step)
     cluster, settings = observed(written), written.world.settings
     decision = planner.plan(cluster, settings)
-    observation = Observation(cluster, decision.rule, said(decision))
+    observation = Observation(cluster, decision.rule, describe_decision(decision))
     lines = list(what_if.explain(observation, settings, status(written.objects()), FOUR))
     assert lines[0] == "node 4 (gke-storage-0004) holds a copy of set 2: in sync"
     assert "  watch_removal: waits: data moves off nodes 3, 4" in lines

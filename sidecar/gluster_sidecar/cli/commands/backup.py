@@ -100,11 +100,13 @@ class Commands:
         self.jobs.run(Verb.REHEARSAL, [], self.jobs.tell)
 
     def list(self) -> None:
-        found = self.jobs.listed(f"--claim={self.options.what}")
+        listing = self.jobs.listed(f"--claim={self.options.what}")
         if self.options.output:
-            print(json.dumps(plain(tuple(found)), indent=2))
+            print(json.dumps(plain(tuple(listing)), indent=2))
             return
-        for line in _table(found, of_one=bool(self.options.what)) if found else ["There are no backups yet"]:
+        for line in (
+            _table(listing, of_one=bool(self.options.what)) if listing else ["There are no backups yet"]
+        ):
             self.jobs.tell(line)
 
     def restore(self) -> None:
@@ -118,24 +120,26 @@ class Commands:
             new_title(options.name, "namespace/")  # refuses a wrong one before any job runs
         when, where = [f"--until={until.isoformat()}"] if until else [], quote(path, errors="surrogateescape")
         if options.all:
-            found = self.jobs.listed(*when)
-            backups, missing = select_all_backups(found, until)
-            if gone := [one.backup.claim.title for one in found if not one.is_current]:
+            listing = self.jobs.listed(*when)
+            backups, missing = select_all_backups(listing, until)
+            if gone := [entry.backup.claim.title for entry in listing if not entry.is_current]:
                 tell(
                     f"Skipping deleted or left-out claims, which you can name: {first_few(gone, MOST_NAMED)}"
                 )
         else:
-            (one,) = self.jobs.listed(
+            (entry,) = self.jobs.listed(
                 f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when
             )
-            backups, missing = {new_title(options.name, one.backup.claim.title): one.backup}, ()
+            backups, missing = {new_title(options.name, entry.backup.claim.title): entry.backup}, ()
         Targets(self.jobs.source, tell).ensure(backups)
         words = [f"--path={where}"]
         if options.overwrite:
             words.append("--overwrite")
         if not options.origin:
             words.append("--resume")
-        self.jobs.run(Verb.RESTORE, [*words, *(f"{one.id}={title}" for title, one in backups.items())], tell)
+        self.jobs.run(
+            Verb.RESTORE, [*words, *(f"{backup.id}={title}" for title, backup in backups.items())], tell
+        )
         if missing:
             raise JobFailed(
                 f"not restored, for lack of a complete backup{' from that time' if until else ''}:"

@@ -60,8 +60,10 @@ class Targets:
 
     def classes(self) -> list[str]:
         """Returns the StorageClasses of this storage, the stack's first."""
-        found = self.source.get(CLASSES, {})["items"]
-        ours = [one["metadata"] for one in found if one["provisioner"] == driver_name(self.source.namespace)]
+        classes = self.source.get(CLASSES, {})["items"]
+        ours = [
+            one["metadata"] for one in classes if one["provisioner"] == driver_name(self.source.namespace)
+        ]
         return [
             meta["name"] for meta in sorted(ours, key=lambda it: CLUSTER_LABEL not in it.get("labels", {}))
         ]

@@ -13,7 +13,7 @@ from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import COMMAND, MOUNT_POINT, Verb
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 
 from .claims import find
 from .job_runner import KEPT_SECONDS, JobRunner
@@ -32,7 +32,7 @@ class Jobs(JobRunner):
             if line.startswith("{"):
                 backups.append(decode(Listed, json.loads(line)))
             else:
-                print(shown(line), file=sys.stderr)
+                print(printable(line), file=sys.stderr)
 
         self.run(Verb.LIST, words, take)
         return backups

@@ -16,7 +16,7 @@ from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.claims import CONTAINER, OPERATOR_COMMAND, Entry, Report, Restored, State
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 from gluster_sidecar.status.claims import Listed, listed, summary, without_source
 from gluster_sidecar.status.json_output import plain
 from gluster_sidecar.status.reader import Reader
@@ -71,7 +71,7 @@ def execute(options: argparse.Namespace) -> int:
         print_lines(f"Restored {entry.id} as claim {title}, which Kubernetes binds in a moment")
     elif entry.state is State.READY:
         raise Unavailable(f"{entry.title} is not deleted: delete it, and wait until `claims trash` lists it")
-    elif options.yes or confirm(shown(f"Discard the files of {entry.title or entry.id}?")):
+    elif options.yes or confirm(printable(f"Discard the files of {entry.title or entry.id}?")):
         call_controller(reader.source, "discard", identity=entry.id)
         print_lines(f"Discarded {entry.title or entry.id}")
     else:

@@ -18,7 +18,7 @@ from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims, claims_of
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 
 from .backup import JOB_CODES
 from .backup_claims import Targets
@@ -171,7 +171,7 @@ class Import:
             else "replaces its files of the same names"
         )
         print_lines(f"Claim {self.title} exists. The import {effect}.")
-        if not confirm(shown(f"Import {self.jobs.source}?")):
+        if not confirm(printable(f"Import {self.jobs.source}?")):
             raise JobFailed("the import has not begun")
 
     def _create(self, needs: Measured) -> None:

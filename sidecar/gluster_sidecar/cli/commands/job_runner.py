@@ -16,7 +16,7 @@ from gluster_sidecar.contract import NOT_STARTED_ANNOTATION
 from gluster_sidecar.contract.backup import FAILED
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 
 from .claims import find
 
@@ -86,7 +86,7 @@ class JobRunner:
             raise JobFailed(failure or _killed(_end_of(pod, self.OUT_OF_MEMORY)))
 
     def _started(self, name: str) -> Object:
-        began, said, pod = time.monotonic(), "", None
+        began, last_reason, pod = time.monotonic(), "", None
         while True:
             was_there, pod = pod is not None, self._pod(name)
             if pod is None or "deletionTimestamp" in pod["metadata"]:
@@ -100,8 +100,9 @@ class JobRunner:
                 if why and time.monotonic() - began > self.start_seconds:
                     self._stop(name)
                     raise JobFailed(f"job {name} cannot start: {why}")
-                if why and why != said:
-                    self.tell(f"Waiting for job {name}: {(said := why)}")
+                if why and why != last_reason:
+                    self.tell(f"Waiting for job {name}: {why}")
+                    last_reason = why
                 time.sleep(4 * PAUSE_SECONDS)
             time.sleep(PAUSE_SECONDS)
 
@@ -128,7 +129,7 @@ def exit_code(work: Callable[[], None]) -> int:
     try:
         work()
     except JobFailed as error:
-        print(f"kubectl gluster: {shown(str(error))}", file=sys.stderr)
+        print(f"kubectl gluster: {printable(str(error))}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         print("Stopped. Nothing is lost, and the same command goes on from here.", file=sys.stderr)

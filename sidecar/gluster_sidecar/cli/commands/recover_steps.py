@@ -55,7 +55,9 @@ class RecoverySteps:
         """Changes nothing."""
         affected, view = self._claims(), self.observe()[1]
         declared = [claim.declared for claim in affected]
-        answers = [self._on(view, one, Verb.SURVEY, declared) for one in _surviving(view, recovery)]
+        answers = [
+            self._on(view, replica_set, Verb.SURVEY, declared) for replica_set in _surviving(view, recovery)
+        ]
         return [
             replace(claim, left=added_up(answer.survivors[claim.title] for answer in answers))
             for claim in affected
@@ -119,13 +121,19 @@ class RecoverySteps:
             if volume := cluster.volume:
                 if back := returned_sets(cluster, volume):
                     sets = tuple(
-                        sorted({*(recovery.sets or (one.number for one in view.sets))} - back.keys())
+                        sorted(
+                            {*(recovery.sets or (replica_set.number for replica_set in view.sets))}
+                            - back.keys()
+                        )
                     )
                     recovery = self.record(
                         replace(recovery, bricks=recovery.bricks.difference(*back.values()), sets=sets)
                     )
                 surviving = _surviving(view, recovery)
-                serve = all(one.available and (one.is_in_sync or one in surviving) for one in view.sets)
+                serve = all(
+                    replica_set.available and (replica_set.is_in_sync or replica_set in surviving)
+                    for replica_set in view.sets
+                )
                 if not recovery.bricks or (serve and recovery.bricks.isdisjoint(volume.brick_ids)):
                     return view, recovery
             for wait in view.leader.doing.split("; ") if view.leader else ["no sidecar leads"]:
@@ -161,7 +169,9 @@ class RecoverySteps:
 
 
 def _surviving(view: View, recovery: Recovery) -> list[Set]:
-    return [one for one in view.sets if recovery.sets and one.number not in recovery.sets]
+    return [
+        replica_set for replica_set in view.sets if recovery.sets and replica_set.number not in recovery.sets
+    ]
 
 
 def _good_copy(replica_set: Set) -> Copy:

@@ -9,7 +9,7 @@ import sys
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract.scrub import RATE
-from gluster_sidecar.report import shown
+from gluster_sidecar.report import printable
 from gluster_sidecar.status import what_if
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.tools.inventory import InventoryRequest
@@ -62,7 +62,7 @@ def _show_progress(path: str) -> None:
     """Shows the current path on a progress line, if stderr is a terminal."""
     if sys.stderr.isatty():
         width = shutil.get_terminal_size().columns
-        print(f"\r\033[K{shown(path)[: width - 1]}\r", end="", file=sys.stderr, flush=True)
+        print(f"\r\033[K{printable(path)[: width - 1]}\r", end="", file=sys.stderr, flush=True)
 
 
 def _rate(text: str) -> int:

@@ -136,13 +136,13 @@ def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
     raise Unavailable(f"{found.path}: --keep takes one node that has a version of it: {holders}")
 
 
-def format_difference(scrub: Scrub, view: View, found: Difference, *, details: bool) -> Iterator[str]:
+def format_difference(scrub: Scrub, view: View, difference: Difference, *, details: bool) -> Iterator[str]:
     """Describes the version on each copy, and the remedy."""
-    yield f"{found.path} in set {scrub.one.number}: {found.what}"
+    yield f"{difference.path} in set {scrub.one.number}: {difference.what}"
     if details:
-        (entry,) = entries(scrub.source, [(scrub.one, found.path)])
+        (entry,) = entries(scrub.source, [(scrub.one, difference.path)])
         yield from versions(entry)
-    yield f"  {_way_out(scrub, view, found)}"
+    yield f"  {_way_out(scrub, view, difference)}"
 
 
 def _way_out(scrub: Scrub, view: View, found: Difference) -> str:

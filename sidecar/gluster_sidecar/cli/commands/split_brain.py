@@ -142,8 +142,8 @@ def find(source: Source, view: View, what: str) -> Entry:
     an unlisted path on all copies.
     """
     name = what if what.startswith("gfid:") else f"/{path_of(what)}"
-    known = [one for one, other in list_split_brain(source, view)[0] if other == name]
-    found = entries(source, [(one, name) for one in known or view.sets])
+    known = [replica_set for replica_set, other in list_split_brain(source, view)[0] if other == name]
+    found = entries(source, [(replica_set, name) for replica_set in known or view.sets])
     if differ := [entry for entry in found if known or entry.is_another]:
         return differ[0]
     if any(entry.versions for entry in found):

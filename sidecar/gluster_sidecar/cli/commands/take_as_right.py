@@ -97,12 +97,12 @@ def choice(objects: Objects, node: int) -> Choice:
     return Choice(node, tuple(other.node or 0 for other in others), half_done, member.copy, version, blamed)
 
 
-def _why_not(seen: ClusterSnapshot, one: tuple[Brick, ...], brick: Brick) -> str:
+def _why_not(seen: ClusterSnapshot, replica_set: tuple[Brick, ...], brick: Brick) -> str:
     """Returns why the override is unnecessary or impossible; empty if it would take effect."""
     cluster, node = seen.cluster, brick.node
     if said_lost(cluster, brick):
         return f"node {node} has lost its own disk: there is nothing on it to take as right"
-    other = min((b for b in one if b != brick), key=lambda b: is_unrecoverable(cluster, b))
+    other = min((b for b in replica_set if b != brick), key=lambda b: is_unrecoverable(cluster, b))
     if not is_unrecoverable(cluster, other):
         return (
             f"not needed: node {other.node} has not lost its disk. If it is away, bring it back: it may have"
@@ -115,8 +115,8 @@ def _why_not(seen: ClusterSnapshot, one: tuple[Brick, ...], brick: Brick) -> str
         return (
             f"done already: the copy of node {node} is taken as right, see `kubectl gluster explain {node}`"
         )
-    if copy_in_doubt(cluster, one, other) is None:
-        if len(one) > 2:
+    if copy_in_doubt(cluster, replica_set, other) is None:
+        if len(replica_set) > 2:
             return f"the brick of node {node} holds no contents of files: bring back another disk of its set"
         return (
             f"not needed: the copy of node {node} is known to have every write, and that of node {other.node}"

@@ -45,7 +45,7 @@ class Names:
             try:
                 known = clients(volfile(volume.name))
             except ActionError as error:
-                log.info("the clients' names are not known yet: %s", error)
+                log.info("cannot read the volume file yet: %s", error)
                 return {}
             if set(known.values()) != set(bricks):
                 return {}  # the volume changed between the two queries

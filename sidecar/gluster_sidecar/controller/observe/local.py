@@ -121,6 +121,8 @@ class OwnNode:
         if not asked or brick is None:
             self._searched = ""
         elif asked != self._searched.partition("\n")[0]:
-            found = brick_files.first_few(brick.path)
-            self._searched = "" if found is None else "\n".join([asked, *map(report.shown, found)])
+            leftovers = brick_files.first_few(brick.path)
+            self._searched = (
+                "" if leftovers is None else "\n".join([asked, *map(report.printable, leftovers)])
+            )
         return self._searched

@@ -69,7 +69,7 @@ class OlderPartners:
             known = [count for other in others if (count := counts.get(other.id)) is not None]
             wait.entries = sum(known) if len(known) == len(others) else None
         except (ActionError, ObservationError) as error:
-            log.info("what the brick lacks is not known yet: %s", error)
+            log.info("cannot read this brick's pending heals yet: %s", error)
             wait.entries = None
         finally:
             wait.due = self.clock() + PAUSE_SECONDS

@@ -78,7 +78,7 @@ class Announcer:
     def tell_users(self, seen: Seen, now: float) -> None:
         """Announces the state of the data to the volume's users."""
         if self.users is not None:
-            self.users.tell(seen, now)
+            self.users.announce(seen, now)
 
     def announce(
         self, seen: Seen, node: int | None, rule: str, message: str, *, warning: bool = False

@@ -34,7 +34,7 @@ class StaleTables:
             if retired in tables and (self._owner is None or self._owner.poll() is not None):
                 self._take_name()
         except (FilterError, OSError) as error:
-            log.warning("tables that are no longer needed may stay: %s", error)
+            log.warning("cannot clean up unused nftables tables: %s", error)
 
     def end(self) -> None:
         """Removes what a destroy must not leave. The holder has stopped writing by now."""
@@ -43,7 +43,7 @@ class StaleTables:
         try:
             nft("".join(map(rules.removal, (self._retired, *unused))))
         except FilterError as error:
-            log.warning("tables that are no longer needed stay: %s", error)
+            log.warning("cannot delete unused nftables tables: %s", error)
 
     @property
     def _retired(self) -> str:
