@@ -102,7 +102,7 @@ INVARIANTS: Final = (
         "scope: a refused replacement keeps the others",
         "planner",
         'if is_in_backoff(cluster, step := ReplaceBrick(volume.name, brick.id, "")):',
-        "if False:",
+        'if not (step := ReplaceBrick(volume.name, brick.id, "")):',
         "planner/test_scopes.py::test_a_refused_replacement_blocks_no_other",
     ),
     mutant(

@@ -191,7 +191,7 @@ MISTAKES: Final = (
         "planner",
         "    pool = pool_of(cluster)\n    known = ",
         "    pool = pool_of(cluster)\n"
-        "    if not all(map(_well, pool.peers.values())):\n"
+        "    if not all(peer.connected for peer in pool.peers.values()):\n"
         '        yield Wait("a peer is gone")\n'
         "    known = ",
         "planner/test_mistakes.py::test_a_dead_node_without_a_spare_blocks_no_invitation",
