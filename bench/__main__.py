@@ -3,6 +3,7 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
+                    [round-trips] [large-tree]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -43,7 +44,7 @@ from bench import (
     search,
     sidecars,
 )
-from bench.comparison import last_release, peers, requests, sets
+from bench.comparison import large_tree, last_release, peers, requests, round_trips, sets
 from bench.preview import compare
 from lab import rootfs, stock
 from lab.errors import LabError
@@ -145,6 +146,8 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "peers": lambda: peers.report(say),
     "peers-delayed": lambda: peers.report_delayed(say),
     "requests": lambda: requests.report(say),
+    "round-trips": lambda: round_trips.report(say),
+    "large-tree": lambda: large_tree.report(say),
     "release": lambda: last_release.report(say),
     "sets": lambda: sets.report(say),
 }

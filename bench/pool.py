@@ -40,8 +40,13 @@ class Pool(Machines):
         for number in self.servers:
             wait_for(f"the pool as s{number} sees it", functools.partial(self._has_all, number))
 
+    def _checkout(self) -> Path:
+        """Returns the sources whose package replaces the image's."""
+        return ROOT
+
     def _boot(self, number: int) -> tuple[str, str]:
-        lines = AS_A_POD.format(package=ROOT / "sidecar/gluster_sidecar", start=START_FILE, number=number)
+        package = self._checkout() / "sidecar/gluster_sidecar"
+        lines = AS_A_POD.format(package=package, start=START_FILE, number=number)
         return lines, IDLE if number == CLIENT else DAEMON
 
     def _answers(self, number: int) -> bool:

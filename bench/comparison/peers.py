@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
@@ -9,9 +10,26 @@ from pathlib import Path
 from typing import Final
 
 from bench.comparison import chart, delay, tables, turns
-from bench.comparison.systems import OURS, STOCK, Mounts, cephfs, gluster, moosefs, seaweedfs
+from bench.comparison.systems import (
+    MOOSEFS,
+    OURS,
+    RELEASED,
+    STOCK,
+    Mounts,
+    cephfs,
+    gluster,
+    moosefs,
+    seaweedfs,
+)
 from bench.comparison.turns import Load, Player, Size
-from bench.comparison.workloads import LARGE_READ, LARGE_WRITE, OPERATIONS, PROGRAMS
+from bench.comparison.workloads import (
+    LARGE_READ,
+    LARGE_WRITE,
+    MORE_PROGRAMS,
+    OPERATIONS,
+    PROGRAMS,
+    SYNCED_CREATE,
+)
 from bench.pool import ROOT
 from lab.errors import LabError
 
@@ -20,13 +38,14 @@ Systems = Mapping[str, Callable[[], AbstractContextManager[Mounts]]]
 
 SYSTEMS: Final[Systems] = {
     OURS: gluster.ours,
+    RELEASED: gluster.released,
     STOCK: gluster.unpatched,
-    "MooseFS": moosefs.mounted,
+    MOOSEFS: moosefs.mounted,
     "CephFS": cephfs.mounted,
     "SeaweedFS": seaweedfs.mounted,
 }
-SIZE: Final = Size(files=600, mebibytes=256, tree_files=200, rounds=5)
-DELAYED_SIZE: Final = Size(files=200, mebibytes=64, tree_files=100, rounds=3)
+SIZE: Final = Size(files=200, mebibytes=128, tree_files=200, rounds=3)
+DELAYED_SIZE: Final = Size(files=100, mebibytes=64, tree_files=100, rounds=3)
 ROUND_TRIP_SECONDS: Final = 0.0005
 CHART: Final = ROOT / "docs/peers.svg"
 MEAN: Final = "geometric mean of the above"
@@ -80,10 +99,12 @@ def _measure(load: Load, players: Mapping[str, Player], network: str, say: Say) 
     found, size = {name: player.medians() for name, player in players.items()}, load.size
     say(
         f"Three copies, {network}, {size.files} files of 4 KiB and one of {size.mebibytes} MiB,"
-        f" median of {size.rounds} rounds:\n"
+        f" median of {size.rounds} rounds, Linux {os.uname().release} on {os.cpu_count()} cores:\n"
     )
     say(tables.rates("operations a second", found, OPERATIONS))
-    say(tables.rates(f"files a second, in a tree of {size.tree_files}", found, PROGRAMS))
+    more = [row for row in MORE_PROGRAMS if row in load.rows]
+    say(tables.rates(f"files a second, in a tree of {size.tree_files}", found, PROGRAMS, more))
+    say("\n".join(summary(found)) + "\n")
     means = (tables.mean_ratio(found, OURS, name, OPERATIONS) for name in found)
     at_rest = {name: player.cores_at_rest() for name, player in players.items()}
     rows = (
@@ -98,9 +119,23 @@ def _measure(load: Load, players: Mapping[str, Player], network: str, say: Say) 
     return found
 
 
+def summary(found: tables.Found) -> Iterator[str]:
+    best = tables.best_other(found, PROGRAMS)
+    bases = {f"the best single peer ({best})": best, **({MOOSEFS: MOOSEFS} if MOOSEFS in found else {})}
+    yield f"Geometric mean of {', '.join(PROGRAMS)}:"
+    for system in (name for name in (OURS, RELEASED) if name in found):
+        means = (
+            f"{tables.mean_ratio(found, system, bases[label], PROGRAMS):.2f} of {label}" for label in bases
+        )
+        least, slowest = min((found[system][row] / found[STOCK][row], row) for row in PROGRAMS)
+        yield f"- {system}: {', '.join(means)}. The slowest against {STOCK} is {slowest}, at {least:.2f}."
+    if MOOSEFS in found:
+        yield f'\n{MOOSEFS} syncs no disk in "{SYNCED_CREATE}" and "{LARGE_WRITE}", nor for pgbench.'
+
+
 def ratios(found: tables.Found) -> chart.Ratios:
     """Returns the chart's rows: the operations, their mean, and the programs."""
-    systems = [name for name in found if name != STOCK]
+    systems = [name for name in found if name not in (STOCK, RELEASED)]
     rows = {**{row: [row] for row in OPERATIONS}, MEAN: [*OPERATIONS], **{row: [row] for row in PROGRAMS}}
     return {
         label: {name: tables.mean_ratio(found, name, STOCK, own) for name in systems}

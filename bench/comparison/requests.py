@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import time
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -26,7 +26,6 @@ NOT_REQUESTS: Final = ("FORGET", "UPCALL", "CI_")
 """The profile also counts inodes that a brick drops from its memory, and messages to clients."""
 NOTABLE: Final = 0.05
 """Rarer kinds of requests count in the sum, but are not listed."""
-ROWS: Final = (*workloads.OPERATIONS, *workloads.PROGRAMS)
 
 
 def parse(profile: str) -> Counter[str]:
@@ -69,9 +68,9 @@ class Counted:
         return {step: sum(kinds.values()) for step, kinds in self.kinds.items()}
 
 
-def report(say: Callable[[str], None], size: Size = SIZE) -> None:
+def report(say: Callable[[str], None], size: Size = SIZE, rows: Collection[str] = workloads.ROWS) -> None:
     """Raises LabError."""
-    with turns.load_of(size) as load, gluster.both(servers=4) as pools:
+    with turns.load_of(size, rows) as load, gluster.both(servers=4) as pools:
         volumes: dict[str, dict[str, Counted]] = {}
         for sets, copies in LAYOUTS:
             name, layout = gluster.volume_name(sets, copies), f"{sets} x {copies}"
@@ -82,18 +81,18 @@ def report(say: Callable[[str], None], size: Size = SIZE) -> None:
         _count(load, [one for systems in volumes.values() for one in systems.values()])
     say(
         f"Requests to all bricks, with those in the background. Each step follows a rest of {REST_SECONDS} s"
-        " or more. For programs, an operation is a file of the tree.\n"
+        " or more. For programs, an operation is a file, an imported module or a transaction.\n"
     )
     sums = {layout: {name: one.sums() for name, one in own.items()} for layout, own in volumes.items()}
-    say(tables.by_layout("requests an operation", sums, ROWS, decimals=1))
+    say(tables.by_layout("requests an operation", sums, load.rows, decimals=1))
     for layout, systems in volumes.items():
-        rows = ([row, *(listed(one.kinds[row]) for one in systems.values())] for row in ROWS)
-        say(tables.markdown([f"{layout}, by kind", *systems], rows))
+        body = ([row, *(listed(one.kinds[row]) for one in systems.values())] for row in load.rows)
+        say(tables.markdown([f"{layout}, by kind", *systems], body))
 
 
 def _count(load: Load, volumes: list[Counted]) -> None:
     for _, stage in workloads.STAGES:
-        for step in stage:
+        for step in workloads.needed(stage, load.rows):
             turns.progress(f"counting: {step}")
             done = [load.run(one.mounts, "counted", [step])[step] for one in volumes]
             time.sleep(REST_SECONDS)

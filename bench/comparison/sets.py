@@ -28,7 +28,7 @@ CHANGES: Final = 64
 
 def report(say: Callable[[str], None], size: Size = SIZE, changes: int = CHANGES) -> None:
     """Raises LabError."""
-    with turns.load_of(size) as load, gluster.both(servers=COPIES * max(SETS)) as pools:
+    with turns.load_of(size, OPERATIONS) as load, gluster.both(servers=COPIES * max(SETS)) as pools:
         players = {
             _layout(sets): {
                 system: Player(pool.volume(sets, COPIES), OPERATIONS if sets == IN_FULL else ELSEWHERE)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from statistics import geometric_mean
 
-from bench.comparison.systems import OURS, STOCK
+from bench.comparison.systems import OURS, RELEASED, STOCK
 
 Found = Mapping[str, Mapping[str, float]]
 """Operations a second, by system and row."""
@@ -22,22 +22,41 @@ def mean_ratio(found: Found, system: str, base: str, rows: Collection[str]) -> f
     return geometric_mean(found[system][row] / found[base][row] for row in rows)
 
 
-def rates(unit: str, found: Found, rows: Collection[str]) -> str:
-    """Each system's rates, with ours relative to stock and to the best other, and the geometric means."""
-    others = [system for system in found if system != OURS]
-    with_best = len(others) > 1
-    body = []
-    for row in rows:
-        bases = [found[STOCK][row], *([max(found[other][row] for other in others)] if with_best else [])]
-        ratios = [f"{found[OURS][row] / base:.2f}" for base in bases]
-        body.append([row, *(f"{own[row]:,.0f}" for own in found.values()), *ratios])
+def others(found: Found) -> list[str]:
+    return [system for system in found if system not in (OURS, RELEASED)]
+
+
+def best_other(found: Found, rows: Collection[str]) -> str:
+    """Returns the one system with the best geometric mean."""
+    return max(others(found), key=lambda system: mean_ratio(found, system, STOCK, rows))
+
+
+def rates(unit: str, found: Found, rows: Collection[str], below: Iterable[str] = ()) -> str:
+    """Each system's rates, ours relative to some, and the geometric means, which leave out `below`."""
+    bases = {system: [system] for system in (RELEASED, STOCK) if system in found}
+    if len(others(found)) > 1:
+        bases["best other"] = others(found)
+
+    def line(label: str, values: Mapping[str, float], decimals: int) -> list[str]:
+        ratios = (values[OURS] / max(values[system] for system in base) for base in bases.values())
+        cells = (f"{value:,.{decimals}f}" for value in values.values())
+        return [label, *cells, *(f"{ratio:.2f}" for ratio in ratios)]
+
+    body = [line(row, {system: own[row] for system, own in found.items()}, 0) for row in (*rows, *below)]
     means = {system: mean_ratio(found, system, STOCK, rows) for system in found}
-    bases = [1.0, *([max(means[other] for other in others)] if with_best else [])]
-    last = [*means.values(), *(means[OURS] / base for base in bases)]
-    body.append([f"geometric mean : {STOCK}", *(f"{mean:.2f}" for mean in last)])
-    return markdown(
-        [unit, *found, f"{OURS} : {STOCK}", *([f"{OURS} : best other"] if with_best else [])], body
-    )
+    body.insert(len(rows), line(f"geometric mean : {STOCK}", means, 2))
+    return markdown([unit, *found, *(f"{OURS} : {name}" for name in bases)], body)
+
+
+def pair(unit: str, found: Found, averaged: Collection[str]) -> str:
+    """Two columns and their ratio. The rows `averaged` come first, and then their geometric mean."""
+    (name, first), (base, second) = found.items()
+    body = [
+        [row, f"{first[row]:,.0f}", f"{second[row]:,.0f}", f"{first[row] / second[row]:.2f}"]
+        for row in sorted(first, key=lambda row: row not in averaged)
+    ]
+    body.insert(len(averaged), ["geometric mean", "", "", f"{mean_ratio(found, name, base, averaged):.2f}"])
+    return markdown([unit, *found, "ratio"], body)
 
 
 def by_layout(unit: str, found: Mapping[str, Found], rows: Iterable[str], decimals: int) -> str:

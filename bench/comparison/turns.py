@@ -13,7 +13,7 @@ from pathlib import Path
 from statistics import median
 from typing import Final
 
-from bench.comparison import source_tree, workloads
+from bench.comparison import source_tree, wheels, workloads
 from bench.comparison.systems import Mounts
 from lab.tools import apt
 from lab.trees import work_folder
@@ -29,7 +29,7 @@ def progress(line: str) -> None:
 @dataclass(frozen=True)
 class Size:
     files: int
-    """Of 4 KiB."""
+    """Of 4 KiB. Also the number of pgbench's transactions."""
     mebibytes: int
     """Of the large file."""
     tree_files: int
@@ -42,22 +42,34 @@ class Load:
 
     size: Size
     source: Path
+    rows: Sequence[str]
+    """What can be measured with that source."""
 
-    def run(self, mounts: Mounts, folder: str, steps: Sequence[str]) -> dict[str, tuple[int, float]]:
+    def run(
+        self, mounts: Mounts, folder: str, steps: Sequence[str], tracer: Sequence[str] = ()
+    ) -> dict[str, tuple[int, float]]:
         """Runs the steps in that folder of the file system. Returns the operations and seconds of each."""
         places = (f"{mounts.machines.client_root}{point}/{folder}" for point in (mounts.here, mounts.there))
         words = (*places, str(self.source), str(self.size.files), str(self.size.mebibytes), *steps)
-        found = json.loads(mounts.machines.beside(*PYTHON, workloads.__file__, *words))
+        found = json.loads(mounts.machines.beside(*tracer, *PYTHON, workloads.__file__, *words))
         return {step: (count, seconds) for step, (count, seconds) in found.items()}
 
 
 @contextmanager
-def load_of(size: Size) -> Iterator[Load]:
-    """Installs the programs that the workloads run, and makes their source tree. Raises LabError."""
+def load_of(size: Size, rows: Collection[str] = workloads.ROWS) -> Iterator[Load]:
+    """Installs the programs that the workloads run, and makes their inputs. Raises LabError."""
     apt.ensure(progress, source_tree.PACKAGES)
+    if workloads.PGBENCH in rows and not workloads.Database.BINARIES:
+        # Not installed unasked, because the package sets up a server.
+        progress("pgbench is left out: `apt-get install postgresql`")
+        rows = [row for row in rows if row != workloads.PGBENCH]
     with work_folder() as source:
         source_tree.make(source, size.tree_files)
-        yield Load(size, source)
+        if workloads.needed([workloads.INSTALL], rows):
+            wheels.make(source, size.tree_files)
+        if workloads.PGBENCH in rows:
+            workloads.Database(f"{source}/database").initialize()
+        yield Load(size, source, tuple(rows))
 
 
 @dataclass
@@ -65,7 +77,7 @@ class Player:
     """One file system, and what was measured of it."""
 
     mounts: Mounts
-    rows: Collection[str] = (*workloads.OPERATIONS, *workloads.PROGRAMS)
+    rows: Collection[str] = workloads.ROWS
     rates: dict[str, list[float]] = field(default_factory=dict)
     rested_seconds: float = 0.0
     rested_processor_seconds: float = 0.0
@@ -73,7 +85,7 @@ class Player:
     """The clock and the machines' CPU time at the end of the last turn."""
 
     def take_turn(self, load: Load, folder: str, rest: float, stage: Sequence[str]) -> None:
-        steps = [step for step in stage if step in self.rows or step == workloads.PREPARE]
+        steps = workloads.needed(stage, {*self.rows} & {*load.rows})
         if not steps:
             return
         machines = self.mounts.machines
@@ -90,7 +102,7 @@ class Player:
 
     def medians(self) -> dict[str, float]:
         """Operations a second, by row."""
-        return {row: median(self.rates[row]) for row in self.rows}
+        return {row: median(self.rates[row]) for row in self.rows if row in self.rates}
 
     def cores_at_rest(self) -> float:
         """Returns how much CPU the machines used between this player's turns."""

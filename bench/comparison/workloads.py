@@ -3,19 +3,22 @@
     python3 workloads.py HERE THERE SOURCE FILES MEBIBYTES STEP...
 
 HERE and THERE are one folder through two mounts. HERE makes all changes, so the first pass of THERE is cold.
-SOURCE is what `source_tree` made. Later steps use the files of earlier ones. Prints JSON: the operations and
-the seconds of each step.
+SOURCE is what `turns.load_of` made. Later steps use the files of earlier ones. FILES is also the number of
+pgbench's transactions. Prints JSON: the operations and the seconds of each step.
 """
 
 from __future__ import annotations
 
+import glob
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Mapping
+import zlib
+from collections.abc import Callable, Collection, Iterable, Mapping
 from concurrent.futures import ProcessPoolExecutor
 from typing import Final
 
@@ -36,17 +39,83 @@ def create(folder: str, count: int, sync: bool = False) -> int:
     return count
 
 
+def pip_install(source: str, target: str) -> tuple[str, ...]:
+    pip = (sys.executable, "-I", "-m", "pip", "--isolated", "--quiet", "--disable-pip-version-check")
+    wheels = sorted(glob.glob(f"{source}/wheels/*"))
+    return *pip, "install", "--no-index", "--no-cache-dir", f"--target={target}", *wheels
+
+
+def names_in(folder: str) -> list[str]:
+    return [name for _, _, names in os.walk(folder) for name in names]
+
+
+class Database:
+    """PostgreSQL with a local folder. Its log of writes and pgbench's tables can be elsewhere.
+
+    The thousand files of its catalogs stay local, because copying them would take longer than all else.
+    """
+
+    BINARIES: Final = max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default="").removesuffix("/initdb")
+    """Empty if Debian's server is not installed."""
+
+    def __init__(self, folder: str) -> None:
+        self.folder = folder
+
+    def run(self, program: str, *words: str) -> None:
+        # PostgreSQL refuses root, and a real other user could not reach the machines' folders.
+        as_nobody = ("unshare", "--map-user=nobody")
+        places = {"PGDATA": self.folder, "PGHOST": self.folder, "PGDATABASE": "postgres"}
+        command = (*as_nobody, f"{self.BINARIES}/{program}", *words)
+        done = subprocess.run(command, env=places, cwd="/", capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr
+
+    def _start(self) -> None:
+        settings = f"-k {self.folder} -c listen_addresses= -c autovacuum=off -c allow_in_place_tablespaces=on"
+        self.run("pg_ctl", "start", f"--log={self.folder}/log", f"--options={settings}")
+
+    def initialize(self) -> None:
+        self.run("initdb", "--no-sync")
+        self._start()
+        try:
+            self.run("psql", "--command=create tablespace tables location ''")
+            self.run("pgbench", "--initialize", "--tablespace=tables", "--index-tablespace=tables")
+        finally:
+            self.run("pg_ctl", "stop")
+        self.run("pg_resetwal", self.folder)  # leaves one segment to copy
+
+    def start_copy(self, original: str, shared: str) -> int:
+        shutil.copytree(original, self.folder)
+        for part in (f"{self.folder}/pg_wal", *glob.glob(f"{self.folder}/pg_tblspc/*")):
+            os.symlink(shutil.move(part, shared), part)
+        # Otherwise the first transactions would wait for these copies.
+        subprocess.run(["find", shared, "-type", "f", "-exec", "sync", "{}", "+"], check=True)
+        self._start()
+        return 1
+
+    def transact(self, count: int) -> int:
+        self.run("pgbench", "--no-vacuum", "--random-seed=1", f"--transactions={count}")
+        return count
+
+    def discard(self) -> int:
+        self.run("pg_ctl", "stop", "--mode=immediate")
+        shutil.rmtree(self.folder)
+        return 1
+
+
 class Work:
     """Each step returns the number of its operations."""
 
     def __init__(self, here: str, there: str, source: str, files: int, mebibytes: int) -> None:
         self.here, self.there, self.source = here, there, source
         self.files, self.mebibytes = files, mebibytes
-        self.tree_files = sum(len(names) for _, _, names in os.walk(f"{source}/tree"))
+        self.tree_files = len(names_in(f"{source}/tree"))
+        self.installed = names_in(f"{source}/packages")
+        self.database = Database(f"{source}/database-{zlib.crc32(here.encode())}")
 
     def prepare(self) -> int:
         os.mkdir(self.here)
-        for name in ("small", "synced", "folders", "unpacked", *(f"writer{n}" for n in range(WRITERS))):
+        writers = (f"writer{number}" for number in range(WRITERS))
+        for name in ("small", "synced", "folders", "unpacked", "database", *writers):
             os.mkdir(f"{self.here}/{name}")
         return 1
 
@@ -89,6 +158,16 @@ class Work:
         assert not said, said
         return self.tree_files
 
+    def install(self) -> int:
+        subprocess.run(pip_install(self.source, f"{self.here}/packages"), check=True)
+        return len(self.installed)
+
+    def import_packages(self) -> int:
+        packages = sorted(wheel.partition("-")[0] for wheel in os.listdir(f"{self.source}/wheels"))
+        script = f"import sys; sys.path.insert(0, sys.argv[1]); import {', '.join(packages)}"
+        subprocess.run([sys.executable, "-I", "-S", "-c", script, f"{self.there}/packages"], check=True)
+        return sum(name.endswith(".py") for name in self.installed)
+
 
 def read(name: str) -> None:
     file = os.open(name, os.O_RDONLY)
@@ -99,11 +178,12 @@ def read(name: str) -> None:
 Step = Callable[[Work], int]
 
 PREPARE: Final = "prepare"
+SYNCED_CREATE: Final = "create and fsync"
 LARGE_WRITE: Final = "large write, MiB"
 LARGE_READ: Final = "large read, MiB"
 OPERATIONS: Final[Mapping[str, Step]] = {
     "create": lambda w: create(f"{w.here}/small", w.files),
-    "create and fsync": lambda w: create(f"{w.here}/synced", w.files // 4, sync=True),
+    SYNCED_CREATE: lambda w: create(f"{w.here}/synced", w.files // 4, sync=True),
     "create, 16 writers": Work.create_together,
     "mkdir": Work.mkdir,
     "list with attributes, cold": Work.listing,
@@ -125,18 +205,53 @@ PROGRAMS: Final[Mapping[str, Step]] = {
     "git status": lambda w: w.program(*PLAIN_GIT, "-C", f"{w.here}/git", "status", "--porcelain"),
     "rsync -a": lambda w: w.program("rsync", "-a", f"{w.source}/tree/", f"{w.here}/copied"),
 }
-STEPS: Final[Mapping[str, Step]] = {PREPARE: Work.prepare, **OPERATIONS, **PROGRAMS}
+"""The programs of the geometric means."""
+INSTALL: Final = "pip install"
+IMPORT: Final = "import, cold"
+REMOVE: Final = "rm -r"
+PGBENCH: Final = "pgbench, transactions"
+MORE_PROGRAMS: Final[Mapping[str, Step]] = {
+    INSTALL: Work.install,
+    IMPORT: Work.import_packages,
+    REMOVE: lambda w: w.program("rm", "-r", f"{w.here}/unpacked"),
+    PGBENCH: lambda w: w.database.transact(w.files),
+}
+ALL_PROGRAMS: Final = (*PROGRAMS, *MORE_PROGRAMS)
+ROWS: Final = (*OPERATIONS, *ALL_PROGRAMS)
+START_DATABASE: Final = "start the database"
+STOP_DATABASE: Final = "stop the database"
+STEPS: Final[Mapping[str, Step]] = {
+    PREPARE: Work.prepare,
+    START_DATABASE: lambda w: w.database.start_copy(f"{w.source}/database", f"{w.here}/database"),
+    STOP_DATABASE: lambda w: w.database.discard(),
+    **OPERATIONS,
+    **PROGRAMS,
+    **MORE_PROGRAMS,
+}
+NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
+    "git status": ("git clone",),
+    IMPORT: (INSTALL,),
+    REMOVE: ("tar -x",),
+    PGBENCH: (START_DATABASE, STOP_DATABASE),
+}
+"""The other steps without which a program cannot run."""
 
 STAGES: Final = (
-    (0, (PREPARE, "create", "create and fsync", "create, 16 writers", "mkdir")),
+    (0, (PREPARE, "create", SYNCED_CREATE, "create, 16 writers", "mkdir")),
     (2, ("list with attributes, cold", "read, cold")),
     (3, ("stat again",)),
     (3, ("read again",)),
-    (0, ("chmod", "rename", "delete", LARGE_WRITE, "tar -x", "git clone", "rsync -a")),
-    (2, (LARGE_READ, "git status")),
+    (0, ("chmod", "rename", "delete", LARGE_WRITE, "tar -x", "git clone", "rsync -a", INSTALL)),
+    (2, (LARGE_READ, "git status", IMPORT, REMOVE, START_DATABASE, PGBENCH, STOP_DATABASE)),
 )
 """Steps that follow each other at once, and the least seconds of rest before them. The rest lets changes
 reach the other mount, and lets the usual caches of one second expire."""
+
+
+def needed(steps: Iterable[str], rows: Collection[str]) -> list[str]:
+    """Returns those of the steps that must run to measure the rows."""
+    wanted = {PREPARE, *rows, *(step for row in rows for step in NEEDS.get(row, ()))}
+    return [step for step in steps if step in wanted]
 
 
 def timed(step: Step, work: Work) -> tuple[int, float]:

@@ -6,8 +6,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from bench.comparison import chart, peers, requests, source_tree, tables, turns, workloads
+from bench.comparison import chart, peers, requests, round_trips, source_tree, tables, turns, workloads
 from lab.errors import LabError
+from lab.tools import apt
 
 FOUND = {
     "ours": {"create": 800.0, "delete": 2000.0},
@@ -33,6 +34,62 @@ def test_without_peers_a_table_has_no_best_other():
         "| a second | ours | stock | ours : stock |",
         "| create | 800 | 100 | 8.00 |",
     ]
+
+
+def test_the_last_release_has_a_ratio_and_is_no_peer():
+    found = {**FOUND, "last release": {"create": 3200.0}}
+    head, _, create, _ = tables.rates("a second", found, ["create"]).splitlines()
+    assert head.endswith("| ours : last release | ours : stock | ours : best other |")
+    assert create.endswith("| 3,200 | 0.25 | 8.00 | 0.50 |")
+
+
+def test_rows_below_the_mean_do_not_count_in_it():
+    assert tables.rates("a second", FOUND, ["create"], ["delete"]).splitlines()[3:] == [
+        "| geometric mean : stock | 8.00 | 1.00 | 16.00 | 8.00 | 0.50 |",
+        "| delete | 2,000 | 1,000 | 250 | 2.00 | 2.00 |",
+    ]
+    two = {name: FOUND[name] for name in ("ours", "stock")}
+    assert tables.pair("a second", two, ["delete"]).splitlines()[3:] == [
+        "| geometric mean |  |  | 2.00 |",
+        "| create | 800 | 100 | 8.00 |",
+    ]
+
+
+def test_the_best_single_peer_has_the_best_mean_and_need_not_win_each_row():
+    speeds = {"ours": 2, "last release": 9, "stock": 1, "MooseFS": 1, "CephFS": 4}
+    found = {name: dict.fromkeys(workloads.PROGRAMS, speed) for name, speed in speeds.items()}
+    found["MooseFS"]["tar -x"] = 16
+    said = "\n".join(peers.summary(found))
+    assert "ours: 0.50 of the best single peer (CephFS), 1.00 of MooseFS." in said
+    assert "MooseFS syncs no disk" in said
+
+
+TRACE = """\
+openat(4</root/mnt/here>, "a.c", O_WRONLY|O_CREAT, 0600) = 5</root/mnt/here/a.c> <0.079000>
+write(5</root/mnt/here/a.c>, ""..., 4096) = 4096 <0.019000>
+rename(".a.c.tmp", "a.c")               = 0 <0.041000>
+rename("/root/mnt/here/b", "/root/mnt/here/c") = -1 ENOENT (No such file or directory) <0.021000>
+read(3<pipe:[771]>, ""..., 4096)        = 12 <2.500000>
+access("/etc/gitconfig", R_OK)          = 0 <0.030000>
+pselect6(6, [3<pipe:[771]> 5</root/mnt/here/a.c>], [], [], NULL, NULL) = 1 <1.000000>
++++ exited with 0 +++
+"""
+
+
+def test_only_whole_round_trips_of_calls_on_the_mount_count():
+    assert round_trips.parse(TRACE.splitlines(), "/root") == {"openat": 3, "rename": 3}
+
+
+@pytest.mark.skipif(bool(apt.missing(source_tree.PACKAGES)), reason="it needs git, rsync and tar")
+def test_each_program_runs_alone_with_the_steps_that_it_needs(tmp_path):
+    steps, counts = [step for _, stage in workloads.STAGES for step in stage], {}
+    rows = [row for row in workloads.ALL_PROGRAMS if row != workloads.PGBENCH]
+    with turns.load_of(turns.Size(0, 0, tree_files=20, rounds=1), rows) as load:
+        for row in rows:
+            work = workloads.Work(str(tmp_path / row), str(tmp_path / row), str(load.source), 0, 0)
+            counts |= {step: workloads.STEPS[step](work) for step in workloads.needed(steps, [row])}
+    assert counts[workloads.INSTALL] == len(workloads.names_in(tmp_path / workloads.INSTALL))
+    assert (counts[workloads.IMPORT], counts[workloads.REMOVE]) == (10, 20)
 
 
 def test_the_charts_mean_leaves_the_programs_out():

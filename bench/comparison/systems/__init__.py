@@ -12,7 +12,9 @@ from typing import Final
 from bench.machines import CLIENT, Machines, wait_for
 
 OURS: Final = "ours"
+RELEASED: Final = "last release"
 STOCK: Final = "stock"
+MOOSEFS: Final = "MooseFS"
 THREE: Final = (1, 2, 3)
 POINTS: Final = ("/mnt/here", "/mnt/there")
 

@@ -1,16 +1,24 @@
-"""GlusterFS as the product runs it, and as Debian ships it."""
+"""GlusterFS as the product runs it, as its last release did, and as Debian ships it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import json
+import os
+import shutil
+import sys
+from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
 
-from gluster_sidecar.contract import mount_options, volume_options
-
-from bench.comparison.systems import OURS, STOCK, THREE, Mounts
+from bench.comparison.systems import OURS, STOCK, THREE, Mounts, as_driver, await_mount
 from bench.machines import CLIENT, IDLE
 from bench.pool import Pool
-from lab import rootfs, stock
+from lab import releases, rootfs, stock
+from lab.tools import cache
+
+DRIVER: Final = "/run/as_driver.py"
 
 
 class Stock(Pool):
@@ -20,44 +28,66 @@ class Stock(Pool):
         return "", IDLE if number == CLIENT else "glusterd --no-daemon"
 
     def volume(self, sets: int, copies: int) -> Mounts:
-        return _mounted_twice(self, {}, sets, copies)
+        volume = volume_name(sets, copies)
+        self.create(volume, {}, sets, copies)
+        mounts = _mounts(self, volume)
+        for point in (mounts.here, mounts.there):
+            self.mount(volume, point)
+        return mounts
 
 
 class Ours(Pool):
-    """The product's daemon, the options of a stack with default settings, and the driver's mount options."""
-
-    def mount(self, volume: str, point: str, *options: str) -> None:
-        assert not options, "the comparison is of default settings"
-        self.inside(CLIENT, "mkdir", "-p", point)
-        source = ("--volfile-server=s1", f"--volfile-id=/{volume}")
-        self.inside(CLIENT, "glusterfs", *mount_options.arguments(()), *source, point)
+    """The product's daemon, the options of a default stack, and a claim that the driver's code mounts."""
 
     def volume(self, sets: int, copies: int) -> Mounts:
-        options = {
-            **volume_options.common(copies, arbiter=False),
-            **volume_options.DURABILITY["synced"],
-            **volume_options.PROFILES["general"],
-        }
-        return _mounted_twice(self, options, sets, copies)
+        volume = volume_name(sets, copies)
+        shutil.copy(as_driver.__file__, self.seen_from_here(DRIVER))
+        driver = ("env", "PYTHONDONTWRITEBYTECODE=1", "python3", DRIVER)
+        self.create(volume, json.loads(self.inside(CLIENT, *driver, "options", str(copies))), sets, copies)
+        mounts = _mounts(self, volume)
+        self.spawn(CLIENT, *driver, "hold", volume, mounts.here, mounts.there)
+        try:
+            await_mount(self, mounts.there)
+        except TimeoutError as error:
+            error.add_note(self.inside(CLIENT, "cat", "/var/log/spawned"))
+            raise
+        space = os.statvfs(self.seen_from_here(mounts.here))
+        assert space.f_blocks * space.f_frsize == as_driver.CLAIM_BYTES, "the claim's limit is not in force"
+        return mounts
+
+
+class Released(Ours):
+    """Runs on `released_image`, with that release's own options and driver."""
+
+    def _checkout(self) -> Path:
+        return releases.source(releases.NEWEST)
+
+
+def released_image() -> Path:
+    """Returns the last release's image as a folder. Raises LabError."""
+    archive = releases.image_archive(releases.NEWEST, lambda line: print(line, file=sys.stderr))
+    target = cache.folder("released-rootfs", archive.parent.name)
+    return cache.obtain(target, lambda draft: rootfs.unpack(archive, draft))
 
 
 def volume_name(sets: int, copies: int) -> str:
     return f"{sets}x{copies}"
 
 
-def _mounted_twice(pool: Pool, options: Mapping[str, str], sets: int, copies: int) -> Mounts:
-    volume = volume_name(sets, copies)
-    pool.create(volume, options, sets, copies)
-    points = (f"/mnt/{volume}-here", f"/mnt/{volume}-there")
-    for point in points:
-        pool.mount(volume, point)
-    return Mounts(pool, pool.gluster("--version").split()[1], *points)
+def _mounts(pool: Pool, volume: str) -> Mounts:
+    return Mounts(pool, pool.gluster("--version").split()[1], f"/mnt/{volume}-here", f"/mnt/{volume}-there")
 
 
 @contextmanager
 def ours() -> Iterator[Mounts]:
     with Ours.running(rootfs.image(), THREE) as pool:
         yield pool.volume(sets=1, copies=3)
+
+
+@contextmanager
+def released() -> Iterator[Mounts]:
+    with Released.running(released_image(), THREE) as pool:
+        yield replace(pool.volume(sets=1, copies=3), version=releases.NEWEST)
 
 
 @contextmanager

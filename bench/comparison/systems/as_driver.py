@@ -1,0 +1,82 @@
+"""Provisions and mounts a claim on a machine, with the package of that machine's release.
+
+    python3 as_driver.py options COPIES
+    python3 as_driver.py hold VOLUME POINT...
+
+`options` prints the volume options of a default stack as JSON. `hold` mounts one new claim at each point,
+with a client of its own, and stays. It may use only what the last release has too.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import sys
+from collections.abc import Sequence
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.claims.copies import Copies
+from gluster_sidecar.claims.provisioner import Provisioner
+from gluster_sidecar.claims.records import Record
+from gluster_sidecar.claims.store import Store
+from gluster_sidecar.contract import claims, volume_options
+from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi.holder import bind_mount
+from gluster_sidecar.csi.holder.fuse_client import Client
+from gluster_sidecar.csi.holder.targets import client_options
+
+CLAIM_BYTES: Final = 5 << 30
+PLACE: Final = Path("/run/clients")
+PATIENCE_SECONDS: Final = 60
+
+
+def options(copies: int) -> dict[str, str]:
+    return {
+        **volume_options.common(copies, arbiter=False),
+        **volume_options.DURABILITY["synced"],
+        **volume_options.PROFILES["general"],
+    }
+
+
+def hold(volume: str, points: Sequence[str]) -> None:
+    PLACE.mkdir(exist_ok=True)
+    use = Use("", volume, _provision(volume))
+    clients = {point: _start(Path(point).name, use) for point in points}
+    for point, client in clients.items():
+        shown = bind_mount.ask(client.place, {point: use}, [point], PATIENCE_SECONDS, client.turn)
+        if refusal := shown[point].refusal:
+            raise refusal
+    signal.pause()
+
+
+def _provision(volume: str) -> str:
+    """Returns the new claim's folder."""
+    controller = _start(f"{volume}-controller", Use("", volume, claims.FOLDER))
+    (root := controller.place / claims.FOLDER).mkdir()
+    store = Store(root)
+    store.load()
+    provisioner = Provisioner(store, Copies(store, 1, _now, lambda: True), 0, _now)
+    record = provisioner.create(Record("pvc-bench", CLAIM_BYTES, _now()), PATIENCE_SECONDS)
+    controller.stop()
+    return claims.directory(record.id)
+
+
+def _start(key: str, use: Use) -> Client:
+    client = Client(key, use.volume, client_options(use), PLACE, Path("/var/log/glusterfs"))
+    client.start(["s1"])
+    return client
+
+
+def _now() -> datetime:
+    return datetime.now(UTC)  # noqa: TID251
+
+
+if __name__ == "__main__":
+    os.chdir("/")  # it starts outside the machine's root
+    if sys.argv[1] == "options":
+        print(json.dumps(options(int(sys.argv[2]))))
+    else:
+        hold(sys.argv[2], sys.argv[3:])
