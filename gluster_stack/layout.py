@@ -99,6 +99,11 @@ def machines_role(namespace: str) -> str:
     return f"{namespace}-gluster-machines"
 
 
+def zones_role(namespace: str) -> str:
+    """Names the cluster role that lets the holders see a machine's zone."""
+    return f"{namespace}-gluster-zones"
+
+
 def users_role(namespace: str) -> str:
     """Names the cluster role that lets the sidecars see the volume's claims."""
     return f"{namespace}-gluster-users"

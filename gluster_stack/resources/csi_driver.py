@@ -33,7 +33,7 @@ from gluster_stack.resources.pod import (
     pull_secrets,
     unconfined,
 )
-from gluster_stack.resources.rbac import grant
+from gluster_stack.resources.rbac import allow_cluster_reads, grant
 from gluster_stack.resources.scheduling import STAYS_TO_THE_END, mounting, priority_class
 
 PLUGIN: Final = "gluster-csi"
@@ -91,11 +91,20 @@ def declare_driver(
         opts=opts,
     )
     needs = [driver, *after, *grant(f"{name}-client", HOLDER, RULES, args, opts)]
+    if _may_span_zones(args):
+        role = layout.zones_role(args.namespace)
+        needs += allow_cluster_reads(f"{name}-zones", {"nodes": ("get",)}, role, HOLDER, args, opts)
     pods = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
     declared = (driver, _declare_holder(name, args, pods), _declare_plugin(name, args, pods))
     if args.access == MACHINES:
         return (*declared, _declare_filter(name, args, pods))
     return declared
+
+
+def _may_span_zones(args: GlusterClusterArgs) -> bool:
+    """Only then does a holder look for the copies in its machine's zone."""
+    zones = args.zone_names()
+    return len(zones) > 1 or not zones[0]
 
 
 def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
@@ -113,6 +122,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             *environment(args.settings(), _HOLDER_READS),
             core.EnvVarArgs(name="TINI_SUBREAPER", value="true"),
             from_field(contract.POD_VARIABLE, "metadata.name"),
+            *([from_field(contract.MACHINE_VARIABLE, "spec.nodeName")] if _may_span_zones(args) else []),
         ],
         # It may wait for weeks, beside a holder that is too old to hand over.
         startup_probe=core.ProbeArgs(

@@ -43,6 +43,8 @@ KNOCK_AT: Final = "--knock-at="
 """With this argument and the name of the clients' Service, the plugin tries to reach `KNOCK_PORT` there.
 These are arguments, because older images ignore those, and refuse variables that they do not know."""
 
+ZONE_LABEL: Final = "topology.kubernetes.io/zone"
+"""Kubernetes' label for a machine's zone."""
 MACHINE_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
 """Environment of the CSI plugin: the name of the Kubernetes node that it runs on."""
 

@@ -19,6 +19,7 @@ from gluster_sidecar.contract import (
     CLIENT_CERTIFICATE,
     CLIENT_FOLDER,
     FILTER_ONLY,
+    MACHINE_VARIABLE,
     NO_FILTER,
     POD_VARIABLE,
     driver_folder,
@@ -40,6 +41,7 @@ from .holder.pod_events import PodEventRecorder
 from .holder.service import Holder
 from .holder.succession import Succession
 from .holder.upgrade_order import InCluster, Surroundings
+from .holder.zones import Zones
 from .target_store import Record
 
 log = logging.getLogger("gluster_sidecar.csi.hold")
@@ -94,8 +96,16 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
+    near_hosts = Zones(api, os.environ.get(MACHINE_VARIABLE, ""), node_pods.objects, settings.host).near_hosts
     holder = Holder(
-        PLACE, LOGS, record, servers, settings.kubelet_folder, pod_events.remounted, pod_events.lost
+        PLACE,
+        LOGS,
+        record,
+        servers,
+        settings.kubelet_folder,
+        pod_events.remounted,
+        pod_events.lost,
+        near_hosts,
     )
 
     def follow_volume() -> None:

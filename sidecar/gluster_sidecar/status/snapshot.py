@@ -11,7 +11,15 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any, Final, TypeVar
 
-from gluster_sidecar.contract import LEASE_NAME, PLAN_NAME, STATUS_NAME, StatusKey, first_release, parse_brick
+from gluster_sidecar.contract import (
+    LEASE_NAME,
+    PLAN_NAME,
+    STATUS_NAME,
+    ZONE_LABEL,
+    StatusKey,
+    first_release,
+    parse_brick,
+)
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
 from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
@@ -21,7 +29,6 @@ from gluster_sidecar.model import Brick, Cluster, Member, Plan, Pool, Task, Task
 from .objects import Objects
 from .phrases import duration, parse_time
 
-ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 FAILED_STARTS: Final = PULL_FAILURES | {"CrashLoopBackOff"}
 """Reasons for which a container waits."""
 

@@ -14,6 +14,7 @@ from tests.stack.recording import (
     CLUSTER_BINDING,
     CLUSTER_ROLE,
     CONTROLLER,
+    DAEMON_SET,
     DEPLOYMENT,
     GUARD_BINDING,
     GUARD_POLICY,
@@ -47,6 +48,17 @@ def test_sidecars_read_machines_only_if_access_is_limited_to_machines(
         {"kind": "ServiceAccount", "name": "gluster-sidecar", "namespace": "default"}
     ]
     assert not [role for role in odd.of(CLUSTER_ROLE) if role.name.endswith("-machines")]
+
+
+def test_holders_get_single_machines_only_if_the_copies_may_span_zones(four: Recording) -> None:
+    for spread in (record(zones=["us-central1-a", "us-central1-b"]), record(storage_class="fast")):
+        (rule,) = spread.one(CLUSTER_ROLE, "gluster-zones").object["rules"]
+        assert (rule["resources"], rule["verbs"]) == (["nodes"], ["get"])
+        (subject,) = spread.one(CLUSTER_BINDING, "gluster-zones").object["subjects"]
+        assert subject["name"] == contract.CLIENT
+        assert contract.MACHINE_VARIABLE in strings(spread.one(DAEMON_SET, "gluster-client").object)
+    assert not [role for role in four.of(CLUSTER_ROLE) if role.name.endswith("-zones")]
+    assert contract.MACHINE_VARIABLE not in strings(four.one(DAEMON_SET, "gluster-client").object)
 
 
 def test_the_role_has_the_listed_rules_and_no_wildcard(four: Recording) -> None:

@@ -21,6 +21,7 @@ from gluster_sidecar.system.process_stat import ProcessStat
 from . import mounts
 from .client_reports import Loss, Reports
 from .fuse_mount import FuseMount
+from .zones import NearHosts, near_arguments
 
 log = logging.getLogger(__name__)
 
@@ -58,6 +59,7 @@ class Client:
         """The process, running or exited unexpectedly; None after a deliberate stop."""
         self.mount: FuseMount | None = None
         self.on_loss: Callable[[Loss], None] = lambda loss: None
+        self.near_hosts: NearHosts = tuple
         self._reports: Reports | None = None
         self._orphaned_at = 0.0
 
@@ -126,12 +128,19 @@ class Client:
             raise
         return process
 
+    def command(self, servers: Sequence[str]) -> list[str]:
+        return [
+            *("glusterfs", "--no-daemon", "--process-name=fuse", f"--log-file={self._log}"),
+            *self._arguments,
+            *near_arguments(self._arguments, self.near_hosts),
+            *(f"--volfile-server={server}" for server in servers),
+            *(f"--volfile-id=/{self.volume}", str(self.place)),
+        ]
+
     def _start_process(self, mount: FuseMount, servers: Sequence[str], end: float) -> subprocess.Popen[bytes]:
         self._log.parent.mkdir(parents=True, exist_ok=True)
         self._log.write_bytes(b"")
-        command = ["glusterfs", "--no-daemon", "--process-name=fuse", f"--log-file={self._log}"]
-        command += [*self._arguments, *(f"--volfile-server={server}" for server in servers)]
-        command += [f"--volfile-id=/{self.volume}", str(self.place)]
+        command = self.command(servers)
         log.info("volume %s: %s", self.volume, " ".join(command))
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         descriptors = (mount.device, mount.record, theirs.fileno())

@@ -29,6 +29,7 @@ from .fuse_client import LOOK_SECONDS, Client, Servers
 from .regroup import Walks
 from .supervisor import Clients
 from .targets import Targets, is_ours
+from .zones import NearHosts
 
 log = logging.getLogger(__name__)
 
@@ -49,12 +50,13 @@ class Holder:
         folder: str,
         remounted: Callable[[Use], None] = lambda use: None,
         on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None,
+        near_hosts: NearHosts = tuple,
     ) -> None:
         """`remounted` is called after a pod's volume is remounted. `on_loss` gets all uses of that client."""
         place.mkdir(parents=True, exist_ok=True)
         self._record = record
         self._targets = Targets(record, folder, remounted)
-        self._clients = Clients(place, logs, self._targets, servers)
+        self._clients = Clients(place, logs, self._targets, servers, near_hosts)
         self._clients.on_loss = on_loss
         self._patience = CallLimiter()
         self._walks = Walks()

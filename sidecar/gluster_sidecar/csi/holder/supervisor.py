@@ -24,6 +24,7 @@ from gluster_sidecar.csi import rpc
 from .client_reports import Loss
 from .fuse_client import LOOK_SECONDS, START_SECONDS, STOP_SECONDS, Client, Servers
 from .targets import Targets, client_key, client_options
+from .zones import NearHosts
 
 log = logging.getLogger(__name__)
 
@@ -39,8 +40,11 @@ IDLE_SECONDS: Final = 300
 class Clients:
     """Thread-safe."""
 
-    def __init__(self, place: Path, logs: Path, targets: Targets, servers: Servers) -> None:
+    def __init__(
+        self, place: Path, logs: Path, targets: Targets, servers: Servers, near_hosts: NearHosts
+    ) -> None:
         self._place, self._logs, self._targets, self._servers = place, logs, targets, servers
+        self._near_hosts = near_hosts
         self._clients: dict[str, Client] = {}
         self._starts: dict[Client, Future[None]] = {}
         self._reviving: dict[Client, bool] = {}
@@ -58,6 +62,7 @@ class Clients:
             if key not in self._clients:
                 self._clients[key] = Client(key, use.volume, client_options(use), self._place, self._logs)
                 self._clients[key].on_loss = partial(self._report_loss, key)
+                self._clients[key].near_hosts = self._near_hosts
             return self._clients[key]
 
     def _report_loss(self, key: str, loss: Loss) -> None:
