@@ -89,7 +89,7 @@ class Stack:
 
     def preview(self) -> dict[str, Any]:
         output = self.pulumi("preview", "--json")
-        return json.loads(output[output.index("{") :])  # warnings about plugins come first
+        return json.loads(output[output.index("{") :])  # standard error may come first
 
     def up(self) -> str:
         return self.pulumi("up", "--yes", "--skip-preview")
