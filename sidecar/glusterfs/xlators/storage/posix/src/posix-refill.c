@@ -91,6 +91,9 @@ posix_read_xattrs(int fd, dict_t *xattrs)
     char *key = NULL;
 
     for (key = keys; key < keys + length; key += strlen(key) + 1) {
+        /* A label belongs to its machine, and another may refuse to set it. */
+        if (!strcmp(key, "security.selinux"))
+            continue;
         size = sys_fgetxattr(fd, key, value, sizeof(value));
         if (size > 0 && HAS_PREFIX(key, "trusted.afr.") &&
             !mem_0filled(value, size))
