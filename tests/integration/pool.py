@@ -265,11 +265,16 @@ def unstarted(
 
 @contextmanager
 def running(
-    folder: Path, *nodes: int, environment: str = "", file_system: str = "ext4", disk_size: str = DISK_SIZE
+    folder: Path,
+    *nodes: int,
+    environment: str = "",
+    file_system: str = "ext4",
+    disk_size: str = DISK_SIZE,
+    rootfs: Path | None = None,
 ) -> Iterator[Pool]:
     """Yields a pool in which these machines run and have a pod, and removes it afterwards. Raises
     LabError."""
-    with unstarted(folder, environment=environment, file_system=file_system) as pool:
+    with unstarted(folder, environment=environment, file_system=file_system, rootfs=rootfs) as pool:
         pool.disk_size = disk_size
         pool.start()
         for node in nodes:

@@ -17,7 +17,10 @@ LAYOUTS = {"1x3": ((1, 2, 3), 3), "2x2": ((1, 2, 3, 4), 2)}
 """The nodes, and the copies in a set."""
 CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
 """For a shell on a machine: the process of its mount."""
-DUMP = "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd); sleep 0.2; cat /run/gluster/*.dump.*"
+DUMP = (
+    "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd) &&"
+    " until cat /run/gluster/*.dump.* 2>/dev/null; do sleep 0.1; done"
+)
 """For a shell on a node: prints the state of its brick, with the locks."""
 
 
@@ -77,9 +80,15 @@ def requests(pool, work):
     return {name: int(count) for count, name in re.findall(r" (\d+) +([A-Z]+)$", report, re.MULTILINE)}
 
 
-def traffic(pool, client, counter, brick):
+def total_requests(pool, kind):
+    """Returns how many of that kind all bricks have counted."""
+    report = pool.gluster(1, "volume", "profile", "data", "info", "cumulative")
+    return sum(map(int, re.findall(rf" (\d+) +{kind}$", report, re.MULTILINE)))
+
+
+def traffic(pool, client, counter, brick, point="/m"):
     """Returns a counter of the client's connection to that brick, the first of which is 0."""
-    state = pool.shell(client, f"cat /m/.meta/graphs/active/data-client-{brick}/private")
+    state = pool.shell(client, f"cat {point}/.meta/graphs/active/data-client-{brick}/private")
     return int(re.search(rf"\b{counter} = (\d+)", state)[1])
 
 

@@ -9,8 +9,19 @@ from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for
-from tests.integration.sharing import CLIENT, CLIENTS, DUMP, counting_volume, requests, start, traffic
+from tests.integration.sharing import (
+    CLIENT,
+    CLIENTS,
+    DUMP,
+    counting_volume,
+    option,
+    requests,
+    start,
+    total_requests,
+    traffic,
+)
 from tests.sharing.remote import together
+from tests.simulation.pool import host
 
 __all__ = ["start"]
 
@@ -33,36 +44,55 @@ def each_costs(pool, side, steps):
 
 
 def test_a_busy_folder_needs_no_lock_and_no_lookup_for_each_name(pool, start):
-    """A busy machine can pause for so long that the folder is idle, so this has several tries."""
-    a = start(0)
-
-    def are_few():
-        folder = os.urandom(4).hex()
-        a.call("mkdir", folder)
-        names = [f"{folder}/{number}" for number in range(TIMES)]
-        create = each_costs(pool, a, [("write", name, "text") for name in names])
-        rename = each_costs(pool, a, [("call", "rename", name, f"{name}-new") for name in names])
-        # The profile counts the two locks, although they come with the marks.
-        written = {"CREATE": 1, "FINODELK": 2, "FXATTROP": 2, "WRITE": 1, "RELEASE": 1}
-        # The brick itself looks for the new name of a rename.
-        return create == written and rename == {"RENAME": 1, "LOOKUP": 1}
-
-    wait_for("the requests are few", are_few)
+    a, names = start(0), [str(number) for number in range(TIMES)]
+    create = each_costs(pool, a, [("write", name, "text") for name in names])
+    rename = each_costs(pool, a, [("call", "rename", name, f"{name}-new") for name in names])
+    assert create["CREATE"] == 1
+    assert not {"ENTRYLK", "LOOKUP"} & set(create)
+    assert rename["RENAME"] == 1
+    assert "ENTRYLK" not in rename
 
 
 def test_the_lock_of_a_write_comes_and_goes_with_its_marks(pool, start):
-    """A new file then takes a create, a mark, the write, an unmark and a release."""
+    """A new file takes a create, the write, an unmark and a release. An old one has an open, a lookup and a
+    mark instead of the create."""
+    a, many = start(0), 5 * TIMES
+    for most in (5, 8):
+        before = traffic(pool, A, "msgs_sent", 0)
+        a.each([("write", str(number), "text") for number in range(many)])
+        assert traffic(pool, A, "msgs_sent", 0) - before < most * many
 
-    def sent():
-        return traffic(pool, A, "msgs_sent", 0)
 
-    def are_few():
-        before = sent()
-        a.each([("write", os.urandom(4).hex(), "text") for _ in range(TIMES)])
-        return round((sent() - before) / TIMES) == 5
-
+def test_the_end_of_a_listing_needs_no_request(pool, start):
     a = start(0)
-    wait_for("the requests are few", are_few)
+    a.write("f", "")
+    before = total_requests(pool, "READDIRP")
+    assert a.each([("call", "listdir")] * TIMES) == [["f"]] * TIMES
+    assert TIMES <= total_requests(pool, "READDIRP") - before < 1.5 * TIMES
+
+
+def test_a_client_reads_the_copy_that_is_near_unless_that_is_stale(pool, start):
+    a, names = start(0), [str(number) for number in range(12)]
+    near = f"xlator-option=*-replicate-*.near-hosts={host(3)}"
+    pool.shell(B, f"mkdir /near && mount -t glusterfs -o '{near}' {host(1)}:/data /near")
+    states = "cat /near/.meta/graphs/active/*-client-*/private"
+
+    def read_all():
+        wait_for("all bricks", lambda: pool.shell(B, states).count("connected = 1") == len(NODES))
+        return set(pool.shell(B, f"cat /near/{start.name}/*"))
+
+    a.each([("write", name, "a" * 200_000) for name in names])
+    before = [traffic(pool, B, "total_bytes_read", brick, "/near") for brick in range(2)]
+    assert read_all() == {"a"}
+    for brick in range(2):
+        assert traffic(pool, B, "total_bytes_read", brick, "/near") - before[brick] < 200_000
+    with option(pool, "cluster.self-heal-daemon", "off"):
+        with bricks_away(pool, A, [3], "brick"):
+            a.each([("write", name, "b" * 200_000) for name in names])
+        assert read_all() == {"b"}
+    pool.shell(B, "umount /near")
+    await_bricks(pool, B, len(NODES))
+    heal(pool, *NODES)
 
 
 def test_two_writers_leave_no_mark_and_no_lock_behind(pool, start):

@@ -193,6 +193,16 @@ def test_a_crash_breaks_only_descriptors_with_locks_or_unsent_writes(holder, sta
     assert application.pread(locked(application, "held")) == "synced"
 
 
+def test_deferred_attributes_outlive_a_hand_over(holder, start, other):
+    application, names = start(), [str(number) for number in range(3 * FILES)]
+    application.begin("each", [("unpack", name) for name in names])
+    assert holder.replace() is None
+    application.each([("call", "close", fd) for fd in application.end()])
+    assert {(file["mode"], file["mtime"]) for file in other.each([("stat", name) for name in names])} == {
+        (0o100644, 2000)
+    }
+
+
 def test_a_call_that_was_under_way_in_a_crash_fails(claims, holder, start, other):
     locked(other, "wanted")
     waiter = start()

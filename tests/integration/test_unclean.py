@@ -15,6 +15,7 @@ from gluster_sidecar.daemon.blame import COUNTERS
 from gluster_sidecar.gluster.gfid import gfid_at, handle_of
 from gluster_sidecar.gluster.pending_index import DIRTY
 
+from tests.integration.copiers import assert_whole, copiers, image_with_rsync
 from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running
 from tests.integration.writer import Tree, copy_of, writer
@@ -86,6 +87,34 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
     before = starts(pool, *COPIES)
     pool.shell(1, "kill -9 $(pidof glusterfsd)")
     await_copies(pool, before, 1)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("file_system", ["ext4", "xfs"])
+def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
+    """Their files have kept locks and deferred attributes. Each copy loses power, and then both."""
+    with running(tmp_path, *COPIES, CLIENT, file_system=file_system, rootfs=image_with_rsync()) as pool:
+        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
+        pool.settled(*COPIES)
+        pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
+        for number, lost in enumerate([*([COPIES[cut % 2]] for cut in range(CUTS)), COPIES]):
+            all_well(pool)
+            before = starts(pool, *COPIES)
+            with (
+                copiers(pool, CLIENT, f"/m/trees-{number}") as finished,
+                writer(pool, CLIENT, f"/m/{number}", number) as writes,
+            ):
+                writes.go_on()
+                pool.cut_power(*lost)
+                if lost != COPIES:
+                    writes.go_on()
+            come_back(pool, before, *lost)
+            all_well(pool)
+            await_no_marks(pool, *COPIES)
+            one, other = (copy_of(pool, node, f"brick/trees-{number}") for node in COPIES)
+            assert one == other
+            if lost != COPIES:
+                assert_whole(pool, CLIENT, finished)
 
 
 @pytest.mark.thorough

@@ -307,6 +307,26 @@ def close_with_late_release(fd, seconds):
     delay.start()
 
 
+def unpack(name, *steps):
+    """Makes a file as tar does. Each step is a call of `os`, in which None stands for the descriptor."""
+    fd = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    os.write(fd, b"text")
+    os.fstat(fd)
+    os.utime(fd, (1000, 2000))
+    os.fchown(fd, 30, 40)
+    os.fchmod(fd, 0o644)
+    for step in steps:
+        call(*(fd if part is None else part for part in step))
+    return fd
+
+
+def write_until_removed(name):
+    fd = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL)
+    while os.fstat(fd).st_nlink:
+        os.pwrite(fd, b"a", 0)
+    os.close(fd)
+
+
 def exists(name):
     return os.path.lexists(name)
 

@@ -66,12 +66,8 @@
 /* In a flush: this client has never locked the file. */
 #define GF_NEVER_LOCKED "glusterfs.never-locked"
 
-/* In a flush: write-behind answers it, so it fails only if a write has. */
+/* In a flush: no brick gets it, so it fails only if a delayed change has. */
 #define GF_ONLY_WRITES "glusterfs.only-writes"
-
-/* In an entrylk: the client will keep the lock until the brick reports that
- * another one wants it. In the reply: the brick will. */
-#define GF_KEEPS_LOCK "glusterfs.keeps-lock"
 
 /* The operation of an ipc that asks a brick which files other clients have
  * changed lately. The request has the position from the previous reply. */

@@ -44,6 +44,8 @@ struct dht_pass {
     struct list_head missed; /* the departures that were not listed since */
     gf_dirent_t tail;
     off_t tail_length;
+    gf_boolean_t has_ended; /* the last set, with the latest reply */
+    off_t end;              /* the position after that reply, or 0 */
     int graph_wait_ms; /* not 0 if another graph would cure the last error */
 };
 
@@ -182,6 +184,7 @@ dht_pass_note_reply(xlator_t *this, dht_pass_t *pass, xlator_t *set, int error,
         pass->graph_wait_ms = JOIN_MS;
         return ENOTCONN;
     }
+    pass->has_ended = set == conf->subvolumes[conf->subvolume_cnt - 1];
     if (conf->subvolume_cnt == 1)
         return 0;
     if (reach <= age)
@@ -387,6 +390,8 @@ dht_pass_read_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int op_ret,
     } else if (op_ret == 0 && has_tail) {
         dht_pass_run(dht_build_tail, request);
     } else {
+        if (op_ret > 0 && pass->has_ended && !has_tail)
+            pass->end = list_last_entry(&entries->list, gf_dirent_t, list)->d_off;
         call_stub_destroy(request);
         /* ENOENT beside entries says that they are the last. */
         STACK_UNWIND_STRICT(readdirp, frame, op_ret, has_tail ? 0 : op_errno,
@@ -402,6 +407,11 @@ dht_pass_read(call_frame_t *frame, xlator_t *this, fd_t *fd, size_t size,
     dht_pass_t *pass = dht_fd_pass(this, fd, _gf_false);
     uint64_t window = dht_pass_age(pass) + TRANSIT_MS;
     call_stub_t *request = NULL;
+
+    /* The kernel reads until it gets nothing. The empty tail spares a request. */
+    if (offset && offset == pass->end)
+        offset = TAIL;
+    pass->end = pass->has_ended = 0;
 
     if (offset >= TAIL && offset <= TAIL + UINT32_MAX) {
         dht_pass_read_tail(frame, pass, size, offset);

@@ -420,7 +420,8 @@ fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
 /* -- requests that a lease spares */
 
 /* Returns for how many milliseconds no other client has changed the file, or 0.
- * The kernel asks despite a lease after each READ, for the access time. */
+ * The kernel asks despite a lease after each READ, for the access time, and
+ * about a file that was open when it got its lease. */
 uint32_t
 fuse_known_quiet(fuse_state_t *state)
 {
@@ -430,7 +431,7 @@ fuse_known_quiet(fuse_state_t *state)
     if (fuse_is_about_file(state) && state->began < news.heard + SLACK / 2) {
         WITH_NODE(node, state->this, fuse_kernel_inode(state))
         {
-            if (node->lease.attr && !node->opens && fuse_lease_holds(node))
+            if (!node->opens && fuse_lease_holds(node))
                 since = min(since, node->lease.since);
         }
     }

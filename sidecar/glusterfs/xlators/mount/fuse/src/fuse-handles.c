@@ -10,6 +10,8 @@
 /* The files and folders that the kernel has open. A handle is the number of a
  * record, which says how to open it again and whether that loses anything. */
 
+#include <glusterfs/kept-locks.h>
+
 #include "fuse-session.h"
 
 #define TASKS 32
@@ -114,6 +116,23 @@ fuse_handle_written(fuse_state_t *state)
     LOCK(&base->lock);
     fdctx->written = fuse_now();
     fuse_session->handles[fdctx->handle].is_dirty = 1;
+    UNLOCK(&base->lock);
+}
+
+/* The same for a setattr. Another thread may have closed the file. */
+void
+fuse_handle_deferred(xlator_t *this, dict_t *xdata)
+{
+    fuse_fd_ctx_t *fdctx = NULL;
+    fd_t *base = NULL;
+
+    if (!xdata || dict_get_ptr(xdata, GF_DEFERRED, (void **)&base))
+        return;
+    LOCK(&base->lock);
+    if ((fdctx = __fd_ctx_get_ptr(base, this))) {
+        fdctx->written = fuse_now();
+        fuse_session->handles[fdctx->handle].is_dirty = 1;
+    }
     UNLOCK(&base->lock);
 }
 

@@ -101,12 +101,22 @@ fuse_leave_handle(xlator_t *this, fd_t *base)
     return 0;
 }
 
+/* Before an exit. AFR has yet to clear its marks, or they would cause heals. */
+void
+fuse_linger(xlator_t *this, uint64_t time)
+{
+    uint64_t until = fuse_now() + time;
+
+    do {
+        gf_nanosleep(20 * MILLISECOND);
+    } while (this->ctx->pool->cnt && fuse_now() < until);
+}
+
 /* Returns only if this client goes on. */
 void
 fuse_hand_over(xlator_t *this)
 {
     const char *refusal = fuse_offer(this);
-    uint64_t until = 0;
 
     if (refusal) {
         gf_log(this->name, GF_LOG_WARNING, "no hand-over: %s", refusal);
@@ -121,11 +131,7 @@ fuse_hand_over(xlator_t *this)
     fuse_session->phase = FUSE_LEFT;
     pthread_mutex_unlock(&fuse_session->server);
 
-    /* AFR has yet to clear its marks, or they would cause heals. */
-    until = fuse_now() + LINGER_TIME;
-    do {
-        gf_nanosleep(20 * MILLISECOND);
-    } while (this->ctx->pool->cnt && fuse_now() < until);
+    fuse_linger(this, LINGER_TIME);
     _exit(0);
 }
 

@@ -180,6 +180,8 @@ fd_t *
 fuse_active_fd(fd_t *base);
 void
 fuse_handle_written(fuse_state_t *state);
+void
+fuse_handle_deferred(xlator_t *this, dict_t *xdata);
 int
 fuse_handle_flushed(fuse_state_t *state);
 int
@@ -258,6 +260,8 @@ void
 fuse_take_over(xlator_t *this);
 void
 fuse_hand_over(xlator_t *this);
+void
+fuse_linger(xlator_t *this, uint64_t time);
 
 /* fuse-bridge.c */
 void

@@ -10,6 +10,7 @@
 /* An fxattrop that also takes or releases the file's lock. Each step goes
  * through the graph as if it had been a request of its own. */
 
+#include <glusterfs/kept-locks.h>
 #include <glusterfs/sharing.h>
 
 #include "server.h"
@@ -38,7 +39,7 @@ server_chain_lock(call_frame_t *frame, short type, fop_finodelk_cbk_t cbk,
     server_state_t *state = CALL_STATE(frame);
     client_t *client = frame->root->client;
     xlator_t *top = client->bound_xl;
-    dict_t *xdata = dict_new();
+    dict_t *xdata = state->params ? dict_ref(state->params) : dict_new();
 
     if (xdata && dict_set_str(xdata, "connection-id", client->client_uid))
         gf_msg_debug(top->name, 0, "a statedump will not name this lock's owner");
@@ -104,7 +105,8 @@ server_chain_locked(call_frame_t *frame, void *cookie, xlator_t *this,
     return 0;
 }
 
-static gf_boolean_t
+/* Takes the key out of the request, and its domain into the state. */
+gf_boolean_t
 server_chain_asks(server_state_t *state, char *key)
 {
     char *domain = NULL;
@@ -122,6 +124,11 @@ server_chain_fxattrop(call_frame_t *frame)
 {
     server_state_t *state = CALL_STATE(frame);
 
+    /* That key is for the unlock. */
+    if (state->xdata && dict_get_sizen(state->xdata, GF_KEEPS_LOCK)) {
+        state->params = dict_copy_with_ref(state->xdata, NULL);
+        dict_del(state->xdata, GF_KEEPS_LOCK);
+    }
     if (server_chain_asks(state, GF_LOCK_FIRST))
         server_chain_lock(frame, F_WRLCK, server_chain_locked, 0);
     else if (server_chain_asks(state, GF_UNLOCK_LAST))

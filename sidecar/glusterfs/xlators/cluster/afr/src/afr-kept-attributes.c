@@ -1,0 +1,331 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Under a file's kept lock, the answer to the last change has its attributes.
+ *
+ * So a stat needs no request. Until the file is closed, changes of its times, owner
+ * and mode are answered at once, and sent as one. They arrive before the lock goes,
+ * and before any other request about the file. */
+
+#include "afr-kept-lock.h"
+
+#define TIMES (GF_SET_ATTR_ATIME | GF_SET_ATTR_MTIME)
+#define OWNER (GF_SET_ATTR_UID | GF_SET_ATTR_GID)
+#define DEFERRABLE (TIMES | OWNER | GF_SET_ATTR_MODE)
+/* features/utime has put the time in. */
+#define NOW (GF_ATTR_ATIME_NOW | GF_ATTR_MTIME_NOW)
+
+/* -- what is known */
+
+static afr_local_t *
+__afr_running_change(afr_kept_t *kept)
+{
+    afr_local_t *user = NULL;
+
+    list_for_each_entry(user, &kept->users, transaction.kept_user)
+    {
+        if (!user->transaction.is_answered)
+            return user;
+    }
+    return NULL;
+}
+
+void
+__afr_attr_changes(afr_kept_t *kept, afr_local_t *local)
+{
+    afr_local_t *other = __afr_running_change(kept);
+
+    if (!other)
+        kept->has_attr = kept->is_attr_unsure = _gf_false;
+    else if (other->op != GF_FOP_WRITE || local->op != GF_FOP_WRITE)
+        kept->is_attr_unsure = _gf_true;
+}
+
+static gf_boolean_t
+afr_ctime_is_later(struct iatt *one, struct iatt *other)
+{
+    return one->ia_ctime != other->ia_ctime
+               ? one->ia_ctime > other->ia_ctime
+               : one->ia_ctime_nsec > other->ia_ctime_nsec;
+}
+
+/* Writes that run together only advance the length and the times. */
+void
+__afr_attr_changed(afr_kept_t *kept, afr_local_t *local)
+{
+    struct iatt *after = &local->cont.inode_wfop.postbuf;
+    struct iatt before = kept->has_attr ? kept->attr : *after;
+
+    if (local->op_ret < 0 || !after->ia_ctime) {
+        kept->is_attr_unsure = _gf_true;
+        return;
+    }
+    kept->attr = afr_ctime_is_later(&before, after) ? before : *after;
+    kept->attr.ia_size = max(before.ia_size, after->ia_size);
+    kept->attr.ia_blocks = max(before.ia_blocks, after->ia_blocks);
+    kept->has_attr = _gf_true;
+}
+
+static gf_boolean_t
+__afr_attr_is_known(afr_kept_t *kept)
+{
+    return __afr_kept_holds(kept) && kept->has_attr && !kept->is_attr_unsure &&
+           !kept->has_new_names && !__afr_running_change(kept) &&
+           afr_now() < kept->ctx->kept.used + AFR_FILE_IDLE;
+}
+
+gf_boolean_t
+afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata, struct iatt *attr)
+{
+    afr_inode_ctx_t *ctx = NULL;
+    gf_boolean_t is_known = _gf_false;
+
+    if ((xdata && dict_get_sizen(xdata, GF_CONTENT_VERSION)) ||
+        !(ctx = afr_kept_enter(this, inode)))
+        return _gf_false;
+    if ((is_known = __afr_attr_is_known(ctx->kept.lock)))
+        *attr = ctx->kept.lock->attr;
+    afr_kept_leave(NULL);
+    return is_known;
+}
+
+/* A lookup may show another client's link or rename, which needs no such lock. */
+void
+afr_attr_distrust(xlator_t *this, inode_t *inode)
+{
+    afr_inode_ctx_t *ctx = IA_ISREG(inode->ia_type) ? afr_kept_enter(this, inode)
+                                                    : NULL;
+
+    if (ctx && ctx->kept.lock)
+        ctx->kept.lock->is_attr_unsure = _gf_true;
+    if (ctx)
+        afr_kept_leave(NULL);
+}
+
+/* -- deferring */
+
+static void
+afr_attr_apply(struct iatt *attr, struct iatt *wanted, int32_t valid)
+{
+    if (valid & GF_SET_ATTR_MODE)
+        attr->ia_prot = wanted->ia_prot;
+    if (valid & GF_SET_ATTR_UID)
+        attr->ia_uid = wanted->ia_uid;
+    if (valid & GF_SET_ATTR_GID)
+        attr->ia_gid = wanted->ia_gid;
+    if (valid & GF_SET_ATTR_ATIME) {
+        attr->ia_atime = wanted->ia_atime;
+        attr->ia_atime_nsec = wanted->ia_atime_nsec;
+    }
+    if (valid & GF_SET_ATTR_MTIME) {
+        attr->ia_mtime = wanted->ia_mtime;
+        attr->ia_mtime_nsec = wanted->ia_mtime_nsec;
+    }
+}
+
+/* Whether the change takes no access from anybody, and has no side effect. */
+static gf_boolean_t
+afr_attr_only_widens(struct iatt *before, struct iatt *after)
+{
+    mode_t old = st_mode_from_ia(before->ia_prot, IA_IFREG);
+    mode_t new = st_mode_from_ia(after->ia_prot, IA_IFREG);
+    gf_boolean_t is_private = !before->ia_uid && !(old & (S_IRWXG | S_IRWXO));
+
+    return !(old & ~new) && !(new & (S_ISUID | S_ISGID | S_ISVTX)) &&
+           (is_private || (before->ia_uid == after->ia_uid &&
+                           before->ia_gid == after->ia_gid));
+}
+
+/* Only for the file's creator, whose close will report an error. */
+static gf_boolean_t
+__afr_attr_may_wait(afr_kept_t *kept, call_frame_t *frame, int32_t valid)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_local_t *local = frame->local;
+    call_stack_t *caller = frame->root;
+
+    return valid && !(valid & ~DEFERRABLE) && !local->xdata_req->count &&
+           __afr_attr_is_known(kept) && !kept->was_awaited &&
+           !priv->kept.waiting_listings && (kept->valid || !kept->deferred) &&
+           !(kept->fd->flags & (O_SYNC | O_DSYNC)) &&
+           caller->pid == kept->fd->pid &&
+           caller->uid == kept->owner->root->uid &&
+           (!caller->uid || (caller->uid == kept->attr.ia_uid && !(valid & OWNER)));
+}
+
+/* Returns whether the transaction is a setattr that now has its answer. */
+gf_boolean_t
+__afr_attr_defer(afr_kept_t *kept, call_frame_t *frame)
+{
+    afr_local_t *local = frame->local;
+    int32_t valid = local->cont.setattr.valid & ~NOW;
+    struct iatt after = kept->attr;
+
+    /* rsync sets the mode that the file has. The write sets the ctime anyway. */
+    if (local->op == GF_FOP_WRITE && kept->valid && kept->is_only_ctime) {
+        STACK_DESTROY(kept->deferred->root);
+        kept->deferred = NULL;
+        kept->valid = 0;
+    }
+    if (local->op != GF_FOP_SETATTR || !__afr_attr_may_wait(kept, frame, valid))
+        return _gf_false;
+
+    afr_attr_apply(&after, &local->cont.setattr.in_buf, valid);
+    after.ia_ctime = frame->root->ctime.tv_sec;
+    after.ia_ctime_nsec = frame->root->ctime.tv_nsec;
+    if (!afr_attr_only_widens(&kept->attr, &after) ||
+        !afr_ctime_is_later(&after, &kept->attr) ||
+        !(local->xdata_rsp = local->xdata_rsp ?: dict_new()) ||
+        !(kept->deferred = kept->deferred ?: copy_frame(frame)))
+        return _gf_false;
+
+    kept->deferred->root->ctime = frame->root->ctime;
+    kept->deferred->root->flags |= frame->root->flags;
+    kept->is_only_ctime = !kept->valid && valid == GF_SET_ATTR_MODE &&
+                          afr_attr_only_widens(&after, &kept->attr);
+    kept->valid |= valid;
+    local->cont.inode_wfop.prebuf = kept->attr;
+    local->cont.inode_wfop.postbuf = kept->attr = after;
+    if (dict_set_static_ptr(local->xdata_rsp, GF_DEFERRED, kept->fd))
+        return _gf_false;
+    local->fd = fd_ref(kept->fd);
+    return _gf_true;
+}
+
+static int
+afr_attr_sent(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
+              int32_t op_errno, struct iatt *before, struct iatt *after,
+              dict_t *xdata)
+{
+    struct list_head waiters = {&waiters, &waiters};
+    afr_kept_t *kept = cookie;
+
+    pthread_mutex_lock(&afr_kept_mutex);
+    if (op_ret < 0) {
+        /* DHT would take other errors for a move, and repeat the flush. */
+        kept->ctx->kept.error = op_errno == ENOTCONN ? ENOTCONN : EIO;
+        kept->must_go = _gf_true;
+    }
+    kept->deferred = NULL;
+    list_splice_init(&kept->waiters, &waiters);
+    afr_kept_leave(kept);
+
+    afr_resume_all(&waiters);
+    STACK_DESTROY(frame->root);
+    return 0;
+}
+
+void
+afr_attr_send(afr_kept_t *kept, int32_t valid)
+{
+    call_frame_t *frame = kept->deferred;
+    xlator_t *this = frame->this;
+
+    STACK_WIND_COOKIE(frame, afr_attr_sent, kept, this, this->fops->fsetattr,
+                      kept->fd, &kept->attr, valid, NULL);
+}
+
+/* -- requests that wait for them */
+
+/* Returns with the mutex held, unless it returns NULL. */
+afr_kept_t *
+afr_attr_deferred(xlator_t *this, inode_t *inode)
+{
+    afr_inode_ctx_t *ctx = NULL;
+
+    if (!inode || !IA_ISREG(inode->ia_type) ||
+        !(ctx = afr_kept_enter(this, inode)))
+        return NULL;
+    if (ctx->kept.lock)
+        ctx->kept.lock->was_awaited = _gf_true;
+    if (ctx->kept.lock && ctx->kept.lock->deferred)
+        return ctx->kept.lock;
+    afr_kept_leave(NULL);
+    return NULL;
+}
+
+static int32_t
+afr_attr_resume_listing(call_frame_t *frame, xlator_t *this, fd_t *fd,
+                        size_t size, off_t offset, dict_t *xdata)
+{
+    afr_private_t *priv = this->private;
+
+    this->fops->readdirp(frame, this, fd, size, offset, xdata);
+    pthread_mutex_lock(&afr_kept_mutex);
+    priv->kept.waiting_listings--;
+    pthread_mutex_unlock(&afr_kept_mutex);
+    return 0;
+}
+
+/* Returns whether the readdirp is called again later. */
+gf_boolean_t
+afr_attr_delay_listing(call_frame_t *frame, fd_t *fd, size_t size, off_t offset,
+                       dict_t *xdata)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_inode_ctx_t *ctx = afr_kept_enter(frame->this, fd->inode);
+    afr_kept_t *kept = NULL;
+    call_stub_t *stub = NULL;
+
+    if (!ctx)
+        return _gf_false;
+    if (!ctx->kept.lock)
+        ctx->kept.used = afr_now(); /* the next change takes the lock */
+    list_for_each_entry(kept, &priv->kept.locks, list)
+    {
+        if (!kept->deferred || gf_uuid_compare(kept->loc.pargfid, fd->inode->gfid))
+            continue;
+        stub = fop_readdirp_stub(frame, afr_attr_resume_listing, fd, size, offset,
+                                 xdata);
+        priv->kept.waiting_listings += stub != NULL;
+        return afr_kept_wait(kept, stub);
+    }
+    afr_kept_leave(NULL);
+    return _gf_false;
+}
+
+/* For a flush or an fsync. Returns once why deferred attributes were lost. */
+int
+afr_attr_error(xlator_t *this, fd_t *fd)
+{
+    afr_inode_ctx_t *ctx = NULL;
+    int error = 0;
+
+    if ((fd->flags & O_ACCMODE) == O_RDONLY ||
+        !(ctx = afr_kept_enter(this, fd->inode)))
+        return 0;
+    error = ctx->kept.error;
+    ctx->kept.error = 0;
+    afr_kept_leave(NULL);
+    return error;
+}
+
+static int
+afr_attr_failed_flush_cbk(call_frame_t *frame, void *error, xlator_t *this,
+                          int32_t op_ret, int32_t op_errno, dict_t *xdata)
+{
+    return default_flush_failure_cbk(frame, (long)error);
+}
+
+/* Returns whether it has taken the flush over. One that fails releases locks too. */
+gf_boolean_t
+afr_attr_end_flush(call_frame_t *frame, fd_t *fd, dict_t *xdata)
+{
+    xlator_t *this = frame->this;
+    long error = afr_attr_error(this, fd);
+
+    if (error)
+        STACK_WIND_COOKIE(frame, afr_attr_failed_flush_cbk, (void *)error, this,
+                          this->fops->flush, fd, xdata);
+    else if (xdata && dict_get_sizen(xdata, GF_ONLY_WRITES))
+        STACK_UNWIND_STRICT(flush, frame, 0, 0, NULL);
+    else
+        return _gf_false;
+    return _gf_true;
+}

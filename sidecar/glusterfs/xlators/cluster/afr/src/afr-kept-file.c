@@ -1,0 +1,235 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The kept lock of a new file stands for three: AFR's on the contents and on the
+ * attributes, and DHT's against a move. The file has the dirty mark meanwhile.
+ * It outlasts a close, because programs set times and modes after that. */
+
+#include "afr-kept-lock.h"
+
+void
+__afr_file_created(afr_kept_t *kept, afr_local_t *local)
+{
+    /* As afr_write_subvol_set() would: all copies are good. */
+    kept->ctx->write_subvol = kept->ctx->read_subvol;
+    kept->attr = local->cont.dir_fop.buf;
+    kept->has_attr = _gf_true;
+}
+
+static int
+afr_file_unlock_cbk(call_frame_t *owner, void *cookie, xlator_t *this,
+                    int32_t op_ret, int32_t op_errno, dict_t *xattr,
+                    dict_t *xdata)
+{
+    afr_kept_release_answered(owner->local);
+    return 0;
+}
+
+static void
+afr_file_unlock(afr_kept_t *kept, int child, int8_t locks)
+{
+    xlator_t *this = kept->owner->this;
+    afr_private_t *priv = this->private;
+    call_frame_t *owner = kept->owner;
+    dict_t *mark = gf_dirty_mark(kept->failed >> child & 1 ? 0 : -1);
+    dict_t *xdata = dict_new();
+
+    if (mark && xdata && !dict_set_str(xdata, GF_UNLOCK_LAST, this->name) &&
+        !dict_set_int8(xdata, GF_KEEPS_LOCK, locks))
+        STACK_WIND(owner, afr_file_unlock_cbk, priv->children[child],
+                   priv->children[child]->fops->fxattrop, kept->fd,
+                   GF_XATTROP_ADD_ARRAY, mark, xdata);
+    else
+        afr_kept_release_answered(kept);
+    if (mark)
+        dict_unref(mark);
+    if (xdata)
+        dict_unref(xdata);
+}
+
+void
+afr_file_release(afr_kept_t *kept, gf_boolean_t is_lent)
+{
+    int i = 0;
+
+    kept->ctx->write_subvol = 0;
+    for (i = 0; kept->locked >> i; i++) {
+        if (kept->locked >> i & 1)
+            afr_file_unlock(kept, i, is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
+    }
+}
+
+/* -- transactions */
+
+static void
+afr_file_answer(call_frame_t *frame, int error)
+{
+    afr_local_t *local = frame->local;
+
+    local->op_ret = error ? -1 : 0;
+    local->op_errno = error;
+    local->transaction.unwind(frame, frame->this);
+    AFR_STACK_DESTROY(frame);
+}
+
+static int32_t
+afr_file_restart(call_frame_t *frame, xlator_t *this, int32_t op, dict_t *xdata)
+{
+    afr_transaction_start(frame->local, this);
+    return 0;
+}
+
+static void
+afr_file_wait(afr_kept_t *kept, call_frame_t *frame)
+{
+    if (!afr_kept_wait(kept, fop_ipc_stub(frame, afr_file_restart, 0, NULL)))
+        afr_file_answer(frame, ENOMEM);
+}
+
+/* Changes that overlap could reach the copies in different orders. */
+static gf_boolean_t
+__afr_file_admits(afr_kept_t *kept, afr_local_t *local)
+{
+    afr_local_t *user = NULL;
+
+    list_for_each_entry(user, &kept->users, transaction.kept_user)
+    {
+        if (!user->transaction.is_answered && afr_locals_overlap(user, local))
+            return _gf_false;
+    }
+    return __afr_kept_holds(kept) && afr_may_keep(local->transaction.frame);
+}
+
+gf_boolean_t
+afr_file_lock(call_frame_t *frame)
+{
+    afr_local_t *local = frame->local;
+    afr_inode_ctx_t *ctx = afr_kept_enter(frame->this, local->inode);
+    afr_kept_t *kept = ctx ? ctx->kept.lock : NULL;
+
+    if (!kept || !kept->fd) {
+        if (ctx)
+            afr_kept_leave(NULL);
+        return _gf_false;
+    }
+
+    if (__afr_attr_defer(kept, frame)) {
+        afr_kept_leave(NULL);
+        afr_file_answer(frame, 0);
+    } else if (kept->deferred
+                   ? kept->deferred->root == local->transaction.main_frame->root
+                   : __afr_file_admits(kept, local)) {
+        __afr_attr_changes(kept, local);
+        __afr_kept_add_user(kept, local);
+        afr_kept_leave(NULL);
+        afr_kept_use(frame);
+    } else {
+        kept->must_go |= !kept->deferred;
+        afr_file_wait(kept, frame);
+    }
+    return _gf_true;
+}
+
+static gf_boolean_t
+afr_file_delays(call_frame_t *frame, inode_t *inode, gf_boolean_t is_removed)
+{
+    afr_inode_ctx_t *ctx = NULL;
+    afr_kept_t *kept = NULL;
+
+    if (!inode || !IA_ISREG(inode->ia_type) ||
+        !(ctx = afr_kept_enter(frame->this, inode)))
+        return _gf_false;
+
+    if ((kept = ctx->kept.lock)) {
+        kept->has_new_names = _gf_true;
+        kept->must_go |= is_removed; /* or its descriptor would keep the room */
+    }
+    if (kept && kept->deferred) {
+        afr_file_wait(kept, frame);
+        return _gf_true;
+    }
+    afr_kept_leave(kept);
+    return _gf_false;
+}
+
+/* Returns whether this change of names waits for its files' attributes. */
+gf_boolean_t
+afr_file_delays_names(call_frame_t *frame)
+{
+    afr_local_t *local = frame->local;
+
+    return afr_file_delays(frame, local->loc.inode, local->op == GF_FOP_UNLINK) ||
+           (local->op == GF_FOP_RENAME &&
+            afr_file_delays(frame, local->newloc.inode, _gf_true));
+}
+
+/* -- the lock against a move
+ *
+ * DHT borrows it without a request. DHT may then wait for other locks, so AFR's
+ * two go without it if they must. */
+
+static int
+afr_file_returned_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+                      int32_t op_ret, int32_t op_errno, dict_t *xdata)
+{
+    STACK_DESTROY(frame->root);
+    return 0;
+}
+
+static void
+afr_file_lent(call_frame_t *frame)
+{
+    dict_t *xdata = dict_new();
+
+    if (xdata && dict_set_int8(xdata, GF_LOCK_NEW, 1))
+        gf_msg_debug(frame->this->name, ENOMEM, "DHT will look for the file");
+    STACK_UNWIND_STRICT(inodelk, frame, 0, 0, xdata);
+    if (xdata)
+        dict_unref(xdata);
+}
+
+/* Returns whether it has answered the inodelk. */
+gf_boolean_t
+afr_file_lends_lock(call_frame_t *frame, const char *domain, loc_t *loc,
+                    struct gf_flock *flock)
+{
+    xlator_t *this = frame->this;
+    afr_inode_ctx_t *ctx = NULL;
+    afr_kept_t *kept = NULL;
+    call_frame_t *owner = NULL;
+    gf_boolean_t is_done = _gf_false;
+    uint64_t asker = 0;
+
+    if (frame->root->lk_owner.len == sizeof(asker))
+        memcpy(&asker, frame->root->lk_owner.data, sizeof(asker));
+    if (!asker || strcmp(domain, GF_MOVE_DOMAIN) ||
+        !(ctx = afr_kept_enter(this, loc->inode)))
+        return _gf_false;
+
+    kept = ctx->kept.lock;
+    if (flock->l_type != F_UNLCK) {
+        is_done = __afr_kept_holds(kept) && kept->fd && !ctx->kept.borrower;
+        if (is_done)
+            ctx->kept.borrower = asker;
+    } else if ((is_done = ctx->kept.borrower == asker)) {
+        ctx->kept.borrower = 0;
+        if (!kept || kept->state == AFR_RELEASING)
+            owner = copy_frame(frame);
+    }
+    afr_kept_leave(NULL);
+
+    if (owner) {
+        gf_set_kept_owner(&owner->root->lk_owner, loc->inode->gfid);
+        STACK_WIND(owner, afr_file_returned_cbk, this, this->fops->inodelk,
+                   domain, loc, F_SETLK, flock, NULL);
+    }
+    if (is_done)
+        afr_file_lent(frame);
+    return is_done;
+}
