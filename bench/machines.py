@@ -34,7 +34,7 @@ mount -t overlay overlay -o lowerdir={rootfs},upperdir=upper,workdir=work root
 cd root
 mkdir -p data
 [ ! -e {folder}/disk.img ] || mount -o loop {folder}/disk.img data
-mount --rbind /dev dev; mount -t proc proc proc; mount -t tmpfs tmpfs run
+mount --rbind /dev dev; mount -t proc proc proc; mount -t sysfs sysfs sys; mount -t tmpfs tmpfs run
 mount --bind {folder}/hosts etc/hosts
 {preparation}
 exec chroot . /usr/bin/tini -g -- {command}

@@ -15,7 +15,7 @@ from gluster_sidecar.csi.holder.targets import LIMITING
 from tests.integration.claims import MIB, A, B, claims_on
 from tests.integration.commands import wait_for
 from tests.integration.held_mounts import PLACE, held_mount
-from tests.integration.sharing import DUMP, cut_off
+from tests.integration.sharing import DUMP, cut_off, traffic
 from tests.sharing.remote import applications, numbered_lines
 
 pytestmark = pytest.mark.lab
@@ -191,6 +191,20 @@ def test_a_crash_breaks_only_descriptors_with_locks_or_unsent_writes(holder, sta
     assert sorted(holder.reported()) == [[False, "dirty"], [True, "held"]]
     wait_for("the lock is free", lambda: is_free(other, "held"))
     assert application.pread(locked(application, "held")) == "synced"
+
+
+def test_a_large_file_is_written_and_read_in_large_requests(claims):
+    def requests(work):
+        before = sum(traffic(claims.pool, A, "msgs_sent", brick, PLACE) for brick in range(4))
+        claims.pool.shell(A, work)
+        return sum(traffic(claims.pool, A, "msgs_sent", brick, PLACE) for brick in range(4)) - before
+
+    file, mebibytes = f"{PLACE}/large", 128
+    claims.pool.shell(A, "mount -t sysfs sysfs /sys")
+    with held_mount(claims.pool, A, []):
+        assert requests(f"dd if=/dev/zero of={file} bs=1M count={mebibytes}") < 2 * 4 * mebibytes
+        claims.pool.shell(A, f"dd if={file} iflag=nocache count=0")
+        assert mebibytes <= requests(f"dd if={file} of=/dev/null bs=64k; rm {file}") < 4 * mebibytes
 
 
 def test_deferred_attributes_outlive_a_hand_over(holder, start, other):

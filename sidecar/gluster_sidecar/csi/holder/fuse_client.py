@@ -126,6 +126,12 @@ class Client:
         except BaseException:
             self.stop()
             raise
+        try:
+            mounts.raise_read_ahead(str(self.place))
+        except OSError as error:
+            log.warning(
+                "volume %s: cannot raise the read-ahead, so large reads are slower: %s", self.volume, error
+            )
         return process
 
     def command(self, servers: Sequence[str]) -> list[str]:

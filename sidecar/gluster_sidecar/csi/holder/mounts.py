@@ -30,7 +30,8 @@ _BIND: Final = 0x1000
 _PRIVATE: Final = 1 << 18
 _OPEN_TREE, _MOVE_MOUNT = 428, 429  # system calls of Linux 5.2, the same on all architectures
 _OPEN_TREE_CLONE, _MOVE_FROM_DESCRIPTOR, _AT_FDCWD = 0x1, 0x4, -100
-_FUSE_OPTIONS: Final = "rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=1048576"
+_LARGEST_READ: Final = 1 << 20
+_FUSE_OPTIONS: Final = "rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other"
 _FORCE: Final = 0x1
 _DETACH: Final = 0x2
 _NOFOLLOW: Final = 0x8
@@ -80,8 +81,15 @@ def harden(target: str) -> None:
 
 def mount_fuse(source: str, target: str, device: int) -> None:
     """Calls on it wait until a client reads the device. Raises OSError."""
-    _mount(source, target, FUSE, 0, f"fd={device},{_FUSE_OPTIONS}")
+    _mount(source, target, FUSE, 0, f"fd={device},{_FUSE_OPTIONS},max_read={_LARGEST_READ}")
     harden(target)
+
+
+def raise_read_ahead(target: str) -> None:
+    """Lets sequential reads use the largest requests. Call it once the client answers: its first reply sets
+    the default of 128 KiB. Raises OSError."""
+    for mount in at(target)[-1:]:
+        Path(f"/sys/class/bdi/{mount.device}/read_ahead_kb").write_text(str(_LARGEST_READ // 1024))
 
 
 def detached_copy(source: str) -> int:
