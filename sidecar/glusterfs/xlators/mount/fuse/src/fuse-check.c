@@ -441,6 +441,9 @@ fuse_known_quiet(fuse_state_t *state)
 /* Larger files get a check: it tells the version, without which a later one
  * would drop their pages. */
 #define SMALL (1024 * 1024)
+/* rsync opens its new file again to set the mode. Later opens are for reading, and
+ * their check brings the contents. */
+#define JUST_NOW (200 * MILLISECOND)
 
 static gf_boolean_t
 fuse_needs_no_check(fuse_node_t *node)
@@ -450,7 +453,8 @@ fuse_needs_no_check(fuse_node_t *node)
     return fuse_lease_holds(node) && lease->name && !node->name_lost &&
            !node->unsettled && node->told_size <= SMALL &&
            node->looked_up >= lease->since &&
-           (!node->has_pages || node->pages_good >= lease->since);
+           (!node->has_pages || node->pages_good >= lease->since ||
+            fuse_now() < node->created + JUST_NOW);
 }
 
 /* Returns for how many milliseconds the bricks must know of no change, so that

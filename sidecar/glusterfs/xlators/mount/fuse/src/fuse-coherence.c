@@ -408,7 +408,7 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         node->opens++;
         fuse_claim_count_open(this, &node->member, 1);
         if (created && !node->checked)
-            node->pages_good = node->refreshed = node->checked = fuse_now();
+            node->created = node->refreshed = node->checked = fuse_now();
         node->has_pages |= created;
     }
 }

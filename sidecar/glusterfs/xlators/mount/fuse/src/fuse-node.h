@@ -100,6 +100,7 @@ typedef struct fuse_node {
 
     uint64_t bare_at; /* see fuse-xattr-lists.c */
 
+    uint64_t created;         /* by this client, or 0 */
     gf_boolean_t was_changed; /* by this client */
 
     int opens;
