@@ -8,6 +8,8 @@ import os
 import signal
 
 import pytest
+from gluster_sidecar.daemon.blame import COUNTERS
+from gluster_sidecar.gluster.pending_index import DIRTY
 
 from tests.integration.bare import await_bricks, bricks_away, heal, mount
 from tests.integration.commands import wait_for
@@ -75,7 +77,7 @@ def copies(pool, nodes, start):
 
 def marked(pool, nodes):
     indices = [pool.files(node) / "data/brick/.glusterfs/indices/dirty" for node in nodes]
-    return [name for index in indices for name in os.listdir(index) if not name.startswith("dirty")]
+    return {name for index in indices for name in os.listdir(index) if not name.startswith("dirty")}
 
 
 def test_the_attributes_of_a_new_file_take_one_request(pool, a, copies):
@@ -186,6 +188,20 @@ def test_a_copy_that_fails_meanwhile_is_healed(pool, nodes, a, start, copies):
     pool.shell(B, f"mkdir /healed && mount -t glusterfs -o '{near}' {host(1)}:/data /healed")
     shown = pool.shell(B, f"stat -c '%a %u %g %Y %s' /healed/{start.name}/*; umount /healed")
     assert set(shown.splitlines()) == {"644 30 40 2000 4"}
+
+
+@pytest.mark.thorough
+def test_a_copy_that_fails_with_its_mark_does_not_bring_the_old_time_back(pool, nodes, a, start):
+    """The mark makes it the source for the contents."""
+    before = marked(pool, nodes)
+    a.each([("write", name, "text") for name in NAMES[:20]])
+    wait_for("no mark", lambda: not marked(pool, nodes) - before)
+    with bricks_away(pool, A, [2], "brick"):
+        for file in (pool.files(2) / "data/brick" / start.name).iterdir():
+            os.setxattr(file, DIRTY, COUNTERS.pack(1, 0, 0))
+        pool.shell(A, f"touch -d @2000 /m/{start.name}/*")
+    heal(pool, *nodes)
+    assert {file["mtime"] for file in start(1).each([("stat", name) for name in NAMES[:20]])} == {2000}
 
 
 @pytest.mark.thorough
