@@ -211,7 +211,7 @@ def test_the_limit_holds_across_a_change_of_the_volume(claims):
 @pytest.mark.thorough
 def test_many_busy_claims_do_not_block_a_change_of_the_volume(claims):
     files = [(claims.path(claims.new(SIZE)) / "log").open("ab", buffering=0) for _ in range(40)]
-    graph = "readlink /pods/.meta/graphs/active"
+    graph = "until readlink /pods/.meta/graphs/active; do sleep 0.1; done"  # a switch makes `.meta` anew
 
     def has_switched(before):
         for file in files:

@@ -32,8 +32,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 HERE, THERE = SETS
 RENAMER, CLIENT = CLIENTS
-DELAY = slow_disk("entrylk", 0.2)
-"""Each step of a rename begins with a lock, so a test can stop the client between two steps."""
+DELAY = slow_disk("entrylk", 0.2) | {"cluster.eager-lock": "off"}
+"""Unless locks are kept, each step of a rename begins with one. So a test can stop the client between two."""
 
 
 @pytest.fixture(scope="module")

@@ -32,7 +32,7 @@ pytestmark = [pytest.mark.lab]
 
 NODES = (1, 2)
 CLIENT = 3
-NAMES = [f"{number:0200}" for number in range(300)]
+NAMES = [f"{number:0200}" for number in range(800)]
 """More than one request returns, so a listing can be interrupted."""
 
 
