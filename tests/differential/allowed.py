@@ -91,6 +91,7 @@ ALLOWED = {
     "same attribute": Allowed("sets the ctime even if it changes nothing"),
     "folder in the future": Allowed("a folder that is dated in the future"),
     "setgid without effect": Allowed("setgid stays on a file that its group cannot execute"),
+    "refused fallocate": Allowed("A refused `fallocate` clears setuid and setgid"),
     "changed groups": Allowed("a process that changes its groups"),
     "O_DIRECT": Allowed("`O_DIRECT` needs no alignment"),
     "length of a folder": Allowed("the `st_size` of a folder"),

@@ -93,6 +93,9 @@ class Comparison:
         self.trace.append(f"{'AB'[self.machine]} as {user[0]}: {name}{arguments} = {result}")
         if key := refusal(self._step(name, arguments), result):
             self.allow(key)
+            if name == "fallocate" and "s" in self.state[str(arguments[0])]["mode"].lower():
+                self.allow("refused fallocate")
+                self.call(ROOT, "chmod", arguments[0], 0o666)
             return False
         if may_have_old_names and result in ALLOWED["old name refuses"].errors:
             self.allow("old name refuses")
