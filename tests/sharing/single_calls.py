@@ -27,13 +27,26 @@ class Contents:
                 fd = b.call("open", name, os.O_RDONLY)
             assert b.copy_in_kernel(fd, "copy", how) == "2" * length
 
-    def test_a_copy_in_the_kernel_follows_a_file_that_shrinks_and_grows(self, start):
+    @pytest.mark.parametrize("flags", [0, os.O_APPEND], ids=["cached", "direct"])
+    def test_a_copy_in_the_kernel_follows_a_file_that_shrinks_and_grows(self, start, flags):
         a, b = start(0), start(1)
-        fd = b.call("open", "f", os.O_RDWR | os.O_CREAT)
+        fd = b.call("open", "f", os.O_RDWR | os.O_CREAT | flags)
         for length in (900_000, 130_001, 350_001, 200_001, 0, 600_001, 50_000) * 2:
             a.call("truncate", "f", length)
             b.each([("lock", "flock", fd, "LOCK_SH"), ("call", "lseek", fd, 0, os.SEEK_SET)])
             assert len(b.copy_in_kernel(fd, "copy", "sendfile")) == length
+
+    def test_a_copy_in_the_kernel_is_whole_after_the_client_has_noticed_the_growth(self, start):
+        a, b = start(0), start(1)
+        a.write("f", "a" * 100_000)
+        fd = b.call("open", "f", os.O_RDONLY)
+        a.call("truncate", "f", 8192)
+        b.lock("flock", fd, "LOCK_SH")
+        assert len(b.copy_in_kernel(fd, "copy", "sendfile")) == 8192
+        a.write("f", "b" * 50_000)
+        wait_for("the change", lambda: b.pread(fd, 1) == "b")
+        b.lock("flock", fd, "LOCK_SH")
+        assert len(b.copy_in_kernel(fd, "copy", "sendfile")) == 50_000 - 8192
 
     def test_a_reader_that_asks_for_nothing_else_sees_a_change(self, start):
         a, b = start(0), start(1)

@@ -308,7 +308,9 @@ fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
     /* It may have ignored what it was told, or have learned otherwise. */
     uint64_t least = node->has_shrunk ? node->shrunk_size : node->told_size;
     gf_boolean_t is_unsure = check->attr.ia_size >= least && node->has_pages &&
-                             check->version && fuse_pages_are_stale(node, check);
+                             check->version &&
+                             (node->lacks_length ||
+                              fuse_pages_are_stale(node, check));
 
     if (!check->error && check->began > node->truncated &&
         (check->attr.ia_size > node->told_size || is_unsure))
@@ -324,8 +326,11 @@ fuse_settle_dropped(fuse_state_t *state)
             node->told_size = max(node->told_size, state->drop.length);
             node->shrunk_size = max(node->shrunk_size, state->drop.length);
         }
-        if (state->drop.pages_from == 0)
-            fuse_pages_dropped(node, state->check.began, state->check.version);
+        if (state->drop.pages_from != 0)
+            continue;
+        if (state->check.began > node->pages_at)
+            node->lacks_length = !state->drop.length;
+        fuse_pages_dropped(node, state->check.began, state->check.version);
     }
     state->check.done(state);
 }

@@ -96,6 +96,7 @@ typedef struct fuse_node {
     gf_boolean_t has_pages;
     uint64_t pages_version; /* no page is older */
     uint64_t pages_at;
+    gf_boolean_t lacks_length; /* the kernel may not know that version's */
     uint64_t pages_good; /* when they were last known to be right */
 
     uint64_t bare_at; /* see fuse-xattr-lists.c */

@@ -203,7 +203,8 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        is_early = node->readers && end < node->told_size;
+        /* sendfile() reads pages even through a direct descriptor. */
+        is_early = end < node->told_size;
         if (is_early && (!node->has_shrunk || end < node->shrunk_size))
             node->shrunk_size = end;
         node->has_shrunk |= is_early;
