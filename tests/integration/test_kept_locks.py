@@ -24,6 +24,7 @@ from tests.integration.sharing import (
     total_requests,
 )
 from tests.simulation.pool import host
+from tests.tries import assert_repeatable
 
 __all__ = ["start"]
 
@@ -81,9 +82,16 @@ def marked(pool, nodes):
 
 
 def test_the_attributes_of_a_new_file_take_one_request(pool, a, copies):
-    asked = requests(pool, lambda: a.each([("unpack", name, CLOSE) for name in NAMES]))
-    assert asked.get("SETATTR", 0) + asked.get("FSETATTR", 0) < 1.5 * asked["CREATE"]
-    assert sum(asked.get(kind, 0) for kind in ("INODELK", "STAT", "FSTAT", "LOOKUP")) < asked["CREATE"]
+    """The brick also counts the heal daemon's requests, and a busy machine lets locks go idle."""
+
+    def are_few():
+        steps = [("unpack", os.urandom(8).hex(), CLOSE) for _ in NAMES]
+        asked = requests(pool, lambda: a.each(steps))
+        changes = asked.get("SETATTR", 0) + asked.get("FSETATTR", 0)
+        questions = sum(asked.get(kind, 0) for kind in ("INODELK", "STAT", "FSTAT", "LOOKUP"))
+        return changes < 1.5 * asked["CREATE"] and questions < asked["CREATE"]
+
+    assert_repeatable("the requests are few", are_few)
     assert copies("*") == {UNPACKED}
 
 
