@@ -1,4 +1,4 @@
-"""The clients: pods that change files through the claim and log what was acknowledged. The logs are on the
+"""The clients: pods that change files in a new claim and log what was acknowledged. The logs are on the
 machines and outlive the pods. Each machine has a writer with its own folder, and a contender in a shared one.
 One machine has the cleanup client, which deletes the contenders' old files."""
 
@@ -7,10 +7,11 @@ from __future__ import annotations
 import json
 import shutil
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,7 @@ from chaos.scan import Tree, parse
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.images import PRODUCT
+from lab.stack import CLASS
 from lab.waiting import wait_for
 
 PROGRAM = (
@@ -34,7 +36,9 @@ PROGRAM = (
     "writer",
 )
 """The modules that run in the pods."""
-CLAIM = "glusterfs-cluster"
+CLAIM = "chaos"
+WHOLE_VOLUME = "glusterfs-cluster"
+"""The stack's static claim."""
 VOLUME = "/mnt/volume"
 ANSWER_SECONDS = 60
 HOME = "var/lib/chaos"
@@ -65,7 +69,7 @@ class Client:
     lab: Lab
     machine: int
     run: str
-    """Names the run's folder in the volume."""
+    """Names the run's folder in the claim."""
     kind: Kind
 
     @property
@@ -94,7 +98,7 @@ class Client:
         _apply(self.lab, self.name, self.machine, command)
 
 
-def _apply(lab: Lab, name: str, machine: int, command: Sequence[str]) -> None:
+def _apply(lab: Lab, name: str, machine: int, command: Sequence[str], claim: str = CLAIM) -> None:
     container = {
         "name": "app",
         "image": PRODUCT,
@@ -110,7 +114,7 @@ def _apply(lab: Lab, name: str, machine: int, command: Sequence[str]) -> None:
         "nodeName": f"kn{machine}",
         "containers": [container],
         "volumes": [
-            {"name": "files", "persistentVolumeClaim": {"claimName": CLAIM}},
+            {"name": "files", "persistentVolumeClaim": {"claimName": claim}},
             {"name": "home", "hostPath": {"path": f"/{HOME}"}},
         ],
         "tolerations": [{"operator": "Exists"}],  # the pod resumes when its machine is back
@@ -161,22 +165,43 @@ class Workload:
 
     def found(self) -> Found:
         """Reads the volume from a new pod that wrote nothing."""
+        folders = [client.folder for client in (*self.writers, self.contenders[0])]
+        with self._reader(CLAIM) as run:
+            scans = [run("python3", "-B", "-m", "chaos.scan", folder) for folder in folders]
+        with self._reader(WHOLE_VOLUME) as run:
+            top = Counter(run("ls", "-A", VOLUME).splitlines())
+        *writers, shared = (parse(json.loads(scan)) for scan in scans)
+        return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1))
+
+    @contextmanager
+    def _reader(self, claim: str) -> Iterator[Callable[..., str]]:
+        """Yields a function that runs a command in a new pod with this claim."""
         name = "chaos-reader"
-        _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"])
+        _apply(self.lab, name, self.writers[-1].machine, ["sleep", "infinity"], claim)
         try:
             self.lab.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=120s")
-            scan = ("exec", name, "--", "python3", "-B", "-m", "chaos.scan")
-            folders = [client.folder for client in (*self.writers, self.contenders[0])]
-            *writers, shared = (parse(json.loads(self.lab.kubectl(*scan, folder))) for folder in folders)
-            top = Counter(self.lab.kubectl("exec", name, "--", "ls", "-A", VOLUME).splitlines())
-            return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1))
+            yield partial(self.lab.kubectl, "exec", name, "--")
         finally:
             self.lab.kubectl("delete", "pod", name, "--grace-period=1", "--timeout=120s")
 
 
+def _provision(lab: Lab) -> None:
+    spec = {
+        "storageClassName": CLASS,
+        "accessModes": ["ReadWriteMany"],
+        "resources": {"requests": {"storage": "1Gi"}},
+    }
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": CLAIM}, "spec": spec}
+    lab.kubectl("apply", "-f", "-", stdin=json.dumps(claim))
+    lab.kubectl("wait", "--for=jsonpath={.status.phase}=Bound", f"pvc/{CLAIM}", "--timeout=120s")
+
+
 @contextmanager
 def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
-    """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there."""
+    """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there.
+
+    Their claim ends in the trash, because it would block a destroy.
+    """
 
     def clients(kind: Kind) -> tuple[Client, ...]:
         return tuple(Client(lab, machine, run, kind) for machine in machines)
@@ -187,6 +212,7 @@ def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
     try:
+        _provision(lab)
         for machine in machines:
             install(lab.paths.node(machine) / HOME)
         for client in (*workload.all, workload.cleanup, *workload.lockers):
@@ -196,4 +222,5 @@ def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
     finally:
         with suppress(LabError):  # a hung client does not stop
             workload.stop()
+            lab.kubectl("delete", "pvc", CLAIM, "--ignore-not-found", "--timeout=120s")
         lab.kubectl("uncordon", *names)
