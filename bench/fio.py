@@ -6,7 +6,7 @@ import json
 import shutil
 from typing import Final
 
-from bench.machines import run
+from tests.integration.commands import run
 
 SIZE: Final = "256M"
 JOBS: Final = {

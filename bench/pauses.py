@@ -39,7 +39,7 @@ def worst(pool: Pool, volume: str, happens: Callable[[], object]) -> tuple[float
     """Returns the seconds of the slowest write while `happens` ran, and the write errors."""
     with pool.mounted(volume) as folder:
         pool.inside(CLIENT, "rm", "-f", STOP, "/tmp/written")
-        enter = ("nsenter", "-t", str(pool.pid(CLIENT)), "--mount", "--net", "--pid", "--root", "--wd=/")
+        enter = ("nsenter", *pool.into(CLIENT))
         writer = subprocess.Popen(
             [*enter, "python3", "-c", WRITER, folder, STOP], stdout=subprocess.PIPE, text=True
         )
@@ -70,7 +70,7 @@ def kill_brick(pool: Pool, number: int) -> None:
 
 def cut_power(pool: Pool, number: int) -> None:
     """Unplugs the network first, so that no connection is closed cleanly."""
-    pool.plug(number, False)
+    pool.cut(number)
     os.kill(pool.pid(number), signal.SIGKILL)
 
 

@@ -14,8 +14,9 @@ from gluster_sidecar.daemon.dirty_marking import MARGIN_SECONDS
 
 from bench import table
 from bench.sidecars import AS_SHIPPED, scratch
+from lab.run import start
 from lab.tools import apt
-from tests.integration.commands import run, start, wait_for
+from tests.integration.commands import run, wait_for
 from tests.integration.machines import address
 from tests.integration.observations import all_well, await_copies, starts
 from tests.integration.pool import Pool, running

@@ -1,9 +1,10 @@
-"""Runs another program to completion and reports failures in one line."""
+"""Runs other programs, and reports their failures in one line."""
 
 from __future__ import annotations
 
 import subprocess
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 
 from lab.errors import LabError, TimedOut
 
@@ -49,3 +50,19 @@ def ok(argv: Sequence[str]) -> bool:
         argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     )
     return done.returncode == 0
+
+
+def start(log: Path, *command: str) -> subprocess.Popen[bytes]:
+    """Starts a command in its own session. The command is killed if this process exits first.
+
+    Linux may divide CPU time among sessions (autogroup, sched(7)), and every brick creates one. In our
+    session, all glusterd processes and the API server together would get as much as a single brick.
+    """
+    with log.open("ab") as file:
+        return subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *command],
+            stdout=file,
+            stderr=file,
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+        )

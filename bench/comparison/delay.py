@@ -15,8 +15,10 @@ from typing import Final
 
 from bench.comparison import relay
 from bench.comparison.turns import PYTHON
-from bench.machines import CLIENT, HUB, Machines, address, run
+from bench.machines import CLIENT, Machines, address
 from lab.errors import LabError
+from lab.namespaces import BRIDGE
+from tests.integration.commands import run
 
 ROUTER: Final = address(254)
 DETOUR: Final = f"{address(0)}/25 via {ROUTER}"
@@ -33,17 +35,17 @@ def delayed(machines: Machines, seconds: float) -> Iterator[None]:
     The hub becomes a router that passes all packets through `relay`. Connections survive both changes.
     Raises LabError.
     """
-    in_hub = ("nsenter", f"--net=/run/netns/{machines.network(HUB)}")
+    in_hub = ("nsenter", f"--net=/run/netns/{machines.network(BRIDGE)}")
     command = [*in_hub, *PYTHON, relay.__file__, "delay", str(seconds)]
     with ExitStack() as undo:
         process = undo.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         if not (process.stdout and process.stdout.readline()):
             raise LabError("the relay that delays packets did not start: it needs /dev/net/tun")
         run(*in_hub, "sysctl", "--write", *(f"net.ipv4.{setting}" for setting in FORWARDING))
-        machines.ip(HUB, "link set delay up txqueuelen 10000", "route add default dev delay table 1")
-        machines.ip(HUB, f"addr add {ROUTER}/24 dev br0", "rule add iif br0 table 1")
-        undo.callback(machines.ip, HUB, f"addr del {ROUTER}/24 dev br0", "rule del iif br0 table 1")
-        for number in machines.processes:
+        machines.ip(BRIDGE, "link set delay up txqueuelen 10000", "route add default dev delay table 1")
+        machines.ip(BRIDGE, f"addr add {ROUTER}/24 dev br0", "rule add iif br0 table 1")
+        undo.callback(machines.ip, BRIDGE, f"addr del {ROUTER}/24 dev br0", "rule del iif br0 table 1")
+        for number in machines.numbers:
             machines.ip(number, f"route add {DETOUR}")
             undo.callback(machines.ip, number, f"route del {DETOUR}")
         yield

@@ -8,7 +8,7 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from bench.comparison.workloads import PLAIN_GIT
-from bench.machines import run
+from tests.integration.commands import run
 
 PACKAGES: Final = {"git": ("git",), "rsync": ("rsync",), "tar": ("tar",)}
 FILES_IN_A_FOLDER: Final = 10

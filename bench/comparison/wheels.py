@@ -9,7 +9,7 @@ from typing import Final
 
 from bench.comparison.source_tree import MEDIAN_BYTES
 from bench.comparison.workloads import pip_install
-from bench.machines import run
+from tests.integration.commands import run
 
 MODULES: Final = 10
 INSTALLED_FILES: Final = 2 * MODULES + 6

@@ -20,7 +20,7 @@ from gluster_sidecar.contract import KIND_LABEL, settled_mark
 from lab import classes
 from lab.cluster import Lab
 from lab.errors import LabError
-from lab.waiting import looks
+from tests import waiting
 
 ROOT = Path(__file__).resolve().parents[2]
 STORAGE_CLASS = os.environ.get("LAB_STORAGE_CLASS", "")
@@ -40,13 +40,7 @@ PROJECT_FILES = (
 
 
 def wait_for(what: str, condition: Callable[[], bool], seconds: float = 1200) -> float:
-    """Seconds until `condition` held. Fails with `what` if it does not within `seconds`."""
-    for waited in looks():
-        if condition():
-            return waited
-        if waited > seconds:
-            pytest.fail(f"not within {seconds:.0f} s: {what}")
-    raise AssertionError("looks have no end")
+    return waiting.wait_for(what, condition, seconds)
 
 
 @dataclass(frozen=True)

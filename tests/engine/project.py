@@ -15,8 +15,9 @@ from typing import Any
 
 import yaml
 
-from tests.standins.control_plane import output_of, wait_for
+from tests.standins.control_plane import output_of
 from tests.standins.workbench import ROOT, Bench, Done
+from tests.waiting import wait_for
 
 FILES = ("__main__.py", "Pulumi.yaml", "requirements.txt")
 FOLDERS = ("gluster_stack", "sidecar")

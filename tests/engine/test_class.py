@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 
 from tests.engine.project import Project
-from tests.standins.control_plane import ControlPlane, wait_for
+from tests.standins.control_plane import ControlPlane
+from tests.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -12,8 +12,9 @@ import pytest
 
 from tests.engine.agent import WAITS
 from tests.engine.project import Project
-from tests.standins.control_plane import output_of, wait_for
+from tests.standins.control_plane import output_of
 from tests.standins.workbench import Done
+from tests.waiting import wait_for
 
 pytestmark = pytest.mark.lab
 

@@ -17,7 +17,8 @@ from gluster_sidecar import contract
 from tests.engine.agent import BAD_IMAGE, LOST, VOLUME
 from tests.engine.project import Project
 from tests.engine.test_interrupted import field, take_over
-from tests.standins.control_plane import output_of, wait_for
+from tests.standins.control_plane import output_of
+from tests.waiting import wait_for
 
 pytestmark = pytest.mark.lab
 

@@ -10,7 +10,7 @@ from gluster_sidecar.contract import PLAN_NAME
 from gluster_stack.admission import sidecar_limits
 from gluster_stack.resources import rbac, scheduling
 from tests.engine.project import Project
-from tests.standins.control_plane import wait_for
+from tests.waiting import wait_for
 
 pytestmark = pytest.mark.lab
 

@@ -12,7 +12,8 @@ import pytest
 from tests.engine.agent import BAD_IMAGE
 from tests.engine.project import Project
 from tests.stack.kubelet import container, waits
-from tests.standins.control_plane import output_of, wait_for
+from tests.standins.control_plane import output_of
+from tests.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -12,9 +12,9 @@ from pathlib import Path
 from gluster_sidecar.gluster.gfid import ELSEWHERE, GFID, MARK
 
 from lab.waiting import wait_for
-from tests.integration.commands import PATIENCE
 from tests.integration.observations import bricks
 from tests.integration.pool import Pool
+from tests.waiting import PATIENCE
 
 Facts = dict[tuple[str, str], object]
 """Values by file path and property."""

@@ -11,9 +11,10 @@ from functools import partial
 import pytest
 
 from lab import old_kernel
+from lab.run import start
 from lab.trees import OWN_MOUNTS
 from tests.integration import guest_exec
-from tests.integration.commands import run, start, wait_for
+from tests.integration.commands import run, wait_for
 from tests.integration.machines import address
 
 GUESTS = (7, 8)

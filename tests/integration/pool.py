@@ -39,9 +39,10 @@ from gluster_sidecar.contract.settings import Settings
 
 from lab import rootfs
 from lab import tools as lab_tools
+from lab.run import start
 from tests import sanitizer
 from tests.integration import api
-from tests.integration.commands import run, start, wait_for
+from tests.integration.commands import run, wait_for
 from tests.integration.machines import (
     DISK_SIZE,
     HUB,

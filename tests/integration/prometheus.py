@@ -15,10 +15,10 @@ from typing import Final
 from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS
 from lab.waiting import looks
-from tests.integration.commands import PATIENCE
 from tests.integration.observations import metrics
 from tests.integration.pool import Pool
 from tests.monitoring import promtool
+from tests.waiting import PATIENCE
 
 LONG: Final = max(alert.minutes for alert in ALERTS) + 20
 """Minutes in which every rule comes to its verdict."""

@@ -24,7 +24,7 @@ import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import await_bricks, bare, heal, remount, slow_disk
-from tests.integration.commands import PATIENCE, wait_for
+from tests.integration.commands import wait_for
 from tests.integration.moves import (
     AS_USER,
     CLIENTS,
@@ -49,6 +49,7 @@ from tests.integration.test_interrupted_moves import (
     misplaced,
 )
 from tests.simulation.pool import host
+from tests.waiting import PATIENCE
 
 pytestmark = [pytest.mark.lab]
 

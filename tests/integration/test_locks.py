@@ -15,9 +15,10 @@ from dataclasses import dataclass
 import pytest
 
 from tests.integration.bare import bare, become_peers, heal, start_volume
-from tests.integration.commands import PATIENCE, wait_for
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
+from tests.waiting import PATIENCE
 
 pytestmark = [pytest.mark.lab]
 

@@ -21,10 +21,10 @@ from gluster_sidecar.daemon.blame import LACKS, blame
 from gluster_sidecar.gluster.gfid import handle_of
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
-from tests.integration.commands import PATIENCE
 from tests.integration.moves import AS_USER, MIGRATE, Folder, is_link_file, stopped_move
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
+from tests.waiting import PATIENCE
 
 pytestmark = [pytest.mark.lab]
 

@@ -11,7 +11,8 @@ import pytest
 from gluster_sidecar.contract.volume_options import COMMON
 
 from tests.integration.bare import bare, become_peers, mount, slow_disk, start_volume
-from tests.integration.commands import PATIENCE, wait_for
+from tests.integration.commands import wait_for
+from tests.waiting import PATIENCE
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

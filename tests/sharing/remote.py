@@ -6,7 +6,7 @@ import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.integration.commands import PATIENCE
+from tests.waiting import PATIENCE
 
 PROGRAMS = "".join(Path(__file__).with_name(name).read_text() for name in ("long_runs.py", "programs.py"))
 

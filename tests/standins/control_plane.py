@@ -7,37 +7,26 @@ import json
 import os
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 from cryptography import x509
 
 from lab.addresses import API_PORT
 from lab.pki import MASTERS, Authority
-from lab.waiting import looks
+from tests.waiting import PATIENCE, wait_for
 
 HOST = "127.0.0.1"
 AGENT = "agent"
 """The field manager for writes that simulate a sidecar."""
 
 
-PATIENCE: Final = 900.0
-"""The timeout in seconds. Anything slower has hung, even on an overloaded machine."""
-
-
 def output_of(process: subprocess.Popen[str]) -> str:
     """Waits for the process to exit and returns its output."""
     return process.communicate(timeout=PATIENCE)[0]
-
-
-def wait_for(what: str, condition: Callable[[], bool], seconds: float = PATIENCE) -> None:
-    for waited in looks():
-        if condition():
-            return
-        assert waited < seconds, f"not within {seconds:.0f} s: {what}"
 
 
 @dataclass

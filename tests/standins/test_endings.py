@@ -7,9 +7,10 @@ import signal
 
 import pytest
 
-from tests.standins.control_plane import ControlPlane, wait_for
+from tests.standins.control_plane import ControlPlane
 from tests.standins.maps import NEVER, UP, has, stack
 from tests.standins.workbench import Bench
+from tests.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -11,9 +11,10 @@ from typing import Any
 
 import pytest
 
-from tests.standins.control_plane import ControlPlane, output_of, wait_for
+from tests.standins.control_plane import ControlPlane, output_of
 from tests.standins.maps import MUTABLE, awaited, config_map
 from tests.standins.workbench import Bench, Done
+from tests.waiting import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.standins.control_plane import ControlPlane, output_of, wait_for
+from tests.standins.control_plane import ControlPlane, output_of
+from tests.waiting import wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 PROJECT = f"""\

@@ -16,6 +16,7 @@ from bench.comparison.systems import OURS, STOCK, THREE, Mounts, as_driver, awai
 from bench.machines import CLIENT, IDLE
 from bench.pool import Pool
 from lab import releases, rootfs, stock
+from lab.errors import LabError
 from lab.tools import cache
 
 DRIVER: Final = "/run/as_driver.py"
@@ -48,7 +49,7 @@ class Ours(Pool):
         self.spawn(CLIENT, *driver, "hold", volume, mounts.here, mounts.there)
         try:
             await_mount(self, mounts.there)
-        except TimeoutError as error:
+        except LabError as error:
             error.add_note(self.inside(CLIENT, "cat", "/var/log/spawned"))
             raise
         space = os.statvfs(self.seen_from_here(mounts.here))

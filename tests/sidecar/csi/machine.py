@@ -14,10 +14,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -27,6 +27,7 @@ from gluster_sidecar.csi import rpc, session
 from gluster_sidecar.csi.leftovers import KEEPER_SOCKET
 
 from lab import rootfs
+from tests import waiting
 
 PODS: Final = "/var/lib/kubelet/pods"
 SOCKET: Final = f"{driver_folder('default')}/csi.sock"
@@ -83,11 +84,7 @@ hold.hold(holder, folder, stop)
 """`gluster_sidecar.csi.hold` without an API server to ask for addresses."""
 
 
-def wait_for(what: str, condition: Callable[[], bool]) -> None:
-    end = time.monotonic() + SECONDS
-    while not condition():
-        assert time.monotonic() < end, f"not within {SECONDS} s: {what}"
-        time.sleep(0.05)
+wait_for = partial(waiting.wait_for, seconds=SECONDS, step=0.05)
 
 
 @dataclass

@@ -21,7 +21,7 @@ from gluster_sidecar.gluster.gfid import handle_of
 from gluster_sidecar.model import Marking, Standing, Unclean
 
 from tests.sidecar.world import brick
-from tests.standins.control_plane import wait_for
+from tests.waiting import wait_for
 
 
 @pytest.fixture
