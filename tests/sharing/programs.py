@@ -2,7 +2,6 @@
 
 import collections
 import contextlib
-import ctypes
 import errno
 import fcntl
 import json
@@ -16,49 +15,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-LOCKS = {"fcntl": fcntl.lockf, "flock": fcntl.flock}
+from tests.sharing.calls import call, exists, lock, pread, pwrite, read, rename2, write
+
 LINE = 100
 """The length of a line of a log. Pages end in the middle of lines."""
-
-
-def call(name, *arguments):
-    """Calls a function of `os`."""
-    return getattr(os, name)(*arguments)
-
-
-def write(name, text, mtime=None):
-    """Overwrites the start of a file. With `mtime`, the file's date does not show the change."""
-    fd = os.open(name, os.O_WRONLY | os.O_CREAT)
-    os.write(fd, text.encode())
-    if mtime is not None:
-        os.utime(fd, (mtime, mtime))
-    os.close(fd)
-
-
-def read(name):
-    return Path(name).read_text()
-
-
-def pread(fd, length=1 << 20):
-    return os.pread(fd, length, 0).decode()
-
-
-def pwrite(fd, text, offset=0):
-    os.pwrite(fd, text.encode(), offset)
-
-
-def stat(file):
-    found = os.stat(file)
-    return {name: getattr(found, f"st_{name}") for name in ("size", "mode", "mtime", "ctime", "ino", "nlink")}
-
-
-def attribute(file, text):
-    os.setxattr(file, "user.note", text.encode())
-    return os.getxattr(file, "user.note").decode()
-
-
-def lock(kind, fd, how):
-    LOCKS[kind](fd, getattr(fcntl, how))
 
 
 def resume_upload(name, text):
@@ -189,13 +149,6 @@ def link_often(name, names):
         os.link(name, f"{name}-{number}".ljust(255 if number % 10 == 0 else 0, "n"))
 
 
-def rename2(old, new, flags=1):
-    """By default with RENAME_NOREPLACE."""
-    libc, here = ctypes.CDLL(None, use_errno=True), -100
-    if libc.renameat2(here, old.encode(), here, new.encode(), flags):
-        raise OSError(ctypes.get_errno(), f"{old} to {new}")
-
-
 def claim_names(who, names, how):
     """Tries to put a file of its own at each name, in step with others. Returns the names that it got."""
     won = []
@@ -229,17 +182,8 @@ def repeat(steps, seconds):
 
 
 def each(steps):
-    """Runs functions of this file one after the other, without a pause between them."""
+    """Runs functions of this file and of `calls` one after the other, without a pause between them."""
     return [globals()[name](*arguments) for name, *arguments in steps]
-
-
-def cached_pages(fd):
-    """Counts the pages of a file that the kernel has, by mincore(2)."""
-    with mmap.mmap(fd, 0, access=mmap.ACCESS_COPY) as mapped:
-        flags = ctypes.create_string_buffer(-(-len(mapped) // mmap.PAGESIZE))
-        start = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
-        assert ctypes.CDLL(None).mincore(start, ctypes.c_size_t(len(mapped)), flags) == 0
-    return sum(flag & 1 for flag in flags.raw)
 
 
 def remove_if_there(folder):
@@ -258,46 +202,6 @@ def unlink_at_once(names):
 
     with ThreadPoolExecutor(len(names)) as threads:
         list(threads.map(unlink, names))
-
-
-def copy_in_kernel(fd, name, how):
-    """Without an fstat, as Go's io.Copy. Returns the copy."""
-    with open(name, "wb") as copy:
-        while (
-            os.sendfile(copy.fileno(), fd, None, 1 << 20)
-            if how == "sendfile"
-            else os.copy_file_range(fd, copy.fileno(), 1 << 20)
-        ):
-            pass
-    return read(name)
-
-
-def fallocate(name, mode, offset, length):
-    libc = ctypes.CDLL(None, use_errno=True)
-    with open(name, "r+b") as file:
-        if libc.fallocate(file.fileno(), mode, ctypes.c_int64(offset), ctypes.c_int64(length)):
-            raise OSError(ctypes.get_errno(), name)
-
-
-def write_directly(name, length, tail, flags):
-    """Whole blocks with O_DIRECT, and then the rest with these flags, as dd does."""
-    fd = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_DIRECT)
-    blocks = mmap.mmap(-1, length)
-    blocks.write(b"x" * length)
-    os.write(fd, blocks)
-    fcntl.fcntl(fd, fcntl.F_SETFL, flags)
-    os.write(fd, memoryview(blocks)[:tail])
-    os.close(fd)
-
-
-def become(user, group):
-    os.setgroups([group])
-    os.setgid(user)
-    os.setuid(user)
-
-
-def try_flock(fd):
-    fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
 def close_with_late_release(fd, seconds):
@@ -325,18 +229,6 @@ def write_until_removed(name):
     while os.fstat(fd).st_nlink:
         os.pwrite(fd, b"a", 0)
     os.close(fd)
-
-
-def exists(name):
-    return os.path.lexists(name)
-
-
-def stat_error(name):
-    try:
-        os.lstat(name)
-    except OSError as error:
-        return error.errno
-    return 0
 
 
 def create_until_it_exists(name):

@@ -8,7 +8,13 @@ from pathlib import Path
 
 from tests.waiting import PATIENCE
 
-PROGRAMS = "".join(Path(__file__).with_name(name).read_text() for name in ("long_runs.py", "programs.py"))
+PROGRAMS = "".join(
+    line
+    for name in ("long_runs.py", "calls.py", "programs.py")
+    for line in Path(__file__).with_name(name).read_text().splitlines(keepends=True)
+    if not line.startswith("from tests.")
+)
+"""These files as one script, because the other machine has no checkout."""
 
 
 class Remote:
