@@ -8,7 +8,7 @@ from datetime import timedelta
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from gluster_sidecar.contract import CLIENT, OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, amounts, member_name
+from gluster_sidecar.contract import OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, amounts, member_name
 from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.contract.lock_waits import LockWait
 from gluster_sidecar.contract.scrub import SCRUB
@@ -140,8 +140,8 @@ def _plain(cluster: Cluster) -> Iterator[str]:
     found = still_plain(cluster)
     if found and not is_changing(cluster):
         yield (
-            f"{', '.join(found)} still connect without encryption, so nobody is refused yet: delete the"
-            f" {CLIENT} pod of each of these machines; see docs/security.md"
+            f"{', '.join(found)} still connect without encryption, so nobody is refused yet: drain each of"
+            " these machines, which upgrades its client; see docs/security.md"
         )
 
 

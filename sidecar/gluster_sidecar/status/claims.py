@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from gluster_sidecar.codec import decode
-from gluster_sidecar.contract import CLAIMS_NAME, CLIENT, CONTROLLER
+from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State
 from gluster_sidecar.kube import Object
@@ -71,7 +71,7 @@ def summary(found: Provisioned) -> Iterator[str]:
     if machines := found.without_limits:
         yield (
             f"Limits do not hold on {first_few(machines, MOST_NAMED)}: an old client runs there"
-            f" until you delete the machine's {CLIENT} pod (docs/how-to/upgrade.md)"
+            " until you drain the machine (docs/how-to/upgrade.md)"
         )
     if found.orphans:
         yield f"{count(found.orphans, 'orphan', 'orphans')}: `kubectl gluster claims orphans`"
