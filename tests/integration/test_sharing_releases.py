@@ -43,11 +43,6 @@ def start(pool):
 class TestNewClientsWithAnOldBrick(promises.Locks):
     test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine
 
-    def test_sqlite_has_its_write_ahead_log_on_one_machine(self, start, release):
-        if release == releases.V0_1_0:
-            pytest.skip("it can end with SIGBUS, so clients are upgraded after the nodes (docs/limits.md)")
-        super().test_sqlite_has_its_write_ahead_log_on_one_machine(start)
-
 
 class TestAnOldAndANewClient(promises.Locks, promises.Appends):
     test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine

@@ -48,6 +48,19 @@ class Contents:
         b.lock("flock", fd, "LOCK_SH")
         assert len(b.copy_in_kernel(fd, "copy", "sendfile")) == 50_000 - 8192
 
+    @pytest.mark.parametrize("call", [("pread", 1), ("pwrite", "y")], ids=["read", "synced write"])
+    @pytest.mark.parametrize("closes", [False, True], ids=["open", "closed"])
+    def test_a_call_that_overtakes_a_write_does_not_bring_the_old_length_back(self, start, call, closes):
+        """A mapping of the file's end would die of SIGBUS."""
+        a, end = start(0), 1 << 24
+        for name in map(str, range(20)):
+            fd, other = (a.call("open", name, os.O_RDWR | flag) for flag in (os.O_CREAT, os.O_DSYNC))
+            a.call("ftruncate", fd, end // 2)
+            a.call("posix_fadvise", other, 0, 0, os.POSIX_FADV_RANDOM)
+            steps = [("pwrite", fd, "x", end - 5000), ("pwrite", fd, "x", end - 1), (call[0], other, call[1])]
+            steps += [("call", "close", other), ("call", "close", fd)] if closes else []
+            assert a.each([*steps, ("stat", name)])[-1]["size"] == end
+
     def test_a_reader_that_asks_for_nothing_else_sees_a_change(self, start):
         a, b = start(0), start(1)
         a.write("f", "a" * 200_000)
