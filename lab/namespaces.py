@@ -1,6 +1,6 @@
 """Machines without Kubernetes, for tests and benchmarks: namespaces that run the programs of an image.
 
-Each has an overlay of the image, and its own PID 1, mounts and network. A bridge without a way out joins them.
+Each has an overlay of the image, and its own PID 1, mounts and network. A closed bridge joins them.
 """
 
 from __future__ import annotations

@@ -1,5 +1,8 @@
 """Debian's PostgreSQL, git and rsync, as a file system that tests lay beside the image's."""
 
+from pathlib import Path
+
+from lab import rootfs
 from lab.glusterfs import builder
 
 _PROGRAMS = (
@@ -30,3 +33,8 @@ def postgres(pool, client, script, folder="/m/pg"):
     places = f"PATH=$(echo /usr/lib/postgresql/*/bin):$PATH PGDATA={folder} PGHOST=/tmp PGDATABASE=postgres"
     (pool.files(client) / "tmp/script").write_text(script)
     return pool.shell(client, f"cd /tmp && {places} {user} sh -e /tmp/script")
+
+
+def image_with_programs():
+    """Two layers, as the overlay of a machine takes them."""
+    return Path(f"{rootfs.image()}:{programs()}")

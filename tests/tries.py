@@ -1,5 +1,6 @@
 """Checks of caches and fast paths, which `wait_for` would pass on one lucky try."""
 
+import os
 import time
 from collections.abc import Callable
 
@@ -28,3 +29,8 @@ def assert_repeatable(what: str, attempt: Callable[[], bool]) -> None:
         if successes == SUCCESSES:
             return
     raise AssertionError(f"only in {successes} of {TRIES} tries: {what}")
+
+
+def new_names(count: int) -> list[str]:
+    """Names that no earlier try has used."""
+    return [os.urandom(8).hex() for _ in range(count)]

@@ -2,10 +2,6 @@
 
 import subprocess
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
-
-from lab import rootfs
-from tests.postgres import programs
 
 SOURCE = """
 for n in $(seq 30); do mkdir -p /source/$((n % 3)); seq $((n * n * 5)) > /source/$((n % 3))/$n; done
@@ -13,10 +9,6 @@ chown -R 30:40 /source; find /source -exec touch -d @2000 {} +; tar -cf /source.
 """
 COMMANDS = {"tar": "mkdir $to && tar -xf /source.tar -C $to", "rsync": "rsync -a /source/ $to"}
 FAILED = "failed"
-
-
-def image_with_rsync():
-    return Path(f"{rootfs.image()}:{programs()}")
 
 
 @contextmanager

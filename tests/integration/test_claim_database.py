@@ -1,22 +1,28 @@
 """Snapshots of PostgreSQL under pgbench. PGBENCH_SCALE=70 gives it 1 GiB."""
 
 import os
-from pathlib import Path
 
 import pytest
 from gluster_sidecar.claims import housekeeping
 
-from lab import rootfs
 from tests.integration.claims import A, B, claims_on
-from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, ask, postgres, programs
+from tests.postgres import (
+    AMCHECK,
+    INITIALIZE,
+    START,
+    SUMS,
+    TRANSACTIONS,
+    ask,
+    image_with_programs,
+    postgres,
+)
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 SCALE, SIZE = int(os.environ.get("PGBENCH_SCALE", 7)), 4 << 30
 
 
 def test_five_snapshots_are_restored_started_and_clean(tmp_path):
-    layers = Path(f"{rootfs.image()}:{programs()}")
-    with claims_on(tmp_path, "1x3", rootfs=layers, disk_size="6G") as claims:
+    with claims_on(tmp_path, "1x3", rootfs=image_with_programs(), disk_size="6G") as claims:
 
         def mount(client, claim):
             claims.pool.shell(client, f"umount /db; mkdir -p /db; mount --bind {claims.inside(claim)} /db")

@@ -2,6 +2,7 @@
 
 import errno
 import os
+from collections import Counter
 
 import pytest
 from gluster_sidecar.daemon.blame import LACKS, blame
@@ -22,6 +23,7 @@ from tests.integration.sharing import (
 )
 from tests.sharing.remote import together
 from tests.simulation.pool import host
+from tests.tries import assert_repeatable, new_names
 
 __all__ = ["start"]
 
@@ -44,23 +46,36 @@ def each_costs(pool, side, steps):
 
 
 def test_a_busy_folder_needs_no_lock_and_no_lookup_for_each_name(pool, start):
-    a, names = start(0), [str(number) for number in range(TIMES)]
-    create = each_costs(pool, a, [("write", name, "text") for name in names])
-    rename = each_costs(pool, a, [("call", "rename", name, f"{name}-new") for name in names])
-    assert create["CREATE"] == 1
-    assert not {"ENTRYLK", "LOOKUP"} & set(create)
-    assert rename["RENAME"] == 1
-    assert "ENTRYLK" not in rename
+    """The profile counts locks and marks that come with other requests, and the brick's own lookup of the
+    new name."""
+    a = start(0)
+    needed = Counter(CREATE=1, FINODELK=1, FXATTROP=1, WRITE=1, RENAME=1, LOOKUP=1)
+    may_come_later = Counter(FINODELK=1, FXATTROP=1, RELEASE=1)
+
+    def are_few():
+        names = new_names(TIMES)
+        creates = [("write", name, "text") for name in names]
+        renames = [("call", "rename", name, f"{name}-new") for name in names]
+        return needed <= Counter(each_costs(pool, a, creates + renames)) <= needed + may_come_later
+
+    assert_repeatable("the requests are few", are_few)
 
 
 def test_the_lock_of_a_write_comes_and_goes_with_its_marks(pool, start):
     """A new file takes a create, the write, an unmark and a release. An old one has an open, a lookup and a
     mark instead of the create."""
-    a, many = start(0), 5 * TIMES
-    for most in (5, 8):
+    a = start(0)
+
+    def sent_for_each(names):
         before = traffic(pool, A, "msgs_sent", 0)
-        a.each([("write", str(number), "text") for number in range(many)])
-        assert traffic(pool, A, "msgs_sent", 0) - before < most * many
+        a.each([("write", name, "text") for name in names])
+        return (traffic(pool, A, "msgs_sent", 0) - before) / len(names)
+
+    def are_few():
+        names = new_names(3 * TIMES)
+        return sent_for_each(names) < 5 and sent_for_each(names) < 8
+
+    assert_repeatable("the requests are few", are_few)
 
 
 def test_the_end_of_a_listing_needs_no_request(pool, start):

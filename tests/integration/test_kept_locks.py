@@ -24,7 +24,7 @@ from tests.integration.sharing import (
     total_requests,
 )
 from tests.simulation.pool import host
-from tests.tries import assert_repeatable
+from tests.tries import assert_repeatable, new_names
 
 __all__ = ["start"]
 
@@ -85,7 +85,7 @@ def test_the_attributes_of_a_new_file_take_one_request(pool, a, copies):
     """The brick also counts the heal daemon's requests, and a busy machine lets locks go idle."""
 
     def are_few():
-        steps = [("unpack", os.urandom(8).hex(), CLOSE) for _ in NAMES]
+        steps = [("unpack", name, CLOSE) for name in new_names(len(NAMES))]
         asked = requests(pool, lambda: a.each(steps))
         changes = asked.get("SETATTR", 0) + asked.get("FSETATTR", 0)
         questions = sum(asked.get(kind, 0) for kind in ("INODELK", "STAT", "FSTAT", "LOOKUP"))
@@ -97,14 +97,21 @@ def test_the_attributes_of_a_new_file_take_one_request(pool, a, copies):
 
 def test_a_change_after_the_close_takes_no_lock(pool, a):
     steps = [("unpack", name, CLOSE, ("chmod", name, 0o400), ("unlink", name)) for name in NAMES]
-    asked = requests(pool, lambda: a.each(steps))
-    assert asked.get("INODELK", 0) < 1.5 * asked["CREATE"]  # the unlock after a removal
+
+    def are_few():
+        asked = requests(pool, lambda: a.each(steps))
+        return asked.get("INODELK", 0) < 1.5 * asked["CREATE"]  # the unlock after a removal
+
+    assert_repeatable("the locks are few", are_few)
 
 
 def test_the_maker_of_a_folder_knows_which_names_it_lacks(pool, a):
-    searches = [("exists", f"new/{name}") for name in NAMES]
-    asked = requests(pool, lambda: a.each([("call", "mkdir", "new"), *searches]))
-    assert asked.get("LOOKUP", 0) < len(NAMES) / 2
+    def are_few():
+        [folder] = new_names(1)
+        steps = [("call", "mkdir", folder), *(("exists", f"{folder}/{name}") for name in NAMES)]
+        return requests(pool, lambda: a.each(steps)).get("LOOKUP", 0) < len(NAMES) / 2
+
+    assert_repeatable("the lookups are few", are_few)
 
 
 def test_the_maker_of_a_folder_finds_what_another_machine_puts_there(a, start):
@@ -116,11 +123,15 @@ def test_the_maker_of_a_folder_finds_what_another_machine_puts_there(a, start):
 
 
 def test_the_maker_of_a_file_does_not_ask_about_it_later(pool, a):
-    a.each([("unpack", name, CLOSE) for name in NAMES])
-    a.repeat([("getpid",)], 2.5)  # until the caches of one second have expired
-    before = total_requests(pool, "STAT")
-    assert {file["mtime"] for file in a.each([("stat", name) for name in NAMES])} == {2000}
-    assert total_requests(pool, "STAT") - before < len(NAMES) / 2
+    def are_few():
+        names = new_names(len(NAMES))
+        a.each([("unpack", name, CLOSE) for name in names])
+        a.repeat([("getpid",)], 2.5)  # until the caches of one second have expired
+        before = total_requests(pool, "STAT")
+        assert {file["mtime"] for file in a.each([("stat", name) for name in names])} == {2000}
+        return total_requests(pool, "STAT") - before < len(names) / 2
+
+    assert_repeatable("the questions are few", are_few)
 
 
 @pytest.mark.parametrize(

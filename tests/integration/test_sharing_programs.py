@@ -1,13 +1,10 @@
 """Real programs take turns on two machines."""
 
-from pathlib import Path
-
 import pytest
 
-from lab import rootfs
 from tests.integration.commands import wait_for
 from tests.integration.sharing import CLIENTS, LAYOUTS, shared_volume
-from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, postgres, programs
+from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, image_with_programs, postgres
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -18,8 +15,9 @@ GIT = "git -c user.name=test -c user.email=test@example.org -c init.defaultBranc
 
 @pytest.fixture(scope="module", params=LAYOUTS)
 def pool(tmp_path_factory, request):
-    layers = Path(f"{rootfs.image()}:{programs()}")  # the machines' overlay takes both
-    with shared_volume(tmp_path_factory.mktemp("programs"), request.param, rootfs=layers) as pool:
+    with shared_volume(
+        tmp_path_factory.mktemp("programs"), request.param, rootfs=image_with_programs()
+    ) as pool:
         yield pool
 
 

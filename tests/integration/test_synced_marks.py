@@ -15,6 +15,7 @@ from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.gluster.pending_index import Scan, scan
 
 from tests.integration.bare import await_bricks, await_peers, bare, become_peers, heal, power_on, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
@@ -65,7 +66,9 @@ def reboot(pool: Pool, *nodes: int) -> None:
 def mend_and_heal(pool: Pool) -> None:
     pool.mend(LEAVES)
     await_peers(pool, *COPIES)
-    pool.gluster(STAYS, "volume", "set", "data", "cluster.self-heal-daemon", "on")
+    # The peer may be listed with a connection that the cut has broken.
+    switch_on = "gluster --mode=script volume set data cluster.self-heal-daemon on || true"
+    wait_for("the heal daemon is on", lambda: "success" in pool.shell(STAYS, switch_on))
     heal(pool, *COPIES)
 
 

@@ -15,10 +15,11 @@ from gluster_sidecar.daemon.blame import COUNTERS
 from gluster_sidecar.gluster.gfid import gfid_at, handle_of
 from gluster_sidecar.gluster.pending_index import DIRTY
 
-from tests.integration.copiers import assert_whole, copiers, image_with_rsync
+from tests.integration.copiers import assert_whole, copiers
 from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running
 from tests.integration.writer import Tree, copy_of, writer
+from tests.postgres import image_with_programs
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab]
@@ -93,7 +94,7 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
 @pytest.mark.parametrize("file_system", ["ext4", "xfs"])
 def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
     """Their files have kept locks and deferred attributes. Each copy loses power, and then both."""
-    with running(tmp_path, *COPIES, CLIENT, file_system=file_system, rootfs=image_with_rsync()) as pool:
+    with running(tmp_path, *COPIES, CLIENT, file_system=file_system, rootfs=image_with_programs()) as pool:
         pool.want(*COPIES, spares=(CLIENT,), grace=3600)
         pool.settled(*COPIES)
         pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
