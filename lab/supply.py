@@ -68,7 +68,8 @@ def ensure(say: Say) -> Supply:
     """Gets and builds what is missing. Raises LabError."""
     release = other_release(os.environ)
     apt.ensure(say)
-    building = begin(lambda: import_module("lab.images").obtain(programs.pause(say), say))
+    pause = programs.pause(say)  # first, so that the image waits for no other Go build
+    building = begin(lambda: import_module("lab.images").obtain(pause, say))
     tools, images = import_module("lab.tools").ensure(say), building.result()
     return Supply(
         kube=tools.kube,

@@ -78,7 +78,7 @@ def configuration(folder: Path) -> list[tuple[Path, str]]:
     # Add source packages, because the Dockerfile rebuilds part of a package.
     lines += [line.replace("deb ", "deb-src ", 1) for line in lines]
     (lists / "build.list").write_text("\n".join(lines) + "\n")
-    text = settings()
+    text = settings() + 'DPkg::Options:: "--force-unsafe-io";\n'  # as in the official image: no fsync
     if CERTIFICATES.exists():
         (conf / "certificates").mkdir()
         (conf / "certificates/ca.crt").write_bytes(CERTIFICATES.read_bytes())

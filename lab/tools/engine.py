@@ -38,7 +38,7 @@ PROGRAM: Final = Program(
     ("github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",),
     (
         "-tags=osusergo,grpcnotrace",
-        "-gcflags=all=-dwarf=false",
+        *go.QUICK_COMPILE,
         f"-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=v{VERSION}",
     ),
 )

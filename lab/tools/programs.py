@@ -10,9 +10,7 @@ from lab.tools.go import Program
 from lab.tools.progress import Say
 
 NO_DEBUG: Final = "-ldflags=-s -w"
-UNOPTIMISED: Final = "-gcflags=all=-N -l -dwarf=false"
-QUICK: Final = (UNOPTIMISED, NO_DEBUG)
-"""Flags for a program that is mostly idle. Without optimisation it compiles in two thirds of the time."""
+QUICK: Final = (*go.QUICK_COMPILE, NO_DEBUG)
 
 KUBERNETES: Final = "v1.34.4"
 _VERSION: Final = "k8s.io/component-base/version"
@@ -28,7 +26,7 @@ KUBE: Final = Program(
         f"-X k8s.io/client-go/pkg/version.gitVersion={KUBERNETES}",
     ),
 )
-PAUSE: Final = Program("pause", "(a pod's sandbox)", ("./pause",), (NO_DEBUG,), module="kube")
+PAUSE: Final = Program("pause", "(a pod's sandbox)", ("./pause",), QUICK, module="kube")
 DNS: Final = Program("coredns", "v1.12.4", ("./coredns",), QUICK, module="kube")
 KUBE_NAMES: Final = (
     *("coredns", "kube-apiserver", "kube-controller-manager", "kube-proxy"),
@@ -52,7 +50,7 @@ SANITY: Final = Program(
     "sanity",
     "(csi-sanity v5.6.0)",
     ("github.com/kubernetes-csi/csi-test/v5/cmd/csi-sanity",),
-    ("-gcflags=all=-dwarf=false", NO_DEBUG),
+    QUICK,
 )
 
 CLASSES: Final = Program(
@@ -82,7 +80,7 @@ KUBERNETES_PROVIDER: Final = Program(
     f"(pulumi-kubernetes v{_PROVIDER_VERSION})",
     (".",),
     (
-        UNOPTIMISED,
+        go.UNOPTIMISED,
         f"{NO_DEBUG} -X github.com/pulumi/pulumi-kubernetes/provider/v4/pkg/version.Version="
         + _PROVIDER_VERSION,
     ),
