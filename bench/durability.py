@@ -21,7 +21,7 @@ FILES: Final = 320
 
 def rates(pool: Pool, volume: str, writers: int) -> dict[str, float]:
     with pool.mounted(volume) as here:
-        return pool.files(SCRIPT, f"{here}/{uuid4()}", str(writers), str(FILES))
+        return pool.run_script(SCRIPT, f"{here}/{uuid4()}", str(writers), str(FILES))
 
 
 def compare(unpatched: Pool, ours: Pool, rounds: int, say: Callable[[str], None]) -> None:

@@ -89,7 +89,7 @@ class Pool(Machines):
         finally:
             self.inside(CLIENT, "umount", point)
 
-    def files(self, script: Path, *words: str) -> dict[str, float]:
+    def run_script(self, script: Path, *words: str) -> dict[str, float]:
         """Runs a Python script on the client machine and returns its JSON output."""
         found: dict[str, float] = json.loads(
             self.inside(CLIENT, "python3", "-", *words, text=script.read_text())

@@ -50,7 +50,7 @@ def by_two_clients(pool: Pool, volume: str, script: Path, count: int) -> dict[st
     folder = next(_folders)
     with pool.mounted(volume, "here") as here, pool.mounted(volume, "there") as there:
         pool.inside(CLIENT, "mkdir", f"{here}/{folder}")
-        return pool.files(script, f"{here}/{folder}", f"{there}/{folder}", str(count))
+        return pool.run_script(script, f"{here}/{folder}", f"{there}/{folder}", str(count))
 
 
 def compare_rates(pool: Pool, volumes: list[str], rounds: int, say: Callable[[str], None]) -> None:
