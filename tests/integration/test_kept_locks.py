@@ -6,6 +6,7 @@ KEPT_FILES=N makes that many files.
 import errno
 import os
 import signal
+from functools import partial
 
 import pytest
 from gluster_sidecar.daemon.blame import COUNTERS
@@ -32,6 +33,8 @@ pytestmark = [pytest.mark.lab]
 
 A, B = CLIENTS
 NAMES = [str(number) for number in range(int(os.environ.get("KEPT_FILES", 100)))]
+MOST_NAMES = 10_000
+"""That one client may create while another waits."""
 CLOSE = ("close", None)
 UNPACKED = (0o644, 30, 40, 2000, "text")
 
@@ -178,6 +181,16 @@ def test_a_creator_that_never_pauses_gives_way(a, start, step):
     b.each([step, ("call", "unlink", "f")])
     a.end()
     assert a.call("listdir") == []
+
+
+def test_the_holder_of_a_folder_that_never_pauses_gives_way(a, start):
+    b = start(1)
+    for name in NAMES[:4]:
+        a.call("mkdir", name)
+        a.begin("create_until_it_exists", f"{name}/from-b", MOST_NAMES)
+        wait_for("the folder is busy", partial(b.exists, f"{name}/from-b-20"))
+        b.call("mkdir", f"{name}/from-b")
+        assert a.end() < MOST_NAMES
 
 
 def test_no_lock_and_no_mark_stays(pool, nodes, a):

@@ -231,10 +231,10 @@ def write_until_removed(name):
     os.close(fd)
 
 
-def create_until_it_exists(name):
+def create_until_it_exists(name, most=sys.maxsize):
     """Keeps the folder busy. Returns how many names it has tried to create."""
     tries = 0
-    while not exists(name):
+    while tries < most and not exists(name):
         tries += 1
         with contextlib.suppress(OSError):
             os.mknod(f"{name}-{tries}")
