@@ -123,7 +123,7 @@ def _lost_disk(pool: Pool, files: int) -> float:
 
 def _rsync_seconds(pool: Pool, folder: Path) -> float:
     """Copies the files from the first machine's disk to the victim's, over their network, and syncs them."""
-    settings, there = folder / "rsyncd.conf", f"{pool.name}-{VICTIM}"
+    settings, there = folder / "rsyncd.conf", pool.network(VICTIM)
     settings.write_text(RSYNCD.format(path=pool.files(VICTIM) / "data"))
     serve = ("rsync", "--daemon", "--no-detach", f"--config={settings}", "--log-file=/dev/null")
     server = start(folder / "rsyncd.log", "ip", "netns", "exec", there, *serve)
@@ -131,7 +131,7 @@ def _rsync_seconds(pool: Pool, folder: Path) -> float:
         wait_for("rsync listens", lambda: ":873 " in run("ss", "--net", there, "-ltn"))
         places = (f"{pool.files(1)}/data/brick/many", f"rsync://{address(VICTIM)}/disk/")
         began = time.monotonic()
-        run("ip", "netns", "exec", f"{pool.name}-1", "rsync", "-a", *places)
+        run("ip", "netns", "exec", pool.network(1), "rsync", "-a", *places)
         pool.shell(VICTIM, "sync -f /data")
         return time.monotonic() - began
     finally:

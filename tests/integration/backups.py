@@ -24,6 +24,7 @@ from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.mount_options import normal
 
 from lab import rootfs, s3
+from lab.namespaces import BRIDGE
 from tests.files import described
 from tests.integration.claims import A, Claims, claims_on, mount_for, now
 from tests.integration.machines import HUB
@@ -138,7 +139,7 @@ class Backups:
 def site_on(folder, layout, **disks):
     with (
         claims_on(folder, layout, **disks) as claims,
-        s3.running(folder / "s3", f"{claims.pool.name}-hub", HUB) as server,
+        s3.running(folder / "s3", claims.pool.network(BRIDGE), HUB) as server,
     ):
         site = Site(claims, server, folder / "cache")
         site.mount()

@@ -11,6 +11,7 @@ from functools import partial
 import pytest
 
 from lab import old_kernel
+from lab.namespaces import BRIDGE
 from lab.run import start
 from lab.trees import OWN_MOUNTS
 from tests.integration import guest_exec
@@ -79,7 +80,7 @@ def _make_disk(pool):
 
 
 def _power_on(pool, guest, disk):
-    hub, tap = f"{pool.name}-hub", f"v{guest}"
+    hub, tap = pool.network(BRIDGE), f"v{guest}"
     in_hub = ("nsenter", f"--net=/run/netns/{hub}")
     run("ip", "-n", hub, "tuntap", "add", tap, "mode", "tap")
     run("ip", "-n", hub, "link", "set", tap, "master", "br0", "up")

@@ -39,6 +39,7 @@ from gluster_sidecar.contract.settings import Settings
 
 from lab import rootfs
 from lab import tools as lab_tools
+from lab.namespaces import BRIDGE
 from lab.run import start
 from tests import sanitizer
 from tests.integration import api
@@ -149,7 +150,7 @@ class Pool(Machines):
 
     def _spawn(self, name: str, *command: str) -> None:
         self.processes[name] = start(
-            self.folder / f"{name}.log", "ip", "netns", "exec", f"{self.name}-hub", *command
+            self.folder / f"{name}.log", "ip", "netns", "exec", self.network(BRIDGE), *command
         )
 
     def kubectl(self, *words: str, text: str | None = None) -> str:
@@ -158,7 +159,7 @@ class Pool(Machines):
     def kubectl_program(self) -> tuple[str, ...]:
         """`kubectl` as an administrator of the pool's API server."""
         return (
-            *("ip", "netns", "exec", f"{self.name}-hub", str(self.kube), "kubectl", "--token", TOKEN),
+            *("ip", "netns", "exec", self.network(BRIDGE), str(self.kube), "kubectl", "--token", TOKEN),
             *("--server", f"https://{HUB}:6443", "--certificate-authority", f"{self.folder}/pki/ca.crt"),
         )
 

@@ -2,7 +2,7 @@
 
 import errno
 import os
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing
 from functools import partial
 
 import pytest
@@ -163,11 +163,12 @@ def test_a_power_cut_before_or_after_the_sync_loses_nothing(claims, copy, cut):
         with pytest.raises(BricksChangedError):
             running.checkpoint()
     copy.change_a_page()
-    # No sidecar compares the copies here, so a listing can lack a name that another copy has kept. The
-    # controller starts again after such an error.
-    with suppress(FileExistsError):
+    try:
         copy.complete()
-    copy.complete()
+    except FileExistsError:
+        # No sidecar compares the copies here, so a listing can lack a name that another copy has kept. The
+        # controller starts again after such an error.
+        copy.complete()
     heal(claims.pool, *NODES)
     expected = contents_on(claims, copy, 1)
     cut_power()

@@ -51,13 +51,13 @@ def loses(pool: Pool, copy: int, *, left: int) -> None:
 @contextmanager
 def first_copy_alone(pool: Pool) -> Iterator[None]:
     """Starts the bricks, but blocks the client's route to the second one until the block ends."""
-    run("ip", "-n", f"{pool.name}-{CLIENT}", "route", "add", *ROUTE_TO_SECOND)
+    run("ip", "-n", pool.network(CLIENT), "route", "add", *ROUTE_TO_SECOND)
     try:
         pool.gluster(1, "volume", "start", "data", "force")
         wait_for("the first copy is back", lambda: connected(pool) == 1)
         yield
     finally:
-        run("ip", "-n", f"{pool.name}-{CLIENT}", "route", "del", *ROUTE_TO_SECOND)
+        run("ip", "-n", pool.network(CLIENT), "route", "del", *ROUTE_TO_SECOND)
     wait_for("both serve", lambda: connected(pool) == 2)
 
 

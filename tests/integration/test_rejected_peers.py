@@ -110,7 +110,7 @@ def keep_waiting(pool: Pool, node: int) -> None:
 def test_a_leader_cut_off_from_kubernetes_is_replaced(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     wait_for("node 1 leads", lambda: pool.data("gluster-status").get("actor") == "1")
-    netns = f"{pool.name}-1"
+    netns = pool.network(1)
     run("ip", "-n", netns, "route", "add", "blackhole", HUB)
     try:
         pool.announce(1, ready=False)  # its sidecar is not Ready without Kubernetes

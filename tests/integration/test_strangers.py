@@ -12,6 +12,7 @@ from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD
 from gluster_sidecar.daemon.liveness import _CALL, _LAST_FRAGMENT
 from gluster_sidecar.firewall.rules import for_pods, parse, pods_table_name
 
+from lab.namespaces import BRIDGE
 from tests.integration.bare import HOSTS, SPOKEN, TABLE, listed, power_on
 from tests.integration.commands import run, wait_for
 from tests.integration.machines import HUB, address
@@ -95,7 +96,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 def add_pod(pool: Pool, node: int) -> None:
     """Creates a network namespace behind a machine, which forwards and masquerades its traffic."""
-    machine, pod, gateway = f"{pool.name}-{node}", f"{pool.name}-pod{node}", f"10.78.{node}.1"
+    machine, pod, gateway = pool.network(node), pool.network(f"pod{node}"), f"10.78.{node}.1"
     run("ip", "netns", "add", pod)
     run("ip", "-n", machine, "link", "add", "pod", "type", "veth", "peer", "name", "eth0", "netns", pod)
     for netns, link, own in ((machine, "pod", gateway), (pod, "eth0", f"10.78.{node}.2")):
@@ -116,7 +117,7 @@ def ports(pool: Pool) -> set[int]:
 def reached(pool: Pool, who: str) -> set[int]:
     """Ports of machine 1 that a network namespace of the pool reaches."""
     words = (sys.executable, "-c", REACH, address(1), *map(str, sorted(ports(pool))))
-    return {int(port) for port in run("ip", "netns", "exec", f"{pool.name}-{who}", *words).split()}
+    return {int(port) for port in run("ip", "netns", "exec", pool.network(who), *words).split()}
 
 
 def reaches(pool: Pool, who: str) -> bool:
@@ -137,7 +138,7 @@ def test_only_cluster_machines_reach_the_listening_ports(pool: Pool) -> None:
 
 def test_dns_replies_from_outside_pass_the_filter(pool: Pool) -> None:
     """Without DNS replies, glusterd hangs while it resolves the name of a dead node."""
-    command = ["ip", "netns", "exec", f"{pool.name}-hub", sys.executable, "-c", ANSWER]
+    command = ["ip", "netns", "exec", pool.network(BRIDGE), sys.executable, "-c", ANSWER]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
         assert server.stdout
         try:
@@ -159,7 +160,7 @@ def test_a_removed_machine_keeps_only_its_open_connections(pool: Pool) -> None:
     pool.shell(1, listed(*MACHINES, HUB))
     wait_for("the new one is let in", partial(reaches, pool, "hub"))
     call = (_LAST_FRAGMENT | len(_CALL)).to_bytes(4) + _CALL
-    command = ["ip", "netns", "exec", f"{pool.name}-hub", sys.executable, "-c", TALK]
+    command = ["ip", "netns", "exec", pool.network(BRIDGE), sys.executable, "-c", TALK]
     with subprocess.Popen(
         [*command, address(1), str(GLUSTERD_PORT), call.hex()],
         stdin=subprocess.PIPE,
