@@ -95,6 +95,16 @@ def follow(fd, length, asks_size=False):
     return seen.decode()
 
 
+def meddle(name, length, how):
+    """Repeats a call whose answer has the file's length, until the file is that long."""
+    while os.stat(name).st_size < length:
+        if how == "chmod":
+            os.chmod(name, 0o644)
+        elif how == "link":
+            os.link(name, f"{name}.{os.urandom(8).hex()}")
+        time.sleep(0.001)  # the interval of the poll
+
+
 def write_mapped(name, text):
     with open(name, "a+b") as file, mmap.mmap(file.fileno(), 0) as pages:
         pages[: len(text)] = text.encode()

@@ -197,21 +197,30 @@ class Appends:
 
 
 class BusyLogs:
-    @pytest.mark.thorough
-    def test_many_readers_of_one_machine_follow_a_log(self, start):
-        """A brick answers their questions about its length in any order."""
-        a, b, lines = start(0), start(1), 200
-        readers = [start(1) for _ in range(6)]
-        for number in range(30):
-            name, asks_size = f"log-{number}", number % 2
+    @pytest.mark.parametrize(
+        ("call", "logs"),
+        [
+            ("chmod", 4),
+            *(pytest.param(call, 30, marks=pytest.mark.thorough) for call in ("stat", "chmod", "link")),
+        ],
+    )
+    def test_many_readers_of_one_machine_follow_a_log(self, start, call, logs):
+        """Many answers carry its length, and they arrive in any order."""
+        a, b, lines = start(0), start(1), 100
+        readers, meddlers = [start(1) for _ in range(6)], [start(1), start(1)]
+        for number in range(logs):
+            name, length, asks_size = f"log-{number}", 2 * lines * LINE, number % 2
             a.write(name, "")
             follows = [
-                (reader, "follow", reader.call("open", name, os.O_RDONLY), 2 * lines * LINE, asks_size)
+                (reader, "follow", reader.call("open", name, os.O_RDONLY), length, asks_size)
                 for reader in readers
             ]
-            *seen, _, _ = together(
-                *follows, (a, "append", name, "a", lines, "open"), (b, "append", name, "b", lines, "reopen")
-            )
+            seen = together(
+                *follows,
+                *((meddler, "meddle", name, length, call) for meddler in meddlers),
+                (a, "append", name, "a", lines, "open"),
+                (b, "append", name, "b", lines, "reopen"),
+            )[: len(readers)]
             log = a.read(name)
             assert [wrong_lines(text, log) for text in seen] == [[]] * len(readers)
 

@@ -232,32 +232,6 @@ fuse_last_check(fuse_node_t *node)
     return max(node->checked, node->confirmed);
 }
 
-/* The kernel takes a new length before it drops the old last page, and a reader
- * could see that page's zeros. Such a length must come by fuse_drop(). */
-gf_boolean_t
-fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
-{
-    return node->readers && node->told_size % getpagesize() &&
-           attr->ia_size > node->told_size;
-}
-
-/* Whether only a check may give the kernel this length. A shorter one may be that
- * of an overtaken answer, and `tail -f` would start again. */
-gf_boolean_t
-fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
-{
-    gf_boolean_t needs = _gf_false;
-
-    if (fuse_is_about_file(state)) {
-        WITH_NODE(node, state->this, fuse_kernel_inode(state))
-        {
-            needs = fuse_node_exposes_zeros(node, attr) ||
-                    (node->opens && attr->ia_size < node->told_size);
-        }
-    }
-    return needs;
-}
-
 /* Returns for how many seconds the kernel may cache the attributes. Replaces
  * them if a check has overtaken a request that only reads. */
 double
@@ -265,6 +239,11 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 {
     fuse_private_t *priv = state->this->private;
     uint32_t opcode = state->finh->opcode;
+    gf_boolean_t only_reads = opcode == FUSE_GETATTR || opcode == FUSE_LOOKUP ||
+                              opcode == FUSE_READDIRPLUS;
+    gf_boolean_t truncates = opcode == FUSE_SETATTR &&
+                             (state->valid & FATTR_SIZE);
+    gf_boolean_t is_outdated = _gf_false;
     uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
     uint64_t now = fuse_now();
     uint64_t until = now;
@@ -281,24 +260,24 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
-        if (state->began < node->checked && node->checked_end &&
-            (opcode == FUSE_GETATTR || opcode == FUSE_LOOKUP ||
-             opcode == FUSE_READDIRPLUS))
+        if (only_reads && state->began < node->checked && node->checked_end)
             *attr = node->attr;
 
-        /* The kernel then ignores these, and sends a GETATTR. */
-        if ((opcode == FUSE_LOOKUP || opcode == FUSE_READDIRPLUS) &&
-            fuse_node_exposes_zeros(node, attr)) {
+        /* The kernel then ignores these, and asks again. */
+        if (only_reads && !state->check.error &&
+            fuse_length_is_unsafe(node, attr)) {
             fuse_drop_attr(state->this, inode_to_fuse_nodeid(inode));
             continue;
         }
+        if (opcode == FUSE_LINK || (opcode == FUSE_SETATTR && !truncates))
+            is_outdated = fuse_pin_length(state, node, attr);
 
         if (node->unsettled && !node->settles)
             node->settles = now + SLACK;
         if (node->unsettled && now >= node->settles)
             node->unsettled = _gf_false;
 
-        if (!node->unsettled && state->began >= node->checked_end)
+        if (!is_outdated && !node->unsettled && state->began >= node->checked_end)
             until = max(
                 now, (node->readers ? fuse_last_check(node) : now) + timeout);
 
@@ -306,11 +285,15 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         if (fuse_attr_is_cached(node, now) && digest != node->told)
             digest = MIXED;
         node->told = digest;
+        /* The kernel ignores an answer that a write has overtaken. */
+        node->has_told_size = state->began > node->growth.time ||
+                              attr->ia_size >= node->told_size;
         node->told_size = attr->ia_size;
+        node->growth.length = 0;
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
         node->mode_at = opcode == FUSE_SETATTR ? now : node->mode_at;
-        if (opcode == FUSE_SETATTR && (state->valid & FATTR_SIZE))
+        if (truncates)
             node->truncated = now;
         if (until > now)
             node->attr_until = max(node->attr_until, until);
@@ -371,20 +354,6 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
         is_long = node->attr_until > fuse_now() + SLACK;
     }
     return is_long || fuse_news().are_unknown;
-}
-
-/* The request has changed the contents. The file reaches at least to end. */
-void
-fuse_contents_changed(fuse_state_t *state, off_t end)
-{
-    if (!fuse_is_about_file(state))
-        return;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        node->told_size = max(node->told_size, end);
-        node->was_changed = _gf_true;
-    }
 }
 
 /* -- open files */
@@ -525,8 +494,7 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
     return _gf_true;
 }
 
-/* After a direct append. Drops the last page before the kernel moves the end of
- * the file, or readers would see its zeros. */
+/* After a direct append. With readers, the file grows as in fuse-lengths.c. */
 void
 fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
 {
@@ -537,5 +505,7 @@ fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
         is_read = node->readers > 0;
         fuse_pages_dropped(node, fuse_now(), 0);
     }
+    state->check.began = state->began;
+    state->drop.length = is_read ? state->off + state->size : 0;
     fuse_drop(state, is_read ? state->off : -1, done);
 }

@@ -72,14 +72,10 @@ fuse_send_success(fuse_state_t *state)
 double
 fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
                const char *name, struct iatt *attr);
-gf_boolean_t
-fuse_length_needs_check(fuse_state_t *state, struct iatt *attr);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 void
 fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new);
-void
-fuse_contents_changed(fuse_state_t *state, off_t end);
 gf_boolean_t
 fuse_is_forced_lookup(fuse_state_t *state);
 gf_boolean_t
@@ -139,6 +135,13 @@ fuse_open_needs_quiet(fuse_state_t *state);
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state);
 
+/* fuse-lengths.c */
+
+gf_boolean_t
+fuse_length_needs_check(fuse_state_t *state, struct iatt *attr);
+void
+fuse_contents_changed(fuse_state_t *state, off_t end);
+
 /* fuse-leases.c */
 
 void
@@ -197,6 +200,8 @@ void
 fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from);
 void
 fuse_drop_attr(xlator_t *this, uint64_t nodeid);
+void
+fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length);
 void
 fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents);
 void

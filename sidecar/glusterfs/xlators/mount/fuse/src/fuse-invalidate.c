@@ -98,7 +98,7 @@ fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents)
 /* Raises the length that the kernel knows. Only a store does that, before it
  * copies the bytes. Ours could overwrite a newer write, so we give it none to
  * read: it fails with EFAULT, and leaves the page as it is. */
-static void
+void
 fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length)
 {
     struct fuse_notify_store_out out = {
@@ -135,14 +135,9 @@ fuse_drop_now(fuse_state_t *state)
     }
     if (drop->pages_from >= 0)
         fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        if (node->truncated > state->check.began)
-            drop->length = 0;
-    }
     /* After the pages: the old last one ends in zeros. */
     if (drop->length)
-        fuse_extend(state->this, state->finh->nodeid, drop->length);
+        fuse_raise_length(state);
     drop->done(state);
 }
 

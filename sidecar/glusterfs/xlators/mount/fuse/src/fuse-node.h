@@ -77,6 +77,7 @@ typedef struct fuse_node {
 
     uint64_t told; /* a digest of the attributes */
     uint64_t told_size;
+    gf_boolean_t has_told_size; /* the kernel, as far as we know */
     gf_boolean_t has_shrunk; /* since then, a READ has ended early: */
     uint64_t shrunk_size;
     ia_prot_t mode;   /* as last told or checked */
@@ -85,6 +86,16 @@ typedef struct fuse_node {
     uint64_t attr_until;
     gf_boolean_t unsettled;
     uint64_t settles;
+
+    /* See fuse-lengths.c. */
+    struct {
+        uint64_t length; /* on its way to the kernel */
+        uint64_t time;
+    } growth;
+    struct {
+        uint64_t until;
+        uint32_t thread;
+    } pin;
 
     struct iatt attr; /* from the latest check; of a folder, as last told */
     uint64_t checked; /* when that began */
@@ -153,12 +164,21 @@ uint64_t
 fuse_digest(struct iatt *attr);
 gf_boolean_t
 fuse_attr_is_cached(fuse_node_t *node, uint64_t now);
-gf_boolean_t
-fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
 uint64_t
 fuse_last_check(fuse_node_t *node);
 void
 fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version);
+
+/* fuse-lengths.c */
+
+gf_boolean_t
+fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
+gf_boolean_t
+fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr);
+gf_boolean_t
+fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr);
+void
+fuse_raise_length(fuse_state_t *state);
 
 /* fuse-leases.c */
 

@@ -1,0 +1,132 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* How the kernel learns that a file has grown while its pages are being read.
+ *
+ * Given a new length in an answer's attributes, it first takes that length, then
+ * clears the last page from there on, and only then drops the pages. Readers see
+ * zeros meanwhile. So attributes carry no growth: fuse_drop() drops the pages
+ * first, and then raises the length. */
+
+#include "fuse-node.h"
+
+/* For the caller's thread to take an answer. Nothing tells when it has. */
+#define PIN_TIME (250 * MILLISECOND)
+
+/* The length that the kernel has, or is about to get. */
+static uint64_t
+fuse_due_length(fuse_node_t *node)
+{
+    return max(node->told_size, node->growth.length);
+}
+
+/* Whether this length must come by fuse_drop(). */
+gf_boolean_t
+fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
+{
+    return node->readers && attr->ia_size > node->told_size;
+}
+
+/* Whether only a check may give the kernel this length. A shorter one may be that
+ * of an overtaken answer, and `tail -f` would start again. */
+gf_boolean_t
+fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
+{
+    gf_boolean_t needs = _gf_false;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            needs = fuse_node_exposes_zeros(node, attr) ||
+                    (node->opens && attr->ia_size < fuse_due_length(node));
+        }
+    }
+    return needs;
+}
+
+/* Whether the kernel must ignore an answer with this length. Only a check that
+ * began after the last growth proves that the file has shrunk. */
+gf_boolean_t
+fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
+{
+    gf_boolean_t is_proven = node->checked > node->growth.time &&
+                             attr->ia_size == node->attr.ia_size;
+
+    return fuse_node_exposes_zeros(node, attr) ||
+           (node->readers && attr->ia_size < fuse_due_length(node) && !is_proven);
+}
+
+/* The kernel never ignores the answer to a SETATTR or a LINK. So these repeat its
+ * length, which must then stay for a moment. Returns whether attr has changed. */
+gf_boolean_t
+fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
+{
+    uint64_t real = attr->ia_size;
+
+    if (node->readers && node->has_told_size && !node->has_shrunk) {
+        attr->ia_size = fuse_due_length(node);
+        node->pin.until = fuse_now() + PIN_TIME;
+        node->pin.thread = state->finh->pid;
+    }
+    return attr->ia_size != real;
+}
+
+/* Returns whether state->drop.length must wait for a pin. The next pin carries it,
+ * so it cannot starve. */
+static gf_boolean_t
+fuse_announce_length(fuse_state_t *state)
+{
+    fuse_in_header_t *finh = state->finh;
+    gf_boolean_t waits = _gf_false;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (node->truncated > state->check.began)
+            state->drop.length = 0;
+        if (state->drop.length > fuse_due_length(node)) {
+            node->growth.length = state->drop.length;
+            node->growth.time = fuse_now();
+        }
+        /* A write needs the inode's lock, which the pinning call has held. */
+        if (finh->opcode == FUSE_WRITE ||
+            (finh->pid && finh->pid == node->pin.thread))
+            node->pin.until = 0;
+        waits = state->drop.length > node->told_size &&
+                fuse_now() < node->pin.until;
+    }
+    return waits;
+}
+
+/* Gives the kernel state->drop.length, or clears that if a truncation has overtaken
+ * it. It blocks. */
+void
+fuse_raise_length(fuse_state_t *state)
+{
+    while (fuse_announce_length(state))
+        gf_nanosleep(MILLISECOND);
+    if (state->drop.length)
+        fuse_extend(state->this, state->finh->nodeid, state->drop.length);
+}
+
+/* The request has changed the contents. The file reaches at least to end. */
+void
+fuse_contents_changed(fuse_state_t *state, off_t end)
+{
+    if (!fuse_is_about_file(state))
+        return;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (end > node->told_size) {
+            node->told_size = end;
+            node->growth.time = fuse_now();
+        }
+        node->was_changed = _gf_true;
+    }
+}
