@@ -98,7 +98,7 @@ PARTS = {
     "claims-volume": Part(CLAIMS, SIDE_BY_SIDE, {"THOROUGH": "1"}),
     "claims-cluster": Part(e2e("claims", "claim_users", "claim_faults")),
     "backup-volume": Part(BACKUP, SIDE_BY_SIDE),
-    "backup-cluster": Part(e2e("backup", "backup_days", "backup_jobs"), environment={"THOROUGH": "1"}),
+    "backup-cluster": Part(e2e("backup", "backup_days", "backup_jobs")),
     "recovery": Part(e2e("recovery"), ("-rP",)),
     "third-copy": Part(e2e("third_copy"), ("-rP",)),
     "provider-life": Part(e2e("life"), real_provider=True),

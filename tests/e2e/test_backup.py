@@ -8,9 +8,8 @@ from lab import s3
 from tests.e2e.backups import PASSWORD, backup, give_secret, in_pod, static_claim, switched_on
 from tests.e2e.claims import Team, claim, storage_class
 from tests.e2e.harness import wait_for
-from tests.effort import THOROUGH
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 NAMES = ("files", "instant", "static")
 WRITER = (
     "cd /instant; n=0; while :; do n=$((n+1)); for f in first second; do echo $n > t; mv t $f; done; done"
@@ -68,17 +67,15 @@ def test_a_destroyed_storage_is_restored_into_one_of_another_shape(stack, tmp_pa
         said = backup(stack, "now")
         assert "backed-up/cache: left out" in said
         assert stack.status()["backups"]["backup"]["goodSeconds"] is not None
-        if THOROUGH:
-            assert "The rehearsal has passed" in backup(stack, "rehearse")
-            assert stack.status()["backups"]["rehearsal"]["goodSeconds"] is not None
+        assert "The rehearsal has passed" in backup(stack, "rehearse")
+        assert stack.status()["backups"]["rehearsal"]["goodSeconds"] is not None
         public = said + stack.pulumi("stack", "export") + stack.kubectl("get", "pods,jobs,cm", "-o", "yaml")
         assert not [secret for secret in (PASSWORD, *s3.KEYS.values()) if secret in public]
         leave(team)
 
         with stack.recreated(replication=3, nodeCount=3):
             give_secret(stack)
-            if THOROUGH:
-                assert "another storage cluster has backed up" in backup(stack, "now", code=1)
+            assert "another storage cluster has backed up" in backup(stack, "now", code=1)
             team.apply(storage_class("with-acl", mountOptions=["acl"]))
             assert "Restored 4 claims" in backup(stack, "restore", "--all")
             assert descriptions(team) == declared
@@ -88,9 +85,8 @@ def test_a_destroyed_storage_is_restored_into_one_of_another_shape(stack, tmp_pa
             first, second = map(int, team.shell("app", "cat /instant/first /instant/second").split())
             assert first - second in (0, 1)
             assert "cache" not in team.field("pvc", ".items[*].metadata.name")
-            if THOROUGH:
-                backup(stack, "now", "--take-over")
-                listed = json.loads(backup(stack, "list", "-o", "json"))
-                assert [entry["backups"] for entry in listed] == [2] * 4
+            backup(stack, "now", "--take-over")
+            listed = json.loads(backup(stack, "list", "-o", "json"))
+            assert [entry["backups"] for entry in listed] == [2] * 4
             leave(team)
     stack.kubectl("delete", "secret", "gluster-backup", "--ignore-not-found")
