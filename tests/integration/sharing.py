@@ -68,8 +68,12 @@ def option(pool, name, value):
 
 
 def await_volfile(pool, client, text, there=True):
-    volfile = "ls /m >/dev/null; cat /m/.meta/graphs/active/volfile"
-    wait_for(f"the client's volume file: {text}", lambda: (text in pool.shell(client, volfile)) == there)
+    def has_arrived():
+        # The read fails if the client switches to the new file at that moment.
+        volfile = pool.shell(client, "ls /m >/dev/null; cat /m/.meta/graphs/active/volfile || true")
+        return bool(volfile) and (text in volfile) == there
+
+    wait_for(f"the client's volume file: {text}", has_arrived)
 
 
 def requests(pool, work):
