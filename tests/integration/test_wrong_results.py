@@ -180,3 +180,14 @@ def test_the_chmod_command_reports_a_reserved_mode(claims, claim, mode):
     """It takes EOPNOTSUPP for success."""
     script = f"cd {claims.inside(claim)}; touch f; chmod 640 f; chmod {mode} f || echo refused; stat -c %a f"
     assert claims.pool.shell(CLIENTS[0], script).split() == ["refused", "640"]
+
+
+def test_cached_contents_are_never_shorter_than_the_length_that_a_brick_reports(claims, claim, start):
+    """Bytes added behind a brick's back are an append that has not yet changed the version or the times."""
+    writer, reader, text = start(0), start(1), "x"
+    writer.write("growing", text)
+    for _ in range(4):
+        assert reader.pread(reader.call("open", "growing", os.O_RDWR)) == text
+        for node in NODES:
+            claims.pool.shell(node, "for copy in $(find /data -name growing); do printf x >> $copy; done")
+        text += "x"
