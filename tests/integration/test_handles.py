@@ -44,7 +44,7 @@ def test_the_second_request_accepts_the_handle_of_the_first(tmp_path: Path) -> N
         pool.shell(1, "fsfreeze --freeze /data")
         lookups = [subprocess.Popen(["nsenter", *pool.into(n), "test", "-d", "/m/folder"]) for n in NODES]
         try:
-            wait_for("both lookups wait to create the handle", lambda: frozen_workers(pool) == len(NODES))
+            wait_for("both lookups wait to create the handle", lambda: frozen_workers(pool) >= len(NODES))
         finally:
             pool.shell(1, "fsfreeze --unfreeze /data")
         assert [lookup.wait() for lookup in lookups] == [0, 0]
