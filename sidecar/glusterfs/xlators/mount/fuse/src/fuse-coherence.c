@@ -243,7 +243,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
                               opcode == FUSE_READDIRPLUS;
     gf_boolean_t truncates = opcode == FUSE_SETATTR &&
                              (state->valid & FATTR_SIZE);
-    gf_boolean_t is_outdated = _gf_false;
+    gf_boolean_t is_pinned = _gf_false;
+    uint64_t real_size = attr->ia_size;
     uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
     uint64_t now = fuse_now();
     uint64_t until = now;
@@ -270,14 +271,15 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             continue;
         }
         if (opcode == FUSE_LINK || (opcode == FUSE_SETATTR && !truncates))
-            is_outdated = fuse_pin_length(state, node, attr);
+            is_pinned = fuse_pin_length(state, node, attr);
 
         if (node->unsettled && !node->settles)
             node->settles = now + SLACK;
         if (node->unsettled && now >= node->settles)
             node->unsettled = _gf_false;
 
-        if (!is_outdated && !node->unsettled && state->began >= node->checked_end)
+        if (!node->unsettled && state->began >= node->checked_end &&
+            !(is_pinned && attr->ia_size != real_size))
             until = max(
                 now, (node->readers ? fuse_last_check(node) : now) + timeout);
 
@@ -285,11 +287,13 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         if (fuse_attr_is_cached(node, now) && digest != node->told)
             digest = MIXED;
         node->told = digest;
-        /* The kernel ignores an answer that a write has overtaken. */
-        node->has_told_size = state->began > node->growth.time ||
-                              attr->ia_size >= node->told_size;
-        node->told_size = attr->ia_size;
-        node->growth.length = 0;
+        if (!is_pinned) {
+            /* The kernel ignores an answer that a write has overtaken. */
+            node->has_told_size = state->began > node->growth.time ||
+                                  attr->ia_size >= node->told_size;
+            node->told_size = attr->ia_size;
+            node->growth.length = 0;
+        }
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
         node->mode_at = opcode == FUSE_SETATTR ? now : node->mode_at;

@@ -63,18 +63,19 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
 }
 
 /* The kernel never ignores the answer to a SETATTR or a LINK. So these repeat its
- * length, which must then stay for a moment. Returns whether attr has changed. */
+ * length, which must then stay for a moment. Returns whether it does so. */
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
-    uint64_t real = attr->ia_size;
+    if (!node->readers || !node->has_told_size || node->has_shrunk)
+        return _gf_false;
 
-    if (node->readers && node->has_told_size && !node->has_shrunk) {
-        attr->ia_size = fuse_due_length(node);
-        node->pin.until = fuse_now() + PIN_TIME;
-        node->pin.thread = state->finh->pid;
-    }
-    return attr->ia_size != real;
+    node->pin.length = attr->ia_size = fuse_due_length(node);
+    node->pin.thread = state->finh->pid;
+    /* To take a growth that is under way, the caller also waits for READs. */
+    node->pin.until = fuse_now() +
+                      (attr->ia_size > node->told_size ? SLACK : PIN_TIME);
+    return _gf_true;
 }
 
 /* Returns whether state->drop.length must wait for a pin. The next pin carries it,
@@ -97,7 +98,7 @@ fuse_announce_length(fuse_state_t *state)
         if (finh->opcode == FUSE_WRITE ||
             (finh->pid && finh->pid == node->pin.thread))
             node->pin.until = 0;
-        waits = state->drop.length > node->told_size &&
+        waits = state->drop.length > node->pin.length &&
                 fuse_now() < node->pin.until;
     }
     return waits;

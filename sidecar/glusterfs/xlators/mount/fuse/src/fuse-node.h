@@ -93,6 +93,7 @@ typedef struct fuse_node {
         uint64_t time;
     } growth;
     struct {
+        uint64_t length;
         uint64_t until;
         uint32_t thread;
     } pin;
