@@ -1,5 +1,5 @@
 # Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
-.PHONY: up down status env shell check lint types layers unit test warm-up real prepare thorough
+.PHONY: up down status env shell check lint types layers unit test first-builds last-builds real supply prepare thorough
 .PHONY: source rebuild series chaos browser mutants bench posix reference format help venv
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
@@ -44,15 +44,21 @@ unit: venv
 real thorough: export GOGC := 300
 
 test: venv ## The check, and each guarantee once on real parts, as root: what CI runs
-	@$(MAKE) --no-print-directory --keep-going warm-up unit real
+	@$(MAKE) --no-print-directory --keep-going first-builds last-builds real
 
-# mypy uses one core, and the builds begin with downloads.
-warm-up: venv
-	@$(MAKE) --no-print-directory --keep-going --jobs=2 prepare lint types layers
+# The check runs while builds leave a core idle: they begin with downloads, and end with one image.
+first-builds: venv
+	@$(MAKE) --no-print-directory --keep-going --jobs=2 supply lint types layers
+
+last-builds: venv
+	@$(MAKE) --no-print-directory --keep-going --jobs=2 prepare unit
 
 # These tests wait more than they work, so four workers share two cores.
 real: prepare
 	$(PYTHON) -m pytest -m 'lab and not thorough' -n 4 --dist loadfile --no-loadscope-reorder --durations=25 $(REAL)
+
+supply: venv
+	@PYTHONPATH=sidecar $(PYTHON) -m tests.prepare --lab-only
 
 prepare: venv
 	@PYTHONPATH=sidecar $(PYTHON) -m tests.prepare

@@ -1,5 +1,5 @@
 """Builds what the tests on real parts need, so that none of them waits for a compiler that takes both
-cores."""
+cores. `--lab-only` stops after what `make up` needs."""
 
 import sys
 from functools import partial
@@ -9,10 +9,12 @@ from lab.errors import LabError
 from lab.tools import programs, seaweedfs
 
 
-def main() -> int:
+def main(lab_only: bool) -> int:
     say = partial(print, file=sys.stderr, flush=True)
     try:
         supply.ensure(say)
+        if lab_only:
+            return 0
         rootfs.image()
         programs.sanity(say)
         seaweedfs.weed()
@@ -26,4 +28,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main("--lab-only" in sys.argv))
