@@ -287,13 +287,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         if (fuse_attr_is_cached(node, now) && digest != node->told)
             digest = MIXED;
         node->told = digest;
-        if (!is_pinned) {
-            /* The kernel ignores an answer that a write has overtaken. */
-            node->has_told_size = state->began > node->growth.time ||
-                                  attr->ia_size >= node->told_size;
-            node->told_size = attr->ia_size;
-            node->growth.length = 0;
-        }
+        if (!is_pinned)
+            fuse_length_told(state, node, attr->ia_size);
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
         node->mode_at = opcode == FUSE_SETATTR ? now : node->mode_at;
@@ -509,7 +504,6 @@ fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
         is_read = node->readers > 0;
         fuse_pages_dropped(node, fuse_now(), 0);
     }
-    state->check.began = state->began;
     state->drop.length = is_read ? state->off + state->size : 0;
     fuse_drop(state, is_read ? state->off : -1, done);
 }

@@ -78,25 +78,36 @@ fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
     return _gf_true;
 }
 
+/* The request's answer has this length in its attributes. */
+void
+fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
+{
+    /* The kernel ignores an answer that a write has overtaken. */
+    node->has_told_size = state->began > node->growth.time ||
+                          length >= node->told_size;
+    node->told_size = length;
+    node->growth.length = 0;
+}
+
 /* Returns whether state->drop.length must wait for a pin. The next pin carries it,
  * so it cannot starve. */
 static gf_boolean_t
 fuse_announce_length(fuse_state_t *state)
 {
     fuse_in_header_t *finh = state->finh;
+    /* Truncations and pinning calls need that lock too, so they are over. */
+    gf_boolean_t holds_inode_lock = finh->opcode == FUSE_WRITE;
     gf_boolean_t waits = _gf_false;
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (node->truncated > state->check.began)
+        if (!holds_inode_lock && node->truncated > state->check.began)
             state->drop.length = 0;
         if (state->drop.length > fuse_due_length(node)) {
             node->growth.length = state->drop.length;
             node->growth.time = fuse_now();
         }
-        /* A write needs the inode's lock, which the pinning call has held. */
-        if (finh->opcode == FUSE_WRITE ||
-            (finh->pid && finh->pid == node->pin.thread))
+        if (holds_inode_lock || (finh->pid && finh->pid == node->pin.thread))
             node->pin.until = 0;
         waits = state->drop.length > node->pin.length &&
                 fuse_now() < node->pin.until;
