@@ -72,7 +72,7 @@ PARTS = {
         ("-m", "not lab and not browser", "-n", "auto", "--dist", "worksteal"),
         {"THOROUGH": "1", "SIMULATION_HISTORIES": "5000"},
     ),
-    "patches": Part(OF_GLUSTERFS, SIDE_BY_SIDE),
+    **{f"patches-{half + 1}": Part(OF_GLUSTERFS[half::2], SIDE_BY_SIDE) for half in range(2)},
     **{f"sanitizer-{half + 1}": Part(SANITIZED[half::2], SIDE_BY_SIDE, sanitized=True) for half in range(2)},
     **{
         f"upstream-{options}": Part(
