@@ -89,6 +89,7 @@ def test_a_file_that_cannot_be_read_is_named_and_the_rest_is_saved(site):
     (claim, files), (other, _) = backups.claim("files"), backups.claim("other")
     (files / "good").write_text("good")
     backups.run()
+    (earlier,) = backups.of(other)
     (files / "bad").write_text("bad")
     on_brick = f"/data/brick/{claim.folder}/bad"
     for node in (1, 2, 3, 4):  # each copy blames the other
@@ -99,7 +100,9 @@ def test_a_file_that_cannot_be_read_is_named_and_the_rest_is_saved(site):
     with pytest.raises(Failed, match=r"team/files: it lacks /bad \(input/output error\)"):
         backups.run()
     assert [one.is_complete for one in backups.of(claim)] == [True, False]
-    assert [one.is_complete for one in backups.of(other)] == [True, True]
+    (kept,) = backups.of(other)
+    assert kept.is_complete
+    assert kept != earlier
     assert catalog.overview(backups.repository.backups())[0].backup == backups.of(claim)[0]
 
 
