@@ -5,6 +5,7 @@ HANDOVER_FILES=N opens that many files.
 
 import errno
 import os
+import stat
 from contextlib import closing
 
 import pytest
@@ -191,6 +192,18 @@ def test_a_crash_breaks_only_descriptors_with_locks_or_unsent_writes(holder, sta
     assert sorted(holder.reported()) == [[False, "dirty"], [True, "held"]]
     wait_for("the lock is free", lambda: is_free(other, "held"))
     assert application.pread(locked(application, "held")) == "synced"
+
+
+def test_a_descriptor_whose_writes_are_gone_does_not_read_an_empty_file(holder, start, other):
+    application = start()
+    fd = application.call("open", "emptied", CREATE)
+    application.pwrite(fd, "not synced")
+    assert holder.crash() is None
+    other.call("truncate", "emptied", 0)  # as if the write had not left the client
+    wait_for("the file is empty", lambda: application.call("fstat", fd)[stat.ST_SIZE] == 0)
+    assert error_of(application.pread, fd) == errno.EIO
+    assert error_of(application.call, "close", fd) == errno.EIO
+    assert holder.reported() == [[False, "emptied"]]
 
 
 def test_a_large_file_is_written_and_read_in_large_requests(claims):

@@ -278,7 +278,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         if (node->unsettled && now >= node->settles)
             node->unsettled = _gf_false;
 
-        if (!node->unsettled && state->began >= node->checked_end &&
+        if (!node->unsettled && !node->has_broken_handle &&
+            state->began >= node->checked_end &&
             !(is_pinned && attr->ia_size != real_size))
             until = max(
                 now, (node->readers ? fuse_last_check(node) : now) + timeout);
@@ -390,7 +391,8 @@ fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
     WITH_NODE(node, this, fdctx->opened)
     {
         node->readers -= fdctx->reads_pages;
-        node->opens--;
+        if (--node->opens == 0)
+            node->has_broken_handle = _gf_false;
         fuse_claim_count_open(this, &node->member, -1);
     }
     inode_unref(fdctx->opened);

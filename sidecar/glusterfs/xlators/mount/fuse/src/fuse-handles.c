@@ -165,8 +165,8 @@ fuse_handle_error(fuse_state_t *state)
         return 0;
     if (state->fd->lk_ctx->is_lost)
         fuse_break_handle(state->this, base);
-    if (opcode == FUSE_GETATTR || opcode == FUSE_FLUSH ||
-        state->lk_lock.l_type == F_UNLCK)
+    /* fstat names no handle. A GETATTR that does is part of a read or a seek. */
+    if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
         return 0;
     return fuse_handle_record(base)->is_broken ? EIO : 0;
 }

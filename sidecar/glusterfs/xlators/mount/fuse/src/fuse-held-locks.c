@@ -152,6 +152,10 @@ __fuse_break_handle(xlator_t *this, fd_t *base)
     fuse_page_drop_t *drop = NULL;
 
     __fuse_forget_locks(base);
+    WITH_NODE(node, this, base->inode)
+    {
+        node->has_broken_handle = node->opens > 0;
+    }
     if (record->is_broken)
         return;
     record->is_broken = 1;

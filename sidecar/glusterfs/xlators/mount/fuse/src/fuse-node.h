@@ -117,6 +117,9 @@ typedef struct fuse_node {
     gf_boolean_t was_changed; /* by this client */
 
     int opens;
+    /* Until the last close. The kernel then keeps no attributes, or a read at the
+     * end of the file would return nothing instead of EIO. */
+    gf_boolean_t has_broken_handle;
     int readers; /* through the page cache */
     struct list_head reads; /* under way */
     gf_boolean_t was_locked;
