@@ -43,7 +43,7 @@ class Namespaces:
     rootfs: Path
     """The image as a folder."""
     _: KW_ONLY
-    name: str = field(default_factory=lambda: f"it{secrets.token_hex(2)}")
+    name: str = field(default_factory=lambda: f"it{secrets.token_hex(6)}")
     processes: dict[str, subprocess.Popen[bytes]] = field(default_factory=dict)
     """What `stop` ends. Machine N is `nN`."""
 
