@@ -9,7 +9,8 @@ from tests.postgres import AMCHECK, INITIALIZE, START, SUMS, TRANSACTIONS, image
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 A, B = CLIENTS
-TREE = "/usr/lib/python3/dist-packages/gluster_sidecar"
+TREE = "/usr/share/perl5"
+"""The same on both machines, and nothing writes to it."""
 GIT = "git -c user.name=test -c user.email=test@example.org -c init.defaultBranch=main"
 
 
@@ -48,8 +49,8 @@ def test_rsync_and_tar_read_what_the_other_machine_wrote(pool):
     )
     pool.shell(B, "mkdir /m/unpacked && tar --extract --directory /m/unpacked --file /m/tree.tar")
     assert pool.shell(A, "tar --compare --directory /m/unpacked --file /m/tree.tar 2>&1") == ""
-    pool.shell(B, "cd / && echo changed > /tmp/new && rsync --inplace /tmp/new /m/unpacked/__init__.py")
-    assert pool.shell(A, "cat /m/unpacked/__init__.py") == "changed\n"
+    pool.shell(B, "cd / && echo changed > /tmp/new && rsync --inplace /tmp/new /m/unpacked/Git.pm")
+    assert pool.shell(A, "cat /m/unpacked/Git.pm") == "changed\n"
 
 
 def test_postgresql_is_killed_and_starts_on_the_other_machine(pool):
