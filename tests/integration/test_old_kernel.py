@@ -12,7 +12,9 @@ from tests.integration.bare import mount
 from tests.integration.claims import MIB, claims_on, mount_for
 from tests.integration.guests import GUESTS, LOCAL
 from tests.integration.sharing import LAYOUTS, applications
-from tests.sharing.promises import Promises
+from tests.sharing.programs import LINE, lines_of
+from tests.sharing.promises import Promises, wrong_lines
+from tests.sharing.remote import together
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough, guests.needs_amd64]
 
@@ -59,6 +61,19 @@ def test_no_pages_are_stored(start):
     writer.write("f", "small")
     reader.call("listdir")
     assert reader.cached_pages(reader.call("open", "f", os.O_RDONLY)) == 0
+
+
+def test_preempted_readers_of_a_log_see_no_zeros(start):
+    """With `preempt=full`, a reader can still hold the last page when the file grows."""
+    writer, readers, lines = start(0), [start(0) for _ in range(3)], 2000
+    writer.write("log", "")
+    follows = [
+        (reader, "follow", reader.call("open", "log", os.O_RDONLY), lines * LINE) for reader in readers
+    ]
+    *seen, _ = together(*follows, (writer, "append", "log", "a", lines, "open"))
+    log = writer.read("log")
+    assert log.splitlines() == lines_of("a", lines)
+    assert [wrong_lines(text, log) for text in seen] == [[]] * len(readers)
 
 
 class TestPromises(Promises):

@@ -261,6 +261,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
+        if (opcode == FUSE_GETATTR)
+            fuse_note_reading_thread(state, node);
         if (only_reads && state->began < node->checked && node->checked_end)
             *attr = node->attr;
 

@@ -184,6 +184,8 @@ fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr);
 void
 fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length);
 void
+fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node);
+void
 fuse_raise_length(fuse_state_t *state);
 
 /* fuse-leases.c */

@@ -203,6 +203,7 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
+        fuse_note_reading_thread(state, node);
         /* sendfile() reads pages even through a direct descriptor. */
         is_early = end < node->told_size;
         if (is_early && (!node->has_shrunk || end < node->shrunk_size))
