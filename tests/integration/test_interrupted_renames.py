@@ -34,6 +34,7 @@ HERE, THERE = SETS
 RENAMER, CLIENT = CLIENTS
 DELAY = slow_disk("entrylk", 0.2) | {"cluster.eager-lock": "off"}
 """Unless locks are kept, each step of a rename begins with one. So a test can stop the client between two."""
+ATTEMPTS = 5
 
 
 @pytest.fixture(scope="module")
@@ -70,11 +71,15 @@ class Rename:
         files = [self.folder.on(HERE[0]) / self.folder.file, self.folder.on(THERE[0]) / self.to]
         return any(file.exists() and not is_link_file(file) for file in files)
 
-    def interrupt(self, reached: Callable[[], bool]) -> None:
-        """Kills the renaming client as soon as it has `reached` a step."""
+    def is_undecided(self) -> bool:
+        """Whether the new name still leads to the other file on all of `THERE`."""
+        return not any(is_link_file(self.folder.on(node) / self.to) for node in THERE)
+
+    def interrupt(self, step: Step) -> None:
+        """Kills the renaming client as soon as it has reached `step`."""
         try:
-            with stopped_move(self.folder, RENAMER, reached, then=signal.SIGKILL, script=self.script):
-                assert self.is_unfinished()
+            with stopped_move(self.folder, RENAMER, lambda: step(self), signal.SIGKILL, self.script):
+                pass
         finally:
             remount(self.folder.pool, RENAMER, bricks=len(NODES))
 
@@ -86,6 +91,9 @@ class Rename:
         files = data_files(self.folder)
         assert sorted(file.name for file in files) == sorted(2 * list(expected))
         assert not [key for file in files for key in os.listxattr(file) if ".dht." in key]
+
+
+Step = Callable[[Rename], bool]
 
 
 def prepared(pool: Pool, name: str, target: str) -> Rename:
@@ -107,6 +115,17 @@ def prepared(pool: Pool, name: str, target: str) -> Rename:
     return rename
 
 
+def interrupted(pool: Pool, name: str, target: str, step: Step, still: Step = Rename.is_unfinished) -> Rename:
+    """Returns a rename whose client died after `step`, while `still` held. On a busy machine the signal can
+    come a step late. That is not the case to be tested, so it is set up again in another folder."""
+    for attempt in range(ATTEMPTS):
+        rename = prepared(pool, f"{name}-{attempt}", target)
+        rename.interrupt(step)
+        if still(rename):
+            return rename
+    pytest.fail(f"the client was past {step.__name__} in each of {ATTEMPTS} attempts")
+
+
 @pytest.fixture
 def name(request: pytest.FixtureRequest) -> str:
     return "".join(filter(str.isalnum, request.node.name))
@@ -116,17 +135,13 @@ def name(request: pytest.FixtureRequest) -> str:
     ("target", "step"),
     [("free", Rename.is_linked), ("taken", Rename.is_decided), ("misplaced", Rename.is_linked)],
 )
-def test_the_next_listing_finishes_the_rename(
-    pool: Pool, name: str, target: str, step: Callable[[Rename], bool]
-) -> None:
-    rename = prepared(pool, name, target)
-    rename.interrupt(lambda: step(rename))
+def test_the_next_listing_finishes_the_rename(pool: Pool, name: str, target: str, step: Step) -> None:
+    rename = interrupted(pool, name, target, step)
     rename.assert_files({rename.to: "new"})
 
 
 def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: Pool, name: str) -> None:
-    rename = prepared(pool, name, "taken")
-    rename.interrupt(rename.is_linked)
+    rename = interrupted(pool, name, "taken", Rename.is_linked, still=Rename.is_undecided)
     rename.folder.run(CLIENT, f"echo later > {rename.to}")
     rename.assert_files({rename.folder.file: "new", rename.to: "later"})
 
@@ -134,18 +149,17 @@ def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: 
 def test_another_file_can_replace_it_before_anybody_lists_the_folder(pool: Pool, name: str) -> None:
     """The first rename leaves a link and a mark on `HERE`, and no lookup of the new name finds them. This
     test passes without the patch too. It checks that the mark does not bring the first rename back."""
-    rename = prepared(pool, name, "taken")
+    rename = interrupted(pool, name, "taken", Rename.is_linked, still=Rename.is_undecided)
     second = replace(rename, folder=replace(rename.folder, file=rename.spare))
     second.folder.run(CLIENT, "echo second > $F")
-    rename.interrupt(rename.is_linked)
+    assert rename.is_linked()
     second.folder.run(CLIENT, second.script)
     rename.assert_files({rename.folder.file: "new", rename.to: "second"})
 
 
 def test_writing_the_old_name_again_leaves_the_renamed_file_alone(pool: Pool, name: str) -> None:
     """An application does this when it restarts, if it saves a file by renaming a temporary one."""
-    rename = prepared(pool, name, "taken")
-    rename.interrupt(rename.is_decided)
+    rename = interrupted(pool, name, "taken", Rename.is_decided)
     rename.folder.run(CLIENT, "echo next > $F")
     rename.assert_files({rename.folder.file: "next", rename.to: "new"})
 
