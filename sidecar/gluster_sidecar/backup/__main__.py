@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import unquote
 
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import FAILED, MOUNT_POINT, SECRET_FOLDER, Report, Verb
@@ -38,7 +39,6 @@ from .restic import Failed, NoRepository, Restic, credentials
 from .restore import Item, Restore, require_path
 from .snapshots import Snapshots
 from .turn import BackupLock
-from .volume import Volume
 
 POST_SECONDS: Final = 5.0
 VOLUME: Final = Volume(Path(MOUNT_POINT))

@@ -13,6 +13,7 @@ from typing import Any, Final
 
 from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.copy_engine import files
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.amounts import count, size
 
 from . import catalog
@@ -20,7 +21,6 @@ from .catalog import Backup
 from .cluster import LiveClaim
 from .repository import Repository
 from .restic import Failed
-from .volume import Volume
 
 MOST_CLAIMS: Final = 5
 MOST_FILES: Final = 100

@@ -21,6 +21,7 @@ from typing import Final
 from gluster_sidecar.claims import records, tree
 from gluster_sidecar.claims.copy_engine import files
 from gluster_sidecar.claims.copy_engine.writer import Writer
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.amounts import count, first_few
 
 from . import merge
@@ -30,7 +31,6 @@ from .merge import Merge
 from .repository import Repository
 from .restic import PROGRESS_SECONDS, Failed, Unusable
 from .staging import Loader
-from .volume import Volume
 
 SYNCERS: Final = 16
 MOST_NAMED: Final = 3

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims.provisioner import NOT_PROMISED
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.claims import DATA
@@ -25,7 +26,6 @@ from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
 from .restic import Failed, NoRepository, Unusable
 from .snapshots import Snapshots, require_intact
-from .volume import Volume
 
 SNAPSHOT: Final = "snapshot"
 _YES: Final = ("", "true", "yes", "on", "enabled", "live")

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.contract.changes import SetAside
 from gluster_sidecar.contract.claims import DATA, Parameters, State
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.system.atomic import atomic_write
@@ -60,6 +61,9 @@ class Record:
     trashed: datetime | None = None
     is_exclusive: bool = False
     """Whether one machine mounts it at a time. No claim from before 0.4.0 has that."""
+    aside: SetAside | None = None
+    """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
+    it for an orphan and keeps it. `copied` is its usage."""
 
     @property
     def file_name(self) -> str:
@@ -78,7 +82,7 @@ class Record:
 
     @property
     def promised(self) -> int:
-        if self.is_view or self.state not in (State.CREATING, State.READY):
+        if self.is_view or self.aside or self.state not in (State.CREATING, State.READY):
             return 0
         return self.copied if self.is_snapshot else self.size
 

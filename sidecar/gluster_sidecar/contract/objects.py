@@ -91,8 +91,12 @@ MULTI_ATTACH_ANNOTATION: Final = f"{DOMAIN}/multi-attach"
 """On a ReadWriteOnce claim, written by its owner: `false` lets one machine mount it at a time, and `true`
 lets several. Without it, the PersistentVolume's attribute of the same name decides."""
 RESTORING_ANNOTATION: Final = f"{DOMAIN}/restoring"
-"""On a claim that `kubectl gluster backup restore` has created, until its files are there: the ID of their
-backup. Meanwhile the claim is not backed up."""
+"""On a PVC that is half changed or damaged, and is therefore not backed up: the ID of the backup that it is
+being restored from, or what else has not finished."""
+CHANGED_BY_ANNOTATION: Final = f"{DOMAIN}/changed-by"
+"""On a PVC: the last Job of a command that may have changed its files."""
+IMPORTED_FILES_ANNOTATION: Final = f"{DOMAIN}/imported-files"
+"""On a PVC: a digest of its files' attributes, if the last import has left only its own copies there."""
 BACKUP_SETTINGS_ANNOTATION: Final = f"{DOMAIN}/backup-settings"
 """On the ConfigMap `BACKUP`, written by the stack: the setting `backup`, as JSON."""
 REMOUNTED_REASON: Final = "StorageRemounted"

@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Final
 from uuid import uuid4
 
-from gluster_sidecar.backup.volume import Volume
 from gluster_sidecar.claims import meter, records, tree
 from gluster_sidecar.claims.records import Damaged, Record
 from gluster_sidecar.claims.store import Store
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.claims import DATA, FOLDER, State
 from gluster_sidecar.contract.recovery import DeclaredClaim
 

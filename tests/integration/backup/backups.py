@@ -17,7 +17,7 @@ from gluster_sidecar.backup.repository import Repository
 from gluster_sidecar.backup.restic import Restic
 from gluster_sidecar.backup.restore import Item, Restore
 from gluster_sidecar.backup.run import Request, Run
-from gluster_sidecar.backup.volume import Volume
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.backup import MOUNT_OPTIONS, MOUNT_POINT
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.contract.claims import directory

@@ -6,17 +6,16 @@ import contextlib
 import fcntl
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.claims import meter, tree
 from gluster_sidecar.contract.claims import FOLDER
 
-from .restic import Say
+from . import meter, tree
 
 ABANDONED: Final = timedelta(days=7)
 """What a restore has loaded is kept this long for its repetition."""
@@ -49,7 +48,7 @@ class Volume:
             yield handle
 
     @contextmanager
-    def workplace(self, name: str, say: Say) -> Iterator[Path]:
+    def workplace(self, name: str, say: Callable[[str], None]) -> Iterator[Path]:
         """Yields a folder of the scratch space that no other job uses meanwhile. It is removed unless the
         block fails."""
         place = self.scratch / name

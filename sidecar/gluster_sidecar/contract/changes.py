@@ -1,0 +1,36 @@
+"""What the commands that change users' files agree on with their Jobs (docs/changes.md). Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+from .claims import is_provisioned
+
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.changes")
+MAINTENANCE: Final = "gluster-maintenance"
+"""Names a PVC of the whole volume, and the PodTemplate of the Jobs that mount it."""
+ASIDE_PREFIX: Final = "pvc-aside-"
+
+
+@dataclass(frozen=True, slots=True)
+class SetAside:
+    """Says where set-aside files have come from."""
+
+    purpose: str
+    """Such as `revert to monday`."""
+    folder: str
+    """The PVC's, in the volume."""
+    former_mark: str = ""
+    """The mark that the PVC had before, and gets again if the change is undone."""
+    is_finished: bool = False
+
+
+def overlap(first: str, second: str) -> bool:
+    """Whether two PVCs with these folders show the same files, or some of them.
+
+    >>> overlap("", "a"), overlap("a/b", "/a/"), overlap("a", "ab"), overlap("", ".gluster-claims/x/data")
+    (True, True, False, False)
+    """
+    pairs = zip(filter(None, first.split("/")), filter(None, second.split("/")), strict=False)
+    return is_provisioned(first) == is_provisioned(second) and all(ours == theirs for ours, theirs in pairs)
