@@ -21,8 +21,8 @@ from gluster_sidecar.status.json_output import plain
 
 from .backup_claims import Targets
 from .backup_jobs import Jobs
-from .claims import new_title, table
 from .job_runner import JobFailed, exit_code
+from .lookup import new_title, table
 
 JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or Kubernetes refuses"
 MOST_NAMED: Final = 30

@@ -15,8 +15,8 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
 
-from .claims import VOLUMES, claims_path, find
 from .job_runner import warning
+from .lookup import VOLUMES, claims_path, find
 
 BIND_SECONDS: Final = 120.0
 """How long the next claim may take to be bound."""

@@ -15,8 +15,8 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.report import printable
 
-from .claims import find
 from .job_runner import KEPT_SECONDS, JobRunner
+from .lookup import find
 
 
 class Jobs(JobRunner):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
@@ -21,12 +20,12 @@ from gluster_sidecar.status.claims import Listed, listed, summary, without_sourc
 from gluster_sidecar.status.json_output import plain
 from gluster_sidecar.status.reader import Reader
 
+from .lookup import VOLUMES, claims_path, find, new_title, table, wrong_namespace_error
+
 MOST_NAMED: Final = 3
 SECONDS: Final = 60.0
-VOLUMES: Final = "/api/v1/persistentvolumes"
 TRASH: Final = (State.TRASHED, State.REMOVING)
 ORPHANS: Final = (State.ORPHAN, State.DAMAGED)
-_TITLE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
 
 
 def register(commands: Subparsers) -> None:
@@ -100,15 +99,6 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     yield from (f"The pods of namespace {space} are not known: {why}" for space, why in hidden.items())
 
 
-def wrong_namespace_error(reader: Reader) -> Unavailable:
-    here = reader.source.namespace
-    others = " or ".join(f"-n {name}" for name in reader.elsewhere() if name != here)
-    return Unavailable(
-        f"no storage cluster in namespace {here} provisions PVCs; {others or '-n'} names the storage's"
-        " namespace, not a PVC's"
-    )
-
-
 def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
     """`kind` is `trash` or `orphans`."""
     by_name = sorted(report.entries, key=lambda one: (one.title, one.id))
@@ -120,12 +110,6 @@ def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
         if found
         else ["The trash is empty" if kind == "trash" else "There are no orphans"]
     )
-
-
-def table(rows: Sequence[Sequence[str]]) -> Iterator[str]:
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
 
 
 def format_claims(rows: Iterable[Listed]) -> Iterator[str]:
@@ -213,22 +197,6 @@ def restore(source: Source, entry: Entry, name: str) -> str:
         }
         source.create(claims, body)
     return title
-
-
-def new_title(name: str, former: str) -> str:
-    """Returns the title that `--as` names. Raises Unavailable."""
-    title = name if "/" in name else f"{former.partition('/')[0]}/{name}" if name else former
-    if not _TITLE.fullmatch(title):
-        raise Unavailable(f"--as={name or title!r} must be NAMESPACE/NAME, in lower case")
-    return title
-
-
-def claims_path(namespace: str) -> str:
-    return f"/api/v1/namespaces/{namespace}/persistentvolumeclaims"
-
-
-def find(source: Source, path: str, name: str) -> Object | None:
-    return next(iter(source.get(path, {"fieldSelector": f"metadata.name={name}"})["items"]), None)
 
 
 def _awaits(volume: Object, title: str) -> bool:

@@ -12,8 +12,8 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims_of
 
-from .claims import VOLUMES, find
 from .import_jobs import LABEL
+from .lookup import VOLUMES, find
 
 
 @dataclass(frozen=True, slots=True)

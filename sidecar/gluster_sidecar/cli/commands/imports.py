@@ -22,10 +22,10 @@ from gluster_sidecar.report import printable
 
 from .backup import JOB_CODES
 from .backup_claims import Targets
-from .claims import VOLUMES, claims_path, find, new_title, wrong_namespace_error
 from .import_jobs import LABEL, ImportJobs, label_of
 from .import_placement import machine_for, tolerations
 from .job_runner import JobFailed, JobRunner, exit_code
+from .lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
 
 START_SECONDS: Final = 150.0
 """The kubelet tries a mount for two minutes."""

@@ -19,7 +19,7 @@ from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.jobs import container_end
 from gluster_sidecar.report import printable
 
-from .claims import find
+from .lookup import find
 
 INTERRUPTED: Final = 130
 PAUSE_SECONDS: Final = 0.5

@@ -19,7 +19,7 @@ from gluster_sidecar.kube.parse.claims import claims
 from gluster_sidecar.status.phrases import duration
 
 from .backup_claims import CLASSES
-from .claims import VOLUMES, table
+from .lookup import VOLUMES, table
 
 SNAPSHOT_AGE: Final = timedelta(hours=12)
 """A backup from a snapshot may show an instant this long before its own time."""

@@ -12,8 +12,8 @@ from functools import partial
 from typing import Final
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.claims import find
 from gluster_sidecar.cli.commands.job_runner import INTERRUPTED
+from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.contract import CLIENT
 from gluster_sidecar.kube.access import Kubectl, Unavailable

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from gluster_sidecar.cli.commands.claims import find
+from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API

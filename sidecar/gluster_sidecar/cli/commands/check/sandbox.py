@@ -14,8 +14,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final, TypeVar
 
-from gluster_sidecar.cli.commands.claims import VOLUMES, find
 from gluster_sidecar.cli.commands.job_runner import warning
+from gluster_sidecar.cli.commands.lookup import VOLUMES, find
 from gluster_sidecar.contract import BACKUP_ANNOTATION
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
