@@ -10,12 +10,17 @@ from typing import Final
 
 from gluster_sidecar.contract import (
     BACKUP_ANNOTATION,
+    CHANGED_BY_ANNOTATION,
+    IMPORTED_ANNOTATION,
+    IMPORTED_FILES_ANNOTATION,
     PLAN_NAME,
+    RECOVERY_ANNOTATION,
     RESTORING_ANNOTATION,
     STATUS_NAME,
     volume_attributes,
 )
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, is_provisioned
+from gluster_sidecar.contract.recovery import Recovery, parse_recovery
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import InPod
@@ -30,13 +35,19 @@ from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import picture
 
 from .catalog import Description
-from .restic import Unusable
+from .restic import Failed, Unusable
 
 SETTLE_SECONDS: Final = 20
 """The leader's view of the copies may be a few cycles behind."""
 LONGEST_ANNOTATION: Final = 4096
+_OF_COMMANDS: Final = (
+    RESTORING_ANNOTATION,
+    CHANGED_BY_ANNOTATION,
+    IMPORTED_ANNOTATION,
+    IMPORTED_FILES_ANNOTATION,
+)
 _TRANSIENT: Final = re.compile(
-    rf"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*|{re.escape(RESTORING_ANNOTATION)}"
+    "|".join([r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*", *map(re.escape, _OF_COMMANDS)])
 )
 """Annotations that are about one object's life, and would be wrong on a new one."""
 
@@ -50,11 +61,13 @@ class LiveClaim:
     wish: str = ""
     """What its annotation or label asks of backups."""
     restoring: str = ""
-    """The backup from which it is being restored."""
+    """Its mark, if it is half changed or damaged: the ID of a backup, or what else has not finished."""
     other_volume: str = ""
     """Set if it shows a GlusterFS volume that the stack has not made."""
     is_view: bool = False
     """Whether it shows a snapshot, whose files must not change."""
+    changed_by: str = ""
+    """The last Job that may have changed its files."""
 
     @property
     def title(self) -> str:
@@ -70,9 +83,23 @@ class Cluster:
 
     def identity(self) -> str:
         """Differs for each storage cluster, also for one that replaces another under the same names."""
+        return str(self._status_metadata()["uid"])
+
+    def recovery(self) -> Recovery | None:
+        """Returns the last recovery, as it is recorded now. Raises Failed if the record is malformed."""
+        annotations = self._status_metadata().get("annotations") or {}
+        try:
+            return parse_recovery(annotations.get(RECOVERY_ANNOTATION))
+        except ValueError as error:
+            raise Failed(
+                f"the annotation {RECOVERY_ANNOTATION} of ConfigMap {STATUS_NAME} is malformed ({error}): see"
+                " `kubectl gluster status`"
+            ) from error
+
+    def _status_metadata(self) -> Object:
         query = {"fieldSelector": f"metadata.name={STATUS_NAME}"}
         for item in self._api.get(f"{self._core}/configmaps", query)["items"]:
-            return str(item["metadata"]["uid"])
+            return dict(item["metadata"])
         raise ApiError(f"ConfigMap {STATUS_NAME} is missing: run `pulumi up`")
 
     def claims(self) -> list[LiveClaim]:
@@ -92,6 +119,18 @@ class Cluster:
     def exists(self, claim: LiveClaim) -> bool:
         found = find(self._api, _path(claim))
         return found is not None and found["metadata"]["uid"] == claim.uid
+
+    def mark(self, claim: LiveClaim, text: str, job: str) -> None:
+        """Records that the Job changes the PVC. An empty text removes the mark. Raises Failed if the PVC has
+        been deleted, even if another has its name now."""
+        annotations = {RESTORING_ANNOTATION: text or None, CHANGED_BY_ANNOTATION: job}
+        try:
+            # The API server refuses a patch that would change the UID.
+            self._api.merge(_path(claim), {"metadata": {"uid": claim.uid, "annotations": annotations}})
+        except ApiError as error:
+            if self.exists(claim):
+                raise
+            raise Failed(f"PVC {claim.title} has been deleted meanwhile") from error
 
     def restored(self, claim: LiveClaim) -> None:
         if claim.restoring:
@@ -156,6 +195,7 @@ class Cluster:
             restoring=annotations.get(RESTORING_ANNOTATION, ""),
             other_volume="" if shown == self._volume else shown,
             is_view=READ_ONLY_ATTRIBUTE in attributes,
+            changed_by=annotations.get(CHANGED_BY_ANNOTATION, ""),
         )
 
 
