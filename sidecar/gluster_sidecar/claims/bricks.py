@@ -6,6 +6,7 @@ import errno
 import os
 import struct
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -38,14 +39,14 @@ class Bricks:
     def sets(self) -> list[list[str]]:
         return [line.split() for line in self._get("bricks/").decode().splitlines()]
 
-    def rooms(self) -> list[Room]:
-        """Of each replica set; from an old client, of the volume."""
+    def rooms(self, top: Path | None = None) -> list[Room]:
+        """Of each replica set; from an old client, of the volume, as `top` or the folder shows it."""
         try:
             return [Room(*map(int, line.split())) for line in self._get("room/").splitlines()]
         except OSError as error:
             if error.errno not in UNKNOWN:
                 raise
-        volume = os.statvfs(self.folder)
+        volume = os.statvfs(top or self.folder)
         return [Room(volume.f_blocks * volume.f_frsize, volume.f_bavail * volume.f_frsize)]
 
     def page(self, brick: str, position: int) -> Page | None:
@@ -71,6 +72,11 @@ class Bricks:
     def sync(self, bricks: list[str]) -> None:
         with ThreadPoolExecutor(thread_name_prefix="sync") as pool:
             list(pool.map(self._get, (f"sync/{brick}" for brick in bricks)))
+
+    def commit(self) -> None:
+        """A disk shows the room of removed files only after its next commit."""
+        with suppress(OSError):  # a full brick refuses
+            self.sync([*(self.runs() or ())])
 
     def _get(self, command: str) -> bytes:
         return os.getxattr(self.folder, PREFIX + command)

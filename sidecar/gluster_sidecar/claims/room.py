@@ -1,0 +1,120 @@
+"""Tells a Job how much it can write, and gets it the room that the trash takes. Functions raise OSError."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract.claims import DATA, State
+
+from . import records, room_requests, trash, tree
+from .bricks import Bricks, Room
+from .meter import Meter
+from .records import Damaged, Record
+from .store import Store
+
+if TYPE_CHECKING:
+    from .volume import Volume
+
+POLL_SECONDS: Final = 0.2
+PATIENCE_SECONDS: Final = 60.0
+"""How long a Job waits while no room is freed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Available:
+    free: int
+    """The bytes of new files that fit now. A single file must also fit on its replica set."""
+    trash: int
+    """The bytes that `make_room` can add. Like a quota, this counts the holes of sparse files."""
+
+
+def available(volume: Volume) -> Available:
+    """Writes nothing."""
+    rooms = _rooms(volume)
+    free = sum(map(trash.spare, rooms))
+    if (policy := room_requests.read_policy(volume.hidden)) is None:
+        return Available(free, 0)
+    known = _records(volume)
+    going = trash.being_removed(known) | {entry.id for entry in trash.expendable(known, policy.keeps_trash)}
+    held = sum(_usage(volume, record) for record in known if record.id in going)
+    used = max(1, sum(room.size - room.free for room in rooms))
+    after = sum(trash.spare(room, min(held, used) * (room.size - room.free) // used) for room in rooms)
+    return Available(free, after - free)
+
+
+def make_room(volume: Volume, needed: int, say: Callable[[str], None]) -> None:
+    """Returns when `needed` bytes are free, or when no more room comes."""
+    if _free(volume) >= needed or (policy := room_requests.read_policy(volume.hidden)) is None:
+        return
+    if policy.is_delegated:
+        _purge(volume, needed, policy.keeps_trash, say)
+    elif (room := available(volume)).free < needed <= room.free + room.trash:
+        say(f"Waiting for the controller to free {size(needed - room.free)} from the trash")
+        with room_requests.requesting(volume.scratch, needed):
+            _wait(volume, needed)
+
+
+def delegate_to_jobs(volume: Volume) -> None:
+    """For a recovery: lets `make_room` purge by the controller's rules, until the controller is back."""
+    if policy := room_requests.read_policy(volume.hidden):
+        room_requests.write_policy(volume.hidden, policy._replace(is_delegated=True))
+
+
+def _wait(volume: Volume, needed: int) -> None:
+    most, progressed = -1, time.monotonic()
+    while time.monotonic() - progressed < PATIENCE_SECONDS:
+        if sum(map(trash.spare, rooms := _rooms(volume))) >= needed:
+            return
+        if (free := sum(room.free for room in rooms)) > most:
+            most, progressed = free, time.monotonic()
+        time.sleep(POLL_SECONDS)
+
+
+def _purge(volume: Volume, needed: int, keeps_trash: bool, say: Callable[[str], None]) -> None:
+    store, known = Store(volume.hidden), _records(volume)
+    doomed = trash.being_removed(known)
+    for record in known:
+        if record.id in doomed:
+            store.remove(record)
+    Bricks(volume.scratch).commit()
+    rooms, entries = _rooms(volume), trash.expendable(known, keeps_trash)
+    chosen = trash.Selector(volume.hidden).select(entries, len(rooms), trash.room_for_files(rooms, needed))
+    for entry in chosen or ():
+        say(f"{entry.title or entry.id} is removed from the trash early, because the restore needs its space")
+        store.remove(store.move(entry, State.REMOVING))
+    if chosen:
+        Bricks(volume.scratch).commit()
+        _wait(volume, needed)
+
+
+def _free(volume: Volume) -> int:
+    return sum(map(trash.spare, _rooms(volume)))
+
+
+def _rooms(volume: Volume) -> list[Room]:
+    """A Job's client tells the replica sets apart only in the scratch folder."""
+    return Bricks(volume.scratch if volume.scratch.exists() else volume.root).rooms(volume.root)
+
+
+def _records(volume: Volume) -> list[Record]:
+    known = []
+    for identity in filter(records.ID.fullmatch, os.listdir(volume.hidden)):
+        with suppress(Damaged), tree.unless_gone():
+            if record := records.read(volume.hidden / identity):
+                known.append(record)
+    return known
+
+
+def _usage(volume: Volume, record: Record) -> int:
+    folder = volume.hidden / record.id
+    with suppress(OSError):
+        if record.state is State.REMOVING:  # its meter still counts what has gone
+            return tree.usage(folder)
+        return (record.copied if record.is_snapshot else Meter(folder).used()) or tree.usage(folder / DATA)
+    return 0
