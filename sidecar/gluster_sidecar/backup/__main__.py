@@ -115,6 +115,10 @@ class Job:
     def list(self, options: argparse.Namespace) -> None:
         (repository := self._repository()).open()
         backups = repository.backups()
+        if options.prefer_own:
+            storage = self._cluster.identity()
+            own = catalog.newest(each for each in backups if each.storage == storage and each.is_complete)
+            backups = [each for each in backups if each.storage == storage or each.claim.title not in own]
         found = catalog.overview(backups, options.until)
         if options.claim:
             by_title = {one.backup.claim.title: one for one in found}
@@ -174,6 +178,9 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("verb", type=Verb, choices=list(Verb))
     parser.add_argument("items", nargs="*", metavar="BACKUP=NAMESPACE/NAME")
     parser.add_argument("--claim", default="")
+    parser.add_argument(
+        "--prefer-own", action="store_true", help="list another storage's backup only if this one has none"
+    )
     parser.add_argument(
         "--choose", metavar="ID", help="list only the backup to restore; empty for the newest"
     )

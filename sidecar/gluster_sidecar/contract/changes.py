@@ -24,6 +24,8 @@ class SetAside:
     former_mark: str = ""
     """The mark that the PVC had before, and gets again if the change is undone."""
     is_finished: bool = False
+    is_damaged: bool = False
+    """Whether a lost replica set may have taken some of the files or the journal, so it cannot be undone."""
 
 
 def overlap(first: str, second: str) -> bool:

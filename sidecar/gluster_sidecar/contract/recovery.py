@@ -40,6 +40,21 @@ class Recovery:
     mixed: tuple[str, ...] = ()
     """Those that keep files which are newer than their backups."""
     restores: bool = True
+    foreign_backups: bool = False
+    """Whether a PVC without a backup by this storage gets another storage's."""
+    owes_files: bool = False
+    """Whether it has replaced a recovery that had yet to restore, so that it cannot be called off."""
+    is_closing: bool = False
+    """Set before the last look for restore Jobs, so that none can start unseen."""
+
+    @property
+    def admits_restore(self) -> bool:
+        return self.phase is Phase.FILES and not self.is_closing
+
+    @property
+    def mark(self) -> str:
+        """For the PVCs that still lack files afterwards."""
+        return f"recovery of {self.since:%Y-%m-%d}"
 
     @property
     def is_running(self) -> bool:
