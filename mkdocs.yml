@@ -70,6 +70,7 @@ nav:
       - docs/status.md
       - docs/how-to/grow-or-shrink.md
       - docs/backup.md
+      - docs/how-to/append-only-backups.md
       - docs/monitoring.md
       - docs/security.md
       - docs/how-to/change-settings.md

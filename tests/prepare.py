@@ -6,7 +6,7 @@ from functools import partial
 
 from lab import releases, rootfs, supply
 from lab.errors import LabError
-from lab.tools import programs, seaweedfs
+from lab.tools import programs, rest_server, seaweedfs
 
 
 def main(lab_only: bool) -> int:
@@ -18,6 +18,7 @@ def main(lab_only: bool) -> int:
         rootfs.image()
         programs.sanity(say)
         seaweedfs.weed()
+        rest_server.ensure(say)
         releases.image_archive(releases.NEWEST, say)
     except releases.NotInHistory as error:
         say(str(error))  # only the upgrade needs it

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gluster_sidecar.contract import ENCRYPTED
+from gluster_sidecar.contract import ENCRYPTED, backup_settings
 from gluster_sidecar.contract.settings import MACHINES
 from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.values.outputs import known_part
 from gluster_stack.values.validators import format_value
 
 TWO_COPIES: Final = (
@@ -32,6 +33,10 @@ SHARED_NAMESPACE: Final = (
     " namespace, so before the first `pulumi up` run `pulumi config set namespace gluster` and `pulumi config"
     " set createNamespace true`."
 )
+UNUSED_RETENTION: Final = (
+    "backup.appendOnly is true, so backup.keepDaily and the other keep settings have no effect. Remove them,"
+    f" and expire old backups from outside of the cluster ({backup_settings.APPEND_ONLY_GUIDE})."
+)
 
 
 def cautions(args: GlusterClusterArgs) -> Iterator[str]:
@@ -43,6 +48,9 @@ def cautions(args: GlusterClusterArgs) -> Iterator[str]:
         yield UNFILTERED_PODS
     if args.namespace == "default":
         yield SHARED_NAMESPACE
+    backup = backup_settings.parse(known_part(args.backup))
+    if backup.append_only and backup.keep != backup_settings.KEEP:
+        yield UNUSED_RETENTION
     for key in args.ignored_options():
         unsupported, why = UNSUPPORTED[key]
         yield (

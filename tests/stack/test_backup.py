@@ -65,3 +65,16 @@ def test_a_credential_in_the_setting_is_refused_and_not_repeated(given):
     (line,) = complaints(settings(backup=json.dumps(given)))
     assert "Secret" in line
     assert "hunter2" not in line
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "is_on"),
+    [("appendOnly", True, True), ("append-only", " Yes", True), ("append_only", "off", False)],
+)
+def test_append_only_is_read_as_people_spell_it(key, value, is_on):
+    assert read(record(backup={"repository": WHERE, key: value})).append_only is is_on
+
+
+def test_append_only_is_true_or_false():
+    (line,) = complaints(settings(backup=json.dumps({"repository": WHERE, "appendOnly": "maybe"})))
+    assert all(words in line for words in ("appendOnly", "maybe", "true or false"))

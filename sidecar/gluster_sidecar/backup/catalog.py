@@ -7,12 +7,18 @@ docs/backup.md has the format, and tags that are not known are ignored.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any, Final
 from urllib.parse import quote, unquote
 
+from gluster_sidecar.contract import (
+    CHANGED_BY_ANNOTATION,
+    IMPORTED_ANNOTATION,
+    IMPORTED_FILES_ANNOTATION,
+    RESTORING_ANNOTATION,
+)
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.kube.access import Unavailable
 
@@ -24,6 +30,13 @@ INCOMPLETE: Final = "incomplete"
 """A snapshot is made with this tag, so a job that is killed leaves none that passes for complete."""
 RUNS: Final = "runs"
 """The host of the snapshot that ends a complete run. It has the time at which that began."""
+COMMAND_ANNOTATIONS: Final = (
+    RESTORING_ANNOTATION,
+    CHANGED_BY_ANNOTATION,
+    IMPORTED_ANNOTATION,
+    IMPORTED_FILES_ANNOTATION,
+)
+"""These would be wrong on a restored PVC. A backup of 0.3.0 may have recorded one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +70,8 @@ class Backup:
     files: int = 0
     folders: int = 0
     bytes: int = 0
+    original: str = ""
+    """The ID that it had first, if restic has tagged or copied it since."""
 
     @property
     def short(self) -> str:
@@ -79,7 +94,7 @@ class Listed:
     backups: int
     """The number of its claim's complete backups."""
     is_current: bool
-    """Whether the claim was still there at the last complete run."""
+    """Whether the claim was still there at the last complete run, or is marked now."""
 
 
 def tags(claim: Description, storage: str, read_at: datetime) -> list[str]:
@@ -112,7 +127,9 @@ def backup_of(snapshot: Mapping[str, Any]) -> Backup:
         storage_class=last.get("class", ""),
         modes=tuple(value for key, value in pairs if key == "mode"),
         labels=under("label:"),
-        annotations=under("annotation:"),
+        annotations={
+            key: value for key, value in under("annotation:").items() if key not in COMMAND_ANNOTATIONS
+        },
         static=last["static"].strip("/") if "static" in last else None,
         options=tuple(value for key, value in pairs if key == "option"),
     )
@@ -127,7 +144,19 @@ def backup_of(snapshot: Mapping[str, Any]) -> Backup:
         files=summary.get("total_files_processed", 0),
         folders=sum(summary.get(f"dirs_{how}", 0) for how in ("new", "changed", "unmodified")),
         bytes=summary.get("total_bytes_processed", 0),
+        original=snapshot.get("original") or "",
     )
+
+
+def without_twins(snapshots: Sequence[Backup]) -> list[Backup]:
+    """restic tags a snapshot as complete by saving a copy and deleting the original. An append-only store
+    keeps that incomplete twin, and so does a Job that is killed between the two steps."""
+    confirmed = {backup.original for backup in snapshots if backup.is_complete}
+    return [
+        backup
+        for backup in snapshots
+        if backup.is_complete or (backup.original or backup.id) not in confirmed
+    ]
 
 
 def title_of(what: str, titles: Iterable[str], absent: str) -> str:
@@ -170,15 +199,22 @@ def newest(backups: Iterable[Backup]) -> dict[str, Backup]:
     return {one.claim.title: one for one in by_time if one.claim.title != RUNS}
 
 
-def overview(backups: Sequence[Backup], until: datetime | None = None) -> list[Listed]:
+def overview(
+    backups: Sequence[Backup], until: datetime | None = None, marked: Collection[str] = ()
+) -> list[Listed]:
     """Returns the backup from which each claim would be restored: the newest complete one up to `until`.
-    A claim without such a one is listed with another."""
+    A claim without such a one is listed with another. `marked` has the titles of PVCs that are current
+    although runs pass them over."""
     in_time = [one for one in backups if one.fits(until)]
     last_run = max((one.at for one in in_time if one.claim.title == RUNS), default=None)
     numbers = Counter(one.claim.title for one in backups if one.is_complete)
     chosen = newest(in_time)
     return [
-        Listed(chosen.get(title, latest), numbers[title], last_run is None or latest.at >= last_run)
+        Listed(
+            chosen.get(title, latest),
+            numbers[title],
+            title in marked or last_run is None or latest.at >= last_run,
+        )
         for title, latest in sorted(newest(backups).items())
     ]
 

@@ -5,20 +5,19 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.contract import (
     BACKUP_ANNOTATION,
     CHANGED_BY_ANNOTATION,
-    IMPORTED_ANNOTATION,
-    IMPORTED_FILES_ANNOTATION,
     PLAN_NAME,
     RECOVERY_ANNOTATION,
     RESTORING_ANNOTATION,
     STATUS_NAME,
     volume_attributes,
 )
+from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, is_provisioned
 from gluster_sidecar.contract.recovery import Recovery, parse_recovery
 from gluster_sidecar.errors import ApiError
@@ -34,20 +33,14 @@ from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import picture
 
-from .catalog import Description
+from .catalog import COMMAND_ANNOTATIONS, Description
 from .restic import Failed, Unusable
 
 SETTLE_SECONDS: Final = 20
 """The leader's view of the copies may be a few cycles behind."""
 LONGEST_ANNOTATION: Final = 4096
-_OF_COMMANDS: Final = (
-    RESTORING_ANNOTATION,
-    CHANGED_BY_ANNOTATION,
-    IMPORTED_ANNOTATION,
-    IMPORTED_FILES_ANNOTATION,
-)
 _TRANSIENT: Final = re.compile(
-    "|".join([r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*", *map(re.escape, _OF_COMMANDS)])
+    "|".join([r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*", *map(re.escape, COMMAND_ANNOTATIONS)])
 )
 """Annotations that are about one object's life, and would be wrong on a new one."""
 
@@ -72,6 +65,9 @@ class LiveClaim:
     @property
     def title(self) -> str:
         return self.description.title
+
+    def overlaps(self, other: LiveClaim) -> bool:
+        return self.other_volume == other.other_volume and overlap(self.folder, other.folder)
 
 
 class Cluster:
@@ -119,6 +115,17 @@ class Cluster:
     def exists(self, claim: LiveClaim) -> bool:
         found = find(self._api, _path(claim))
         return found is not None and found["metadata"]["uid"] == claim.uid
+
+    def overlapping(self, claim: LiveClaim) -> list[LiveClaim]:
+        """Returns the PVC and those that share files with it, with the marks that they have now."""
+        if claim.description.static is not None:
+            return [other for other in self.claims() if claim.overlaps(other)]
+        item = find(self._api, _path(claim))
+        if item is None or item["metadata"]["uid"] != claim.uid:
+            return []
+        annotations = item["metadata"].get("annotations") or {}
+        mark, job = (annotations.get(key, "") for key in (RESTORING_ANNOTATION, CHANGED_BY_ANNOTATION))
+        return [replace(claim, restoring=mark, changed_by=job)]
 
     def mark(self, claim: LiveClaim, text: str, job: str) -> None:
         """Records that the Job changes the PVC. An empty text removes the mark. Raises Failed if the PVC has

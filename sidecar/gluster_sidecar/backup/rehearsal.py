@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import os
 import random
 import shutil
 import stat
@@ -16,7 +17,7 @@ from gluster_sidecar.claims.copy_engine import files
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.amounts import count, size
 
-from . import catalog
+from . import catalog, marks
 from .catalog import Backup
 from .cluster import LiveClaim
 from .repository import Repository
@@ -36,13 +37,14 @@ class Rehearsal:
 
     def run(self, claims: Sequence[LiveClaim]) -> bool:
         """Returns False if there is no backup to rehearse. Raises Failed or OSError."""
-        listed = catalog.overview(self.repository.backups())
+        marked = marks.affected(claims)
+        listed = catalog.overview(self.repository.backups(), marked=marked)
         newest = [one.backup for one in listed if one.is_current and one.backup.is_complete]
         if not newest:
             return False
         self.repository.check()
         self.repository.say("The repository has all parts of all backups")
-        folders = {claim.title: claim.folder for claim in claims}
+        folders = {claim.title: claim.folder for claim in claims if claim.title not in marked}
         with self.volume.workplace("rehearsal", self.repository.say) as place:
             for backup in self.chance.sample(newest, min(MOST_CLAIMS, len(newest))):
                 try:
@@ -55,10 +57,9 @@ class Rehearsal:
         return True
 
     def _rehearse(self, backup: Backup, target: Path, folder: str | None) -> str:
-        paths = [
-            path.removeprefix(f"/{backup.top}/") for path in self._sample(self.repository.entries(backup))
-        ]
-        if not paths:
+        sample = self._sample(self.repository.entries(backup))
+        inodes = {entry["path"].removeprefix(f"/{backup.top}/"): entry.get("inode", 0) for entry in sample}
+        if not (paths := [*inodes]):
             return f"backup {backup.short} has no file of up to {size(MOST_BYTES)} to restore"
         shutil.rmtree(target, ignore_errors=True)
         loaded = self.repository.load(backup, backup.claim.title, target, paths, verify=True)
@@ -68,17 +69,17 @@ class Rehearsal:
                 raise Failed(f"/{path} is listed, but was not restored")
             if folder is not None:
                 with tree.unless_gone():
-                    compared += self._compare(backup, target / backup.top, folder, path)
+                    compared += self._compare(backup, target / backup.top, folder, path, inodes[path])
         return (
             f"restored and verified {count(len(paths), 'file', 'files')} ({size(loaded)}) of {backup.short};"
             f" {compared} unchanged since, and like the PVC's"
         )
 
-    def _sample(self, entries: Iterable[Mapping[str, Any]]) -> list[str]:
+    def _sample(self, entries: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
         """Draws from a stream. JSON cannot carry a name that is not UTF-8."""
-        drawn = list[tuple[str, int]]()
+        drawn = list[Mapping[str, Any]]()
         fitting = (
-            (one["path"], one.get("size", 0))
+            one
             for one in entries
             if one["type"] == "file" and one.get("size", 0) <= MOST_BYTES and "\ufffd" not in one["path"]
         )
@@ -88,10 +89,10 @@ class Rehearsal:
             elif (place := self.chance.randint(0, seen)) < MOST_FILES:
                 drawn[place] = one
         self.chance.shuffle(drawn)
-        sums = itertools.accumulate(length for _, length in drawn)
-        return [path for (path, _), total in zip(drawn, sums, strict=True) if total <= MOST_BYTES]
+        sums = itertools.accumulate(entry.get("size", 0) for entry in drawn)
+        return [entry for entry, total in zip(drawn, sums, strict=True) if total <= MOST_BYTES]
 
-    def _compare(self, backup: Backup, restored: Path, folder: str, path: str) -> bool:
+    def _compare(self, backup: Backup, restored: Path, folder: str, path: str, inode: int) -> bool:
         """Returns whether the claim's file is unchanged by its times. Raises Failed if it differs even so."""
         *above, name = path.split("/")
         with (
@@ -108,10 +109,20 @@ class Rehearsal:
             with files.read(name, theirs) as again:
                 if not _is_unchanged(again, copy, backup):
                     return False
+            if live.found.st_ino != inode and self._may_have_moved_in(folder, above, backup):
+                return False
         raise Failed(
             f"/{path} differs from the PVC's file, whose times show no change: run `kubectl gluster backup"
             " now --reread`, and check the clocks of the Kubernetes nodes"
         )
+
+    def _may_have_moved_in(self, folder: str, above: Sequence[str], backup: Backup) -> bool:
+        """A revert, an undo or an import renames whole folders into place, whose files keep their times."""
+        for depth in range(len(above) + 1):
+            with self.volume.opened("/".join([folder, *above[:depth]])) as handle:
+                if os.fstat(handle).st_ctime >= backup.at.timestamp():
+                    return True
+        return False
 
 
 def _is_unchanged(live: files.File, copy: files.File, backup: Backup) -> bool:

@@ -19,7 +19,7 @@ from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from . import catalog
 from .catalog import COMPLETE, INCOMPLETE, OURS, RUNS, Backup
-from .restic import PASSWORD, Failed, Locked, Restic, Say, Unusable, kind
+from .restic import PASSWORD, DeletionRefused, Failed, Locked, Restic, Say, Unusable, kind
 
 T = TypeVar("T")
 
@@ -79,7 +79,10 @@ class Repository:
 
     def backups(self) -> list[Backup]:
         """Returns ours, the oldest first."""
-        said = self.restic.run("snapshots", "--no-lock", f"--tag={OURS}")
+        return catalog.without_twins(self._snapshots())
+
+    def _snapshots(self, *filters: str) -> list[Backup]:
+        said = self.restic.run("snapshots", "--no-lock", f"--tag={OURS}", *filters)
         try:
             (snapshots,) = (message for message in said if isinstance(message, list))
             found = sorted(map(catalog.backup_of, snapshots), key=lambda one: one.at)
@@ -131,12 +134,26 @@ class Repository:
         elif isinstance(message, str) and (unread := _NO_XATTR.fullmatch(message)):
             saved.errors[unread[1]] = "an extended attribute cannot be read"
 
-    def confirm(self, identity: str) -> str:
-        """Marks a snapshot as complete. Returns its new ID."""
-        said = self._change("tag", f"--remove={INCOMPLETE}", f"--add={COMPLETE}", identity)
-        if not (new := [message["new_snapshot_id"] for message in said if kind(message) == "changed"]):
-            raise Failed(f"restic has not marked {identity[:8]} as complete: {self.restic.hide(str(said))}")
-        return str(new[0])
+    def confirm(self, identity: str, title: str = "") -> str:
+        """Marks a snapshot as complete. Returns its new ID. The PVC's title shortens the search for that."""
+        try:
+            said = self._change("tag", f"--remove={INCOMPLETE}", f"--add={COMPLETE}", identity)
+        except DeletionRefused as refusal:
+            said = [str(refusal)]
+        for message in said:
+            if kind(message) == "changed":
+                return str(message["new_snapshot_id"])
+        # restic saves the complete copy first, and reports it only once it has deleted the original.
+        for backup in self._snapshots(*([f"--host={title}"] if title else [])):
+            if backup.is_complete and backup.original == identity:
+                return backup.id
+        raise Failed(f"restic has not marked {identity[:8]} as complete: {self.restic.hide(str(said))}")
+
+    def has_allowed_deletion(self) -> bool:
+        """Whether the store let `confirm` delete the twin of the newest complete backup."""
+        snapshots = self._snapshots()
+        twins = [backup.original for backup in snapshots if backup.is_complete and backup.original]
+        return bool(twins) and all(backup.id != twins[-1] for backup in snapshots)
 
     def end_run(self, began: datetime, storage: str, titles: Sequence[str], work: Path) -> None:
         """Records a complete run. The list of its claims is for people."""
@@ -154,17 +171,21 @@ class Repository:
         )
         self._unlocked(lambda: list(self.restic.messages(*words, folder=work)))
 
-    def expire(self, keep: Mapping[str, int]) -> int:
+    def expire(self, keep: Mapping[str, int], is_needed: Callable[[Backup], bool] = lambda _: False) -> int:
         """Applies the retention, frees the space, and returns the number of backups that have gone."""
         rules = (f"--keep-{period}={number}" for period, number in keep.items())
-        said = self._change("forget", f"--tag={OURS},{COMPLETE}", "--group-by=host", *rules)
+        said = self._change("forget", "--dry-run", f"--tag={OURS},{COMPLETE}", "--group-by=host", *rules)
         groups = (group for message in said if isinstance(message, list) for group in message)
-        gone = sum(len(group["remove"] or ()) for group in groups if group["host"] != RUNS)
-        obsolete = [one.id for one in catalog.obsolete(self.backups())]
-        for first in range(0, len(obsolete), MOST_IDS):
-            self._change("forget", *obsolete[first : first + MOST_IDS])
+        old = {snapshot["id"] for group in groups for snapshot in group["remove"] or ()}
+        backups = catalog.without_twins(snapshots := self._snapshots())
+        retained = [backup for backup in backups if backup.id not in old]
+        old.update(backup.id for backup in catalog.obsolete(retained))
+        kept = {backup.id for backup in backups if backup.id not in old or is_needed(backup)}
+        expired = [snapshot.id for snapshot in snapshots if snapshot.id not in kept]
+        for first in range(0, len(expired), MOST_IDS):
+            self._change("forget", *expired[first : first + MOST_IDS])
         self._change("prune")
-        return gone + len(obsolete)
+        return sum(backup.id not in kept and backup.claim.title != RUNS for backup in backups)
 
     def check(self) -> None:
         """Checks that all backups have all their parts, and reads some of them."""

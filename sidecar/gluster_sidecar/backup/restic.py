@@ -33,6 +33,11 @@ MOST_CORES: Final = 4
 """restic keeps buffers for each: a gigabyte on a machine with 96."""
 _CONFIDENTIAL: Final = re.compile("PASSWORD|SECRET|KEY|TOKEN|SAS|PROXY")
 _RETRY: Final = re.compile(r".*? returned error, retrying after \S+: (.*)")
+_REFUSED_DELETION: Final = re.compile(
+    r"Remove\(<(\w+)/\w+>\) (?:failed|returned error, retrying after \S+): "
+    r"(.*(?i:\(40[135]\)|Error 403|denied|forbidden|unauthorized).*)"
+)
+"""restic exits with 0 after such a line, or keeps trying, depending on the kind of store."""
 _INCOMPLETE, _NO_REPOSITORY, _LOCKED, _WRONG_PASSWORD = 3, 10, 11, 12
 
 
@@ -50,6 +55,10 @@ class NoRepository(Unusable):
 
 class Locked(Unusable):
     """The repository has a lock that rules this command out."""
+
+
+class DeletionRefused(Unusable):
+    """The store does not let these credentials delete backups."""
 
 
 def credentials(folder: Path, secret: str) -> dict[str, str]:
@@ -101,6 +110,8 @@ class Restic:
                 for line in _lines(process):
                     if give_up is not None and time.monotonic() > give_up:
                         raise self._unusable(retried or "it does not answer")
+                    if refusal := _REFUSED_DELETION.fullmatch(line):
+                        raise self._refused(*refusal.groups())
                     if retry := _RETRY.fullmatch(line):
                         retried = retry[1]
                         give_up = min(give_up or float("inf"), time.monotonic() + self.patience)
@@ -156,6 +167,18 @@ class Restic:
         if re.search("unable to open (config|repo)|create repository|unable to create lock", said):
             return self._unusable(said.partition("\nIs there a repository")[0])
         return Failed(f"restic has failed: {self.hide(said)[:500]}")
+
+    def _refused(self, file_type: str, answer: str) -> Unusable:
+        refuses, why = f"the repository {self.settings.repository} refuses", self.hide(answer)[:200]
+        allow = f"allow the keys in Secret {self.settings.secret} to delete"
+        if file_type == "lock":
+            return Unusable(
+                f"{refuses} to delete locks ({why}): {allow} below locks/, even if it is append-only"
+            )
+        return DeletionRefused(
+            f"{refuses} deletions ({why}): if it is append-only, run `pulumi config set --path"
+            f" backup.appendOnly true` and `pulumi up`; otherwise {allow}"
+        )
 
     def _unusable(self, why: str) -> Unusable:
         return Unusable(

@@ -15,12 +15,13 @@ from typing import Final
 
 from gluster_sidecar.claims.provisioner import NOT_PROMISED
 from gluster_sidecar.claims.volume import Volume
-from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
+from gluster_sidecar.contract import BACKUP_ANNOTATION
 from gluster_sidecar.contract.amounts import count, first_few, size
+from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.contract.claims import DATA
 from gluster_sidecar.errors import ApiError
 
-from . import catalog, order, save
+from . import catalog, marks, order, save
 from .catalog import Backup
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
@@ -54,6 +55,8 @@ class Run:
     request: Request = Request()
     confirmed: dict[str, datetime] = field(default_factory=dict)
     """When each claim's last complete backup began. The run keeps it up to date."""
+    _before: dict[str, list[LiveClaim]] = field(default_factory=dict, init=False)
+    """By title: the overlapping PVCs, as they were before any file was read or a snapshot was asked for."""
 
     def back_up(self, *, had_repository: bool) -> None:
         """Returns only if each claim has a new complete backup."""
@@ -111,8 +114,13 @@ class Run:
     def _snapshot_of(self, claim: LiveClaim) -> Iterator[str]:
         if doubt := self.cluster.doubt():
             raise Failed(doubt)
+        self._begin(claim)
         with self.snapshots.of(claim) as folder:
             yield folder
+
+    def _begin(self, claim: LiveClaim) -> None:
+        self._before[claim.title] = self.cluster.overlapping(claim)
+        marks.require_unmarked(claim, self._before[claim.title])
 
     def _tidy_others(self) -> None:
         try:
@@ -123,7 +131,14 @@ class Run:
     def tidy(self) -> None:
         """The retention counts each claim's complete backups, so one that has failed loses none."""
         self.cluster.require_no_loss()
-        if gone := self.repository.expire(self.repository.restic.settings.keep):
+        settings = self.repository.restic.settings
+        if settings.append_only:
+            if self.repository.has_allowed_deletion():
+                self.repository.say(
+                    "Warning: backup.appendOnly is set, but the store lets the keys in Secret"
+                    f" {settings.secret} delete backups: see {APPEND_ONLY_GUIDE}"
+                )
+        elif gone := self.repository.expire(settings.keep, marks.needed_by(self.cluster.claims())):
             self.repository.say(f"Removed {count(gone, 'old backup', 'old backups')}")
         self.volume.remove_abandoned(self.clock())
 
@@ -162,6 +177,8 @@ class Run:
         self, claim: LiveClaim, snapshot: Future[str] | None, storage: str, parent: Backup | None
     ) -> None:
         _refuse_unfit(claim)
+        if snapshot is None:
+            self._begin(claim)
         doubt, placement, now = self.cluster.doubt(), self.cluster.placement(), self.clock()
         days = self.repository.restic.settings.reread_days
         parent = None if self.request.reread else save.usable_parent(parent, now, days)
@@ -177,6 +194,7 @@ class Run:
                 saved = save.save(self.repository, source, storage, now, parent)
                 if claim.is_view or _wish(claim) == SNAPSHOT:
                     require_intact(folder, is_view=claim.is_view)
+            marks.require_unchanged(claim, self._before[claim.title], self.cluster.overlapping(claim))
         except Unusable:
             raise
         except (Failed, OSError) as error:
@@ -194,7 +212,7 @@ class Run:
             self.confirmed[claim.title] = now
 
     def _confirm(self, claim: LiveClaim, saved: Saved) -> None:
-        identity = self.repository.confirm(saved.id)
+        identity = self.repository.confirm(saved.id, claim.title)
         amounts = f"{count(saved.files, 'file', 'files')}, {size(saved.bytes)}, {size(saved.added)} new"
         self.repository.say(f"{claim.title}: backup {identity[:8]} has {amounts}")
 
@@ -224,17 +242,12 @@ def _wish(claim: LiveClaim) -> str:
 
 
 def _needs_snapshot(claim: LiveClaim) -> bool:
-    return _wish(claim) == SNAPSHOT and not (claim.is_view or claim.restoring)
+    return _wish(claim) == SNAPSHOT and not claim.is_view
 
 
 def _refuse_unfit(claim: LiveClaim) -> None:
     if _wish(claim) not in (*_YES, *_NO, SNAPSHOT):
         raise Failed(f"{BACKUP_ANNOTATION} is {claim.wish!r}, and must be true, false or {SNAPSHOT}")
-    if claim.restoring:
-        raise Failed(
-            f"its restore from {claim.restoring} has not ended: repeat that, delete the PVC, or remove its"
-            f" annotation {RESTORING_ANNOTATION}"
-        )
     if claim.other_volume:
         raise Failed(
             f"it mounts the volume {claim.other_volume}, which is not the stack's: annotate it with"

@@ -19,6 +19,7 @@ KEEP: Final[Mapping[str, int]] = {"last": 5, "daily": 7, "weekly": 4, "monthly":
 PERIODS: Final = ("last", "hourly", "daily", "weekly", "monthly", "yearly")
 EXAMPLE: Final = "s3:s3.amazonaws.com/BUCKET/gluster"
 HIDDEN: Final = "[hidden]"
+APPEND_ONLY_GUIDE: Final = "docs/how-to/append-only-backups.md"
 _LEAST_MEMORY: Final = 256 << 20
 _REPOSITORY: Final = re.compile(r"s3:(https?://)?[^/]+/[^/].*|(gs|azure|b2|swift):[^/:]+:.*|rest:https?://.+")
 
@@ -36,6 +37,8 @@ class BackupSettings:
     rate: int = 100
     """MB a second to and from the repository."""
     memory: str = "1Gi"
+    append_only: bool = False
+    """Whether the store refuses deletions. The Jobs then remove no backup, whatever `keep` says."""
 
 
 class Invalid(ValueError):
@@ -119,6 +122,14 @@ def _memory(key: str, text: str) -> str:
     return text
 
 
+def _switch(key: str, text: str) -> bool:
+    if text.lower() in ("true", "yes", "on", "1", "1.0", "enabled"):
+        return True
+    if text.lower() in ("false", "no", "off", "0", "0.0", "disabled"):
+        return False
+    raise Invalid(key, text, "must be true or false", "true")
+
+
 _READERS: Final[Mapping[str, Callable[[str, str], object]]] = {
     "repository": _repository,
     "secret": _secret,
@@ -128,4 +139,5 @@ _READERS: Final[Mapping[str, Callable[[str, str], object]]] = {
     "reread_days": _number(3650, BackupSettings().reread_days),
     "rate": _number(100_000, BackupSettings().rate),
     "memory": _memory,
+    "append_only": _switch,
 }

@@ -11,6 +11,7 @@ from typing import Final
 from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.backup import Outcome, Verb
+from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
@@ -97,6 +98,7 @@ def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backup
         runs(Verb.BACKUP, report.backup, settings.schedule),
         runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, needs),
         tuple(ClaimBackup(title, age(at)) for title, at in sorted(report.claims.items())),
+        settings.append_only,
     )
 
 
@@ -121,6 +123,8 @@ def facts(found: Backups | None) -> Iterator[tuple[str, str]]:
     if found:
         yield "Backup", words(found.backup)
         yield "Restore rehearsal", words(found.rehearsal)
+        if found.append_only:
+            yield "Backup retention", f"append-only, so this cluster removes no backup ({APPEND_ONLY_GUIDE})"
 
 
 def with_affected_claims(view: View, claims: Iterable[Claim]) -> View:

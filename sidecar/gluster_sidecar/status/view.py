@@ -242,6 +242,7 @@ class Backups:
     backup: Runs
     rehearsal: Runs
     claims: tuple[ClaimBackup, ...] = ()
+    append_only: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -48,6 +48,9 @@ class Listed:
     def exists(self, claim):
         return claim in self.present
 
+    def overlapping(self, claim):
+        return [*filter(claim.overlaps, self.present)]
+
     def require_no_loss(self):
         pass
 

@@ -1,5 +1,6 @@
 """What the snapshots of a repository mean. Their format is stored data."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -125,3 +126,21 @@ def test_all_files_are_read_again_each_week(days, is_used):
 )
 def test_a_time_is_read_as_people_write_it(text, until):
     assert f"{command.origin_of(text)[1].astimezone(UTC):%Y-%m-%d %H:%M:%S}" == until
+
+
+def test_everything_includes_a_marked_pvc_that_runs_have_passed_over():
+    backups, _ = command.select_all_backups(catalog.overview(HISTORY, marked={"a/deleted"}), None)
+    assert backups["a/deleted"] == made("a/deleted", 0)
+
+
+def test_only_an_incomplete_twin_is_hidden_also_in_a_copy_of_the_repository():
+    good, twin, failed = made("a/b", 0), made("a/b", 1, False), made("a/b", 2, False)
+    confirmed = replace(twin, id="confirmed", is_complete=True, original=twin.id)
+    copied_twin, forged = replace(twin, id="copy", original=twin.id), replace(good, id="x", original=good.id)
+    shown = [good, forged, confirmed, failed]
+    assert catalog.without_twins([twin, copied_twin, *shown]) == shown
+
+
+def test_a_pvc_from_a_backup_of_0_3_0_does_not_pass_for_an_import():
+    stored = {**STORED, "tags": ["annotation:gluster-stack.dev/imported-from=pvc/old"]}
+    assert not catalog.backup_of(stored).claim.annotations

@@ -74,3 +74,16 @@ def test_a_proxy_may_be_in_lower_case_and_a_path_is_no_certificate(tmp_path):
 def test_restic_uses_few_cores_of_a_large_machine(monkeypatch, secret, cores):
     monkeypatch.setattr("os.cpu_count", lambda: 96)
     assert Restic(BackupSettings(), secret, ("/bin/sh", "-c", "echo $GOMAXPROCS")).run() == [cores]
+
+
+@pytest.mark.parametrize(
+    ("line", "advice"),
+    [
+        ("Remove(<snapshot/25a7>) failed: client.RemoveObject: Access Denied.", "backup.appendOnly true"),
+        ("Remove(<data/25a7>) returned error, retrying after 1s: googleapi: Error 403", "appendOnly true"),
+        ("Remove(<lock/25a7>) failed: client.RemoveObject: Access Denied.", "delete below locks/"),
+    ],
+)
+def test_a_refused_deletion_fails_although_restic_does_not(line, advice):
+    with pytest.raises(Failed, match=advice):
+        Restic(BackupSettings(), {"LINE": line}, ("/bin/sh", "-c", 'echo "$LINE"')).run()

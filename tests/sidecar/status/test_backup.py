@@ -92,3 +92,10 @@ def test_a_checkout_without_the_library_still_has_a_status(monkeypatch):
 def test_a_run_that_is_being_retried_is_not_given_up():
     report = Report(WHERE, Outcome(failure="the store is full"), running=Running("pod", Verb.BACKUP, MONDAY))
     assert not backup.backups([config_map(report, MONDAY)], MONDAY).backup.given_up
+
+
+@pytest.mark.parametrize("append_only", [False, True])
+def test_status_says_that_append_only_backups_do_not_expire(objects, append_only):
+    settings = config_map(Report(WHERE), objects.at, append_only=append_only)
+    lines = screen(status(replace(objects, maps=(*objects.maps, settings))), 200)
+    assert any(line.startswith("Backup retention: append-only") for line in lines) is append_only

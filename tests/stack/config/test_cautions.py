@@ -51,3 +51,10 @@ def test_such_an_option_may_be_set_to_its_default() -> None:
     args = replace(THREE, volume_options={"cluster.nufa": "disable", "storage.gfid2path": True})
     assert args.options() == {"cluster.nufa": "disable", "storage.gfid2path": "on"}
     assert list(cautions(args)) == []
+
+
+def test_a_retention_has_no_effect_on_append_only_backups() -> None:
+    for backup in ({"appendOnly": "true"}, {"appendOnly": "false", "keepDaily": "3"}):
+        assert list(cautions(replace(THREE, backup=backup))) == []
+    (caution,) = cautions(replace(THREE, backup={"appendOnly": "true", "keepDaily": "3"}))
+    assert "have no effect" in caution
