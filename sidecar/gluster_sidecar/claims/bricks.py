@@ -6,7 +6,6 @@ import errno
 import os
 import struct
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -73,10 +72,13 @@ class Bricks:
         with ThreadPoolExecutor(thread_name_prefix="sync") as pool:
             list(pool.map(self._get, (f"sync/{brick}" for brick in bricks)))
 
-    def commit(self) -> None:
-        """A disk shows the room of removed files only after its next commit."""
-        with suppress(OSError):  # a full brick refuses
+    def commit(self) -> bool:
+        """Makes the disks show the room of removed files. Returns False if a brick refuses as being full."""
+        try:
             self.sync([*(self.runs() or ())])
+        except OSError as error:
+            return error.errno != errno.ENOSPC
+        return True
 
     def _get(self, command: str) -> bytes:
         return os.getxattr(self.folder, PREFIX + command)

@@ -1,4 +1,4 @@
-"""Removes claims whose time in the trash is over, deleted snapshots, and copies that nobody waits for."""
+"""Removes expired trash, deleted snapshots, copies that nobody waits for, and dead Jobs' scratch files."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import Final
 from gluster_sidecar.contract.claims import State
 from gluster_sidecar.errors import SidecarError
 
+from . import workplaces
 from .provisioner import Provisioner
 from .records import Record
 
@@ -31,6 +32,8 @@ def remove_expired(
     provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS
 ) -> None:
     """Makes one round. A folder that fails is logged, and keeps no other from being removed."""
+    if provisioner.copies.leads():
+        _remove_scratch(provisioner)
     for record in provisioner.store.all():
         if not provisioner.copies.leads():
             return
@@ -47,6 +50,16 @@ def remove_expired(
             provisioner.unremoved.add(record.id)
         else:
             provisioner.unremoved.discard(record.id)
+
+
+def _remove_scratch(provisioner: Provisioner) -> None:
+    try:
+        if workplaces.remove_dead(provisioner.store.root / workplaces.FOLDER, workplaces.GRACE_SECONDS):
+            provisioner.unremoved.discard(workplaces.FOLDER)
+            return
+    except OSError as error:
+        log.warning("the scratch files are not removed yet: %s", error)
+    provisioner.unremoved.add(workplaces.FOLDER)
 
 
 def _is_over(provisioner: Provisioner, record: Record, trash_days: int, abandoned_seconds: float) -> bool:

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from .volume import Volume
 
 POLL_SECONDS: Final = 0.2
+BRICK_SECONDS: Final = 10.0
 PATIENCE_SECONDS: Final = 60.0
 """How long a Job waits while no room is freed."""
 
@@ -31,21 +32,22 @@ class Available:
     free: int
     """The bytes of new files that fit now. A single file must also fit on its replica set."""
     trash: int
-    """The bytes that `make_room` can add. Like a quota, this counts the holes of sparse files."""
+    """An estimate of the bytes that `make_room` can add. It takes the trash to be spread like all files, and
+    counts the holes of sparse files."""
 
 
 def available(volume: Volume) -> Available:
     """Writes nothing."""
     rooms = _rooms(volume)
-    free = sum(map(trash.spare, rooms))
+    free = trash.writable(rooms)
     if (policy := room_requests.read_policy(volume.hidden)) is None:
         return Available(free, 0)
     known = _records(volume)
     going = trash.being_removed(known) | {entry.id for entry in trash.expendable(known, policy.keeps_trash)}
     held = sum(_usage(volume, record) for record in known if record.id in going)
     used = max(1, sum(room.size - room.free for room in rooms))
-    after = sum(trash.spare(room, min(held, used) * (room.size - room.free) // used) for room in rooms)
-    return Available(free, after - free)
+    freed = {index: min(held, used) * (room.size - room.free) // used for index, room in enumerate(rooms)}
+    return Available(free, trash.writable(rooms, trash.Amounts(freed)) - free)
 
 
 def make_room(volume: Volume, needed: int, say: Callable[[str], None]) -> None:
@@ -66,10 +68,18 @@ def delegate_to_jobs(volume: Volume) -> None:
         room_requests.write_policy(volume.hidden, policy._replace(is_delegated=True))
 
 
+def await_bricks(volume: Volume) -> None:
+    """Follows a removal. A brick that was full refuses writes until its next look at the disk."""
+    deadline = time.monotonic() + BRICK_SECONDS
+    while not Bricks(volume.scratch).commit() and time.monotonic() < deadline:
+        time.sleep(POLL_SECONDS)
+
+
 def _wait(volume: Volume, needed: int) -> None:
     most, progressed = -1, time.monotonic()
     while time.monotonic() - progressed < PATIENCE_SECONDS:
-        if sum(map(trash.spare, rooms := _rooms(volume))) >= needed:
+        if trash.writable(rooms := _rooms(volume)) >= needed:
+            await_bricks(volume)
             return
         if (free := sum(room.free for room in rooms)) > most:
             most, progressed = free, time.monotonic()
@@ -94,7 +104,7 @@ def _purge(volume: Volume, needed: int, keeps_trash: bool, say: Callable[[str], 
 
 
 def _free(volume: Volume) -> int:
-    return sum(map(trash.spare, _rooms(volume)))
+    return trash.writable(_rooms(volume))
 
 
 def _rooms(volume: Volume) -> list[Room]:

@@ -27,6 +27,7 @@ RESERVE: Final = 0.03
 INODES: Final = -1
 MEASUREMENT_SECONDS: Final = 600.0
 """How long a measurement is used. A rebalance moves the trash's files too."""
+_LAST_BYTES: Final = 1 << 20
 _REPLICA_SET: Final = re.compile(rb"<REPLICATE:[^>]*-replicate-([0-9]+)>")
 
 Amounts = Counter[int]
@@ -35,13 +36,25 @@ Goal = Callable[[Amounts], bool]
 """Says whether it is enough to free these amounts."""
 
 
-def spare(room: Room, freed: int = 0) -> int:
-    return max(0, room.free + freed - int(RESERVE * room.size))
+def spare(room: Room) -> int:
+    return max(0, room.free - int(RESERVE * room.size))
+
+
+def writable(rooms: Sequence[Room], freed: Amounts | None = None) -> int:
+    """Returns how many bytes of new files fit. Batches spread over the replica sets by their sizes, and a set
+    that is quite full refuses its share of all new directory entries.
+
+    >>> [writable([Room(100 << 20, mib << 20), Room(100 << 20, 60 << 20)]) >> 20 for mib in (60, 11, 0)]
+    [114, 20, 0]
+    """
+    rooms = [Room(room.size, room.free + (freed[index] if freed else 0)) for index, room in enumerate(rooms)]
+    total = sum(room.size for room in rooms)
+    shares = (max(spare(room), room.free - _LAST_BYTES) * total // max(room.size, 1) for room in rooms)
+    return min(sum(map(spare, rooms)), *shares)
 
 
 def room_for_files(rooms: Sequence[Room], needed: int) -> Goal:
-    """New files avoid a replica set that is nearly full, so the room of all sets counts."""
-    return lambda freed: sum(spare(room, freed[index]) for index, room in enumerate(rooms)) >= needed
+    return lambda freed: writable(rooms, freed) >= needed
 
 
 def expendable(records: Collection[Record], keeps_trash: bool) -> list[Record]:

@@ -3,24 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
+import errno
 import os
-import shutil
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.contract.claims import FOLDER
 
-from . import meter, tree
+from . import meter, room, tree, workplaces
 
-ABANDONED: Final = timedelta(days=7)
-"""What a restore has loaded is kept this long for its repetition."""
 NO_LIMIT: Final = 1 << 62
-_LOCK: Final = "lock"
+_LEAST_ROOM: Final = 1 << 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +32,7 @@ class Volume:
 
     @property
     def scratch(self) -> Path:
-        return self.hidden / ".restores"
+        return self.hidden / workplaces.FOLDER
 
     @contextmanager
     def opened(self, folder: str, *, make: bool = False) -> Iterator[int]:
@@ -49,47 +46,33 @@ class Volume:
 
     @contextmanager
     def workplace(self, name: str, say: Callable[[str], None]) -> Iterator[Path]:
-        """Yields a folder of the scratch space that no other job uses meanwhile. It is removed unless the
-        block fails."""
+        """Yields a new folder of the scratch space, with only the file `lock`. No other Job uses it
+        meanwhile, and it is removed however the block ends."""
         place = self.scratch / name
+        if workplaces.retire_dead(self.scratch):
+            workplaces.remove_dead(self.scratch)
+            room.await_bricks(self)
         self._prepare()
-        with _locked(place, wait=False) as is_ours:
-            if not is_ours:
-                say("Waiting for another job that does the same")
-        while True:
-            with _locked(place, wait=True) as is_ours:
-                if is_ours:
-                    os.utime(place)
-                    yield place
-                    shutil.rmtree(place)
-                    return
+        with ExitStack() as stack:
+            try:
+                stack.enter_context(workplaces.occupied(place, say))
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+                room.make_room(self, _LEAST_ROOM, say)
+                room.await_bricks(self)
+                stack.enter_context(workplaces.occupied(place, say))
+            yield place
 
-    def remove_abandoned(self, now: datetime) -> None:
-        for place in self.scratch.iterdir() if self.scratch.exists() else ():
-            if place.is_dir() and place.stat().st_mtime < (now - ABANDONED).timestamp():
-                with _locked(place, wait=False) as is_ours:
-                    if is_ours:
-                        shutil.rmtree(place)
+    def remove_abandoned(self, now: datetime | None = None) -> None:
+        """Removes the workplaces of dead Jobs. Their age, and so `now`, does not matter."""
+        workplaces.remove_dead(self.scratch)
 
     def _prepare(self) -> None:
         """The client takes the scratch folder for a claim, and creates nothing in one without a meter."""
         for folder in (self.hidden, self.scratch):
             folder.mkdir(0o700, exist_ok=True)
         if not meter.Meter(self.scratch).terms().limit:
-            meter.Meter(self.hidden).set(limit=NO_LIMIT)
-            (self.hidden / meter.FILE).rename(self.scratch / meter.FILE)
-
-
-@contextmanager
-def _locked(place: Path, *, wait: bool) -> Iterator[bool]:
-    """Yields False if another job has the folder, or has removed it meanwhile."""
-    place.mkdir(0o700, exist_ok=True)
-    with (place / _LOCK).open("a") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
-            is_ours = os.path.samestat(os.fstat(lock.fileno()), (place / _LOCK).stat())
-        except OSError as error:
-            if not isinstance(error, BlockingIOError) and error.errno not in tree.GONE:
-                raise
-            is_ours = False
-        yield is_ours
+            with tree.unless_gone():  # another Job was faster
+                meter.Meter(self.hidden).set(limit=NO_LIMIT)
+                (self.hidden / meter.FILE).rename(self.scratch / meter.FILE)

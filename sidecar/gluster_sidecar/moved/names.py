@@ -21,6 +21,11 @@ RENAMED: dict[str, dict[str, str]] = {
     },
     "gluster_sidecar.claims.housekeeping": {"tidy": "remove_expired"},
     "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
+    "gluster_sidecar.claims.space": {
+        **_now_in("gluster_sidecar.claims.shortages", "LOW", "NOISE_BYTES"),
+        **_now_in("gluster_sidecar.claims.trash", "RESERVE"),
+    },
+    "gluster_sidecar.claims.volume": _now_in("gluster_sidecar.moved.scratch", "ABANDONED"),
     "gluster_sidecar.claims.tree": _now_in("gluster_sidecar.moved.survey", "Folder", "Survey", "survey"),
     "gluster_sidecar.cli.arguments": {"CODES": "status.CODES", "JOB_CODES": "backup.JOB_CODES"},
     "gluster_sidecar.cli.commands.backup": {

@@ -6,11 +6,13 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from gluster_sidecar.claims import housekeeping, space
+from gluster_sidecar.claims import housekeeping, room, room_requests, space
+from gluster_sidecar.claims.bricks import Bricks
 from gluster_sidecar.claims.recount import Recount
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.claims import State
 
-from tests.integration.claims.provisioned import MIB, claims_on
+from tests.integration.claims.provisioned import MIB, B, claims_on
 from tests.integration.commands import wait_for
 
 pytestmark = pytest.mark.lab
@@ -68,6 +70,81 @@ def test_the_trash_gives_way_to_a_claim_within_its_limit(claims):
     assert [record.id for record in claims.provisioner.store.all() if record.state is State.TRASHED] == [
         trash[1].id
     ]
+
+
+def fill_set(folder, index, size):
+    """Creates a file on that replica set."""
+    for number in itertools.count():
+        (path := folder / f"{index}-{number}").touch()
+        if f"-replicate-{index}>".encode() in os.getxattr(path, "trusted.glusterfs.pathinfo"):
+            with path.open("wb") as file:
+                os.posix_fallocate(file.fileno(), 0, size)
+            return path
+
+
+def append(path, mib):
+    with path.open("ab") as file:
+        file.write(b"x" * mib * MIB)
+        os.fsync(file.fileno())
+
+
+@pytest.mark.thorough
+def test_static_writes_and_restores_take_only_the_trash_that_helps(tmp_path):
+    with claims_on(tmp_path, "2x2", disk_size="600M") as claims:
+        static, volume = claims.pool.files(B) / "m", Volume(claims.pool.files(B) / "pods")
+        bricks, leader = Bricks(claims.provisioner.store.root), Leader(claims)
+        trash = [claims.new(100 * MIB) for _ in range(5)]
+        for claim, index in zip(trash, (1, 0, 1, 0, 1), strict=True):
+            fill_set(claims.path(claim), index, 70 * MIB)
+            claims.provisioner.delete(claim.id, is_snapshot=False)
+
+        def purged():
+            return [[claim.id for claim in trash].index(identity) for _, identity in leader.events]
+
+        logs = [fill_set(static, index, each.free - 30 * MIB) for index, each in enumerate(bricks.rooms())]
+        for _ in range(3):
+            leader.round()
+        assert purged() == [], "nothing waits"
+        for _ in range(10):
+            append(logs[0], 4)
+            leader.round()
+            if purged():
+                break
+        assert purged() == [1], "the oldest has nothing on that set"
+
+        with volume.workplace("restore", print) as place:
+            (place / "loaded").touch()
+            bricks.commit()
+            wait_for("the meters show the trash", lambda: room.available(volume).trash > 270 * MIB)
+            needed = room.available(volume).free + 30 * MIB
+            with room_requests.requesting(volume.scratch, 5000 * MIB):
+                leader.beside(room.make_room, volume, needed, print)
+            assert room.available(volume).free >= needed
+            assert (purged(), (place / "loaded").exists()) == ([1, 0], True)
+        wait_for("the requests end", lambda: not room_requests.pending(bricks.folder / volume.scratch.name))
+
+        def fill_up(paths):
+            for path in paths:
+                with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):  # noqa: PT012
+                    while True:
+                        append(path, 2)
+
+        def start_job():
+            with volume.workplace("next", print) as place:
+                room.make_room(volume, MIB, print)
+                for number in range(8):
+                    (place / str(number)).write_text("restored")
+
+        (killed := volume.scratch / "killed").mkdir()
+        (killed / "lock").touch()
+        fill_up([fill_set(killed, index, MIB) for index in (0, 1)])
+        start_job()
+        assert os.listdir(volume.scratch) == ["meter"]
+
+        fill_up(logs)
+        leader = Leader(claims)
+        leader.beside(start_job)
+        assert purged() == [2, 3], "new files need room on each set"
 
 
 @pytest.mark.thorough
