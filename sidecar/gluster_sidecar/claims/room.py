@@ -7,7 +7,8 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final, Protocol
 
 from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, State
@@ -18,13 +19,21 @@ from .meter import Meter
 from .records import Damaged, Record
 from .store import Store
 
-if TYPE_CHECKING:
-    from .volume import Volume
-
 POLL_SECONDS: Final = 0.2
 BRICK_SECONDS: Final = 10.0
 PATIENCE_SECONDS: Final = 60.0
 """How long a Job waits while no room is freed."""
+
+
+class Volume(Protocol):
+    """The folders of a `volume.Volume`, which itself asks for room."""
+
+    @property
+    def root(self) -> Path: ...
+    @property
+    def hidden(self) -> Path: ...
+    @property
+    def scratch(self) -> Path: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,9 +51,7 @@ def available(volume: Volume) -> Available:
     free = trash.writable(rooms)
     if (policy := room_requests.read_policy(volume.hidden)) is None:
         return Available(free, 0)
-    known = _records(volume)
-    going = trash.being_removed(known) | {entry.id for entry in trash.expendable(known, policy.keeps_trash)}
-    held = sum(_usage(volume, record) for record in known if record.id in going)
+    held = _expendable_bytes(volume, policy.keeps_trash)
     used = max(1, sum(room.size - room.free for room in rooms))
     freed = {index: min(held, used) * (room.size - room.free) // used for index, room in enumerate(rooms)}
     return Available(free, trash.writable(rooms, trash.Amounts(freed)) - free)
@@ -56,8 +63,8 @@ def make_room(volume: Volume, needed: int, say: Callable[[str], None]) -> None:
         return
     if policy.is_delegated:
         _purge(volume, needed, policy.keeps_trash, say)
-    elif (room := available(volume)).free < needed <= room.free + room.trash:
-        say(f"Waiting for the controller to free {size(needed - room.free)} from the trash")
+    elif _may_suffice(_expendable_bytes(volume, policy.keeps_trash), _rooms(volume), needed):
+        say(f"Waiting for the controller to make room for {size(needed)} by purging trash")
         with room_requests.requesting(volume.scratch, needed):
             _wait(volume, needed)
 
@@ -73,6 +80,18 @@ def await_bricks(volume: Volume) -> None:
     deadline = time.monotonic() + BRICK_SECONDS
     while not Bricks(volume.scratch).commit() and time.monotonic() < deadline:
         time.sleep(POLL_SECONDS)
+
+
+def _expendable_bytes(volume: Volume, keeps_trash: bool) -> int:
+    known = _records(volume)
+    going = trash.being_removed(known) | {entry.id for entry in trash.expendable(known, keeps_trash)}
+    return sum(_usage(volume, record) for record in known if record.id in going)
+
+
+def _may_suffice(held: int, rooms: list[Room], needed: int) -> bool:
+    """Only the controller measures which replica sets have the trash, so it may be on any."""
+    anywhere = trash.Amounts(dict.fromkeys(range(len(rooms)), held))
+    return needed <= min(trash.writable(rooms, anywhere), sum(map(trash.spare, rooms)) + held)
 
 
 def _wait(volume: Volume, needed: int) -> None:

@@ -212,6 +212,16 @@ def test_looking_at_a_plain_folder_writes_nothing(tmp_path):
     assert (available.trash, os.listdir(tmp_path)) == (0, [])
 
 
+def test_a_job_gets_the_trash_of_the_one_full_set(storage, monkeypatch):
+    storage.delete("elsewhere", 1, on=1)
+    storage.delete("old", 5)
+    storage.leave_free(0, 20)
+    assert room.available(storage.volume).free == 0
+    monkeypatch.setattr(room.time, "sleep", lambda _: storage.run(1))
+    room.make_room(storage.volume, 8 * MIB, print)
+    assert (storage.purged, room.available(storage.volume).free) == (["old"], 8 * MIB)
+
+
 def test_a_job_stops_waiting_for_a_silent_controller(storage, monkeypatch):
     monkeypatch.setattr(room, "PATIENCE_SECONDS", 0.01)
     storage.delete("old", 5)
