@@ -21,7 +21,7 @@ from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterCluste
 from gluster_stack.claim import own_claim
 from gluster_stack.resources import pod
 from gluster_stack.resources.rbac import Rules, allow_everywhere, grant, policy_rules
-from gluster_stack.resources.scheduling import mounting
+from gluster_stack.resources.volume_pod import VolumePod
 from gluster_stack.values.outputs import when_known
 
 RULES: Final[Rules] = (
@@ -37,8 +37,7 @@ CLUSTER_RULES: Final[Rules] = (
     ("snapshot.storage.k8s.io", "volumesnapshots", ("get", "list", "create", "delete")),
     ("snapshot.storage.k8s.io", "volumesnapshotcontents", ("get",)),
 )
-_WRITTEN: Final = ("/tmp",)
-_VOLUME, _SECRET = "volume", "secret"
+_SECRET: Final = "secret"
 
 
 def declare_backup(
@@ -115,43 +114,16 @@ def _cron_job(
 
 
 def _pod(args: GlusterClusterArgs, command: Sequence[str]) -> core.PodSpecArgs:
-    container = core.ContainerArgs(
-        name=backup.CONTAINER,
-        image=args.image,
-        image_pull_policy=args.image_pull_policy,
-        args=command,
-        env=[
-            *pod.environment(args.settings(), ("namespace", "volume_name")),
-            core.EnvVarArgs(name="RESTIC_CACHE_DIR", value="/tmp/cache"),
-        ],
-        security_context=pod.confined(*pod.COPYING),
-        volume_mounts=[
-            core.VolumeMountArgs(name=_VOLUME, mount_path=backup.MOUNT_POINT),
-            core.VolumeMountArgs(name=_SECRET, mount_path=backup.SECRET_FOLDER, read_only=True),
-            *pod.empty_mounts(_WRITTEN),
-        ],
-        resources=core.ResourceRequirementsArgs(
-            requests={"cpu": "100m", "memory": "256Mi"},
-            limits={"memory": _setting(args, lambda it: it.memory)},
-        ),
-    )
     # Optional, so that the job starts and says what is missing.
     secret = core.SecretVolumeSourceArgs(
         secret_name=_setting(args, lambda it: it.secret), optional=True, default_mode=0o400
     )
-    claim = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=BACKUP)
-    return core.PodSpecArgs(
-        service_account_name=BACKUP,
-        restart_policy="Never",
-        enable_service_links=False,
-        tolerations=[*map(pod.toleration, args.tolerations)] or None,
-        node_selector=dict(args.client_node_selector) or None,
-        affinity=core.AffinityArgs(node_affinity=mounting(args)),
-        image_pull_secrets=pod.pull_secrets(args),
-        containers=[container],
-        volumes=[
-            core.VolumeArgs(name=_VOLUME, persistent_volume_claim=claim),
-            core.VolumeArgs(name=_SECRET, secret=secret),
-            *pod.empty_volumes(_WRITTEN),
-        ],
-    )
+    return VolumePod(
+        BACKUP,
+        command,
+        service_account=BACKUP,
+        env=[core.EnvVarArgs(name="RESTIC_CACHE_DIR", value="/tmp/cache")],
+        volumes=[core.VolumeArgs(name=_SECRET, secret=secret)],
+        mounts=[core.VolumeMountArgs(name=_SECRET, mount_path=backup.SECRET_FOLDER, read_only=True)],
+        limits={"memory": _setting(args, lambda it: it.memory)},
+    ).spec(args)

@@ -21,6 +21,7 @@ from gluster_stack.config.immutable import declare_immutable_settings
 from gluster_stack.config.validation import problem, problems
 from gluster_stack.connection.placement import Placement
 from gluster_stack.connection.providers import kubernetes_provider
+from gluster_stack.maintenance import declare_maintenance
 from gluster_stack.monitoring.objects import declare_monitoring
 from gluster_stack.node import Common, GlusterNode
 from gluster_stack.provisioning import declare_claims_guard, declare_provisioning
@@ -158,6 +159,7 @@ class GlusterCluster(pulumi.ComponentResource):
             last.append(declare_page(name, args, [settled], child))
         if args.scrub_schedule:
             last.append(declare_scrub(name, args, [settled], child))
+        last.append(declare_maintenance(name, args, self.reference, child))
         if args.backup:
             last += declare_backup(name, args, self.reference, child)
         last += declare_monitoring(name, args, [settled], child)

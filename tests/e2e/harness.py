@@ -234,7 +234,7 @@ class Stack:
     def objects(self) -> str:
         kinds = (
             "rc,svc,endpointslices,pods,pvc,pv,configmaps,leases,serviceaccounts,roles,rolebindings,"
-            "storageclasses,resourcequotas,endpoints"
+            "storageclasses,resourcequotas,endpoints,podtemplates"
         )
         return self.kubectl("get", kinds, "-o", "name")
 

@@ -21,7 +21,7 @@ from tests.waiting import wait_for
 
 FILES = ("__main__.py", "Pulumi.yaml", "requirements.txt")
 FOLDERS = ("gluster_stack", "sidecar")
-OBJECTS = "rc,svc,endpointslices,pods,pvc,configmaps,leases,sa,roles,rolebindings,poddisruptionbudgets"
+OBJECTS = "rc,svc,endpointslices,pods,pvc,configmaps,leases,sa,roles,rolebindings,pdb,podtemplates"
 PROJECT, ZONE = "gluster-lab", "us-central1-b"
 
 

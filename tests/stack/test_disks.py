@@ -45,7 +45,7 @@ def four() -> Recording:
 def test_a_node_claims_its_disk_from_the_class_and_declares_nothing_else(four: Recording) -> None:
     assert not [r for r in four.requests.values() if r.type.startswith("gcp:")]
     assert [r.name for r in four.of(STORAGE_CLASS)] == ["gluster-claims"]
-    assert {r.name for r in four.of(VOLUME)} == {"gluster", "gluster-controller"}, "the clients' volumes"
+    assert {r.name for r in four.of(VOLUME)} == {"gluster", "gluster-controller", "gluster-maintenance"}
     for n in NODES:
         claim = four.one(CLAIM, f"gluster-{n}")
         assert claim.object["spec"] == {

@@ -168,4 +168,5 @@ def test_the_comparison_sees_a_difference() -> None:
     assert len(before.of(CLUSTER)) == 1
     with_the_image = {"gluster-1", "gluster-2", "gluster-plan", "gluster-settled"}
     with_the_image |= {"gluster-client", "gluster-controller", "gluster-csi", "gluster-filter"}
+    with_the_image |= {"gluster-maintenance"}
     assert with_the_image == {urn.rsplit("::", 1)[-1] for urn in changed(before, after)}

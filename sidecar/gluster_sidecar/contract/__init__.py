@@ -20,6 +20,7 @@ ConfigMap (claims)        `gluster-claims`: the controller's report on provision
                           watches it
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
 CronJob                   `gluster-backup`, `gluster-rehearsal`: back the claims up, and rehearse a restore
+PodTemplate + PVC         `gluster-maintenance`: for the Jobs of `claims revert`, `undo` and `discard`
 Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file; also Endpoints
 Secret                    `gluster-authority`, `gluster-client-certificate`: keys for encrypted connections
 Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster

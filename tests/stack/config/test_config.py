@@ -265,7 +265,7 @@ def test_the_program_exports_what_people_and_programs_use() -> None:
         "abandonCommand": "kubectl gluster abandon --namespace default",
     }
     assert len(recording.of(CLUSTER)) == 1
-    assert len(recording.of(CLAIM)) == 6
+    assert len(recording.of(CLAIM)) == 7
 
 
 def test_the_context_reaches_the_provider() -> None:

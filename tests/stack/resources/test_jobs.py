@@ -5,7 +5,7 @@ from gluster_sidecar.cli.commands.backup_jobs import job
 from gluster_sidecar.cli.commands.import_jobs import ImportJobs
 from gluster_sidecar.contract import backup, imports
 
-from tests.stack.recording import CRON_JOB, DAEMON_SET, record
+from tests.stack.recording import CRON_JOB, DAEMON_SET, POD_TEMPLATE, record
 
 TOLERATION = {"key": "storage", "operator": "Exists"}
 
@@ -18,12 +18,13 @@ def jobs():
     owner = {**cron["backup"], "metadata": {"name": "gluster-backup", "uid": "1"}}
     return {
         **{name: cron_job["spec"]["jobTemplate"] for name, cron_job in cron.items()},
+        "maintenance": {"spec": stack.manifest(POD_TEMPLATE, "gluster-maintenance")},
         "restore": job(owner, "restore", backup.Verb.RESTORE, []),
         "import": ImportJobs("pvc/old", "new", client, tolerations=(TOLERATION,)).job(imports.Verb.COPY),
     }
 
 
-@pytest.mark.parametrize("kind", ["backup", "rehearsal", "scrub", "restore", "import"])
+@pytest.mark.parametrize("kind", ["backup", "rehearsal", "scrub", "maintenance", "restore", "import"])
 def test_a_job_has_the_tolerations_and_declines_proxies_and_autoscalers(jobs, kind):
     pod = jobs[kind]["spec"]["template"]
     assert pod["spec"]["tolerations"] == [TOLERATION]

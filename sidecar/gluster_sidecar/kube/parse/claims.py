@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from gluster_sidecar.contract import BACKUP, driver_name
+from gluster_sidecar.contract import BACKUP, RESTORING_ANNOTATION, driver_name
+from gluster_sidecar.contract.changes import MAINTENANCE
 from gluster_sidecar.contract.claims import FOLDER, is_provisioned
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
@@ -34,7 +35,7 @@ class Claim:
 
 def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ...]:
     """Returns the claims of the PersistentVolumes that use this cluster's driver. Skips malformed ones,
-    and those of the controller and the backups."""
+    and those of the controller, the backups and the maintenance Jobs."""
     found = []
     for item in volumes:
         try:
@@ -47,11 +48,20 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
                 handle = str(csi.get("volumeHandle") or "")
                 identity = handle if is_provisioned(folder) and "/" not in handle else ""
                 named = str(owner["namespace"]), str(owner["name"])
-                if folder != FOLDER and named != (namespace, BACKUP):
+                if folder != FOLDER and named not in ((namespace, BACKUP), (namespace, MAINTENANCE)):
                     found.append(Claim(*named, str(folder), uid, capacity, identity))
         except MALFORMED_OBJECT_ERRORS:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
+
+
+def marks(items: Iterable[dict[str, Any]]) -> dict[str, str]:
+    """Returns the marks of the PVCs that are half changed or damaged, by their titles."""
+    return {
+        f"{metadata['namespace']}/{metadata['name']}": mark
+        for metadata in (item["metadata"] for item in items)
+        if (mark := (metadata.get("annotations") or {}).get(RESTORING_ANNOTATION))
+    }
 
 
 def claims_of(pod: dict[str, Any]) -> dict[str, str]:

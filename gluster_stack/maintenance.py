@@ -1,0 +1,36 @@
+"""The PVC and the pod template of the Jobs that revert a PVC, or put back or discard set-aside files."""
+
+from __future__ import annotations
+
+import pulumi
+from gluster_sidecar.contract import backup
+from gluster_sidecar.contract.changes import COMMAND, MAINTENANCE
+from pulumi_kubernetes.core import v1 as core
+from pulumi_kubernetes.meta import v1 as meta
+
+from gluster_stack import layout
+from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
+from gluster_stack.claim import own_claim
+from gluster_stack.resources import pod
+from gluster_stack.resources.volume_pod import VolumePod
+
+
+def declare_maintenance(
+    name: str, args: GlusterClusterArgs, cluster: ClusterReference, opts: pulumi.ResourceOptions
+) -> core.PodTemplate:
+    """The template owns the Jobs that are made from it, so a destroy ends them before it deletes the PVC."""
+    name = f"{name}-maintenance"
+    whole = GlusterClaimArgs(
+        claim=MAINTENANCE, namespace=args.namespace, cluster=cluster, mount_options=backup.MOUNT_OPTIONS
+    )
+    claim = own_claim(name, whole, opts)
+    return core.PodTemplate(
+        name,
+        metadata=meta.ObjectMetaArgs(
+            name=MAINTENANCE, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
+        ),
+        template=pod.job_template(
+            layout.workload_labels(args.cluster_name, MAINTENANCE), VolumePod(MAINTENANCE, COMMAND).spec(args)
+        ),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[claim])),
+    )
