@@ -104,6 +104,7 @@ CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
         ),
         Panel("Requested by PVCs", f"max({_of('gluster_claims_promised_bytes')})", "promised", unit="bytes"),
         Panel("In the trash", f"max({_of('gluster_claims_trashed_bytes')})", "trash", unit="bytes"),
+        Panel("Set aside", f"max({_of('gluster_claims_set_aside_bytes')})", "set aside", unit="bytes"),
     ),
     "Load": (
         Panel(

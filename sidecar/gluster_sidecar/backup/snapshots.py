@@ -124,6 +124,8 @@ def require_intact(files: Path, *, is_view: bool) -> None:
         record = records.read(files.parent)
     except records.Damaged as error:
         raise Failed(f"its snapshot cannot be checked: {error}; see `kubectl gluster claims`") from error
+    if record and record.aside:  # its usage is no count of one instant, and may still change
+        return
     if record is None or all(tree.usage(files) < record.copied for _ in range(COUNTS)):
         raise Failed(
             f"files have vanished from the snapshot {files.parent.name}: take a new one when"

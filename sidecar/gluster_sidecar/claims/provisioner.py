@@ -16,7 +16,7 @@ from datetime import datetime
 from typing import Final
 
 from gluster_sidecar.contract.amounts import size
-from gluster_sidecar.contract.claims import DATA, OnDelete, State
+from gluster_sidecar.contract.claims import DATA, OnDelete, State, view_name
 from gluster_sidecar.contract.refusal import Code, Refusal
 
 from . import drafts, records
@@ -29,6 +29,7 @@ from .store import LOCK_SECONDS, Store
 NOT_PROMISED: Final = "cannot be promised"
 GOES_ON: Final = " (this call has timed out, and the copy goes on)"
 """CloudNativePG gives a backup up at any error without the words "timed out"."""
+_MIB: Final = 1 << 20
 _LIVE = (State.CREATING, State.READY)
 
 
@@ -57,7 +58,7 @@ class Provisioner:
 
     def named(self, name: str, *, is_snapshot: bool) -> Record | None:
         live = (one for one in self.store.all() if one.state in _LIVE and one.is_snapshot == is_snapshot)
-        return next((one for one in live if one.name == name), None)
+        return next((one for one in live if one.name == name and not one.aside), None)
 
     def create(self, wanted: Record, seconds: float) -> Record:
         """Returns the ready record of that name. Waits up to `seconds` for its copy, which then goes on."""
@@ -77,8 +78,10 @@ class Provisioner:
         if not wanted.source:
             return self._add_under_free_id(wanted)
         with self.store.locked(wanted.source) as source:  # keeps it until the new record needs it
-            source = _ready(wanted.source, source, is_snapshot=wanted.source.startswith("snapshot-"))
-            used = Meter(self.store.folder(source.shown)).used()
+            if not (source and source.aside and wanted.is_view):
+                source = _ready(wanted.source, source, is_snapshot=wanted.source.startswith("snapshot-"))
+            is_metered = not self.store.is_set_aside(source.shown)
+            used = Meter(self.store.folder(source.shown)).used() if is_metered else source.copied
             return self._add_under_free_id(replace(wanted, origin=source.shown, copied=used))
 
     def _add_under_free_id(self, wanted: Record) -> Record:
@@ -88,7 +91,7 @@ class Provisioner:
             with self.store.locked(identity) as found:
                 if found is None:
                     return self._promise(replace(wanted, id=identity), None)
-                if found.name == wanted.name and found.state in _LIVE:
+                if found.name == wanted.name and found.state in _LIVE and not found.aside:
                     return found
         raise AssertionError("numbers have no end")
 
@@ -119,7 +122,8 @@ class Provisioner:
                 data.chmod(record.parameters.mode)
                 records.sync(data)
             elif not record.is_view and not data.exists():
-                return self.copies.start(record, is_still=record.origin.startswith("snapshot-"))
+                is_still = record.origin.startswith("snapshot-") or self.store.is_set_aside(record.origin)
+                return self.copies.start(record, is_still=is_still)
             elif not record.is_for_backup:
                 drafts.remove(data.parent)
             Meter(data.parent).set(limit=record.size)
@@ -136,7 +140,12 @@ class Provisioner:
     def delete(self, identity: str, *, is_snapshot: bool) -> None:
         """Moves a claim with files of its own to the trash, unless its class says otherwise."""
         with self.store.locked(identity) as record:
-            if record is None or record.is_snapshot != is_snapshot or record.state not in _LIVE:
+            if (
+                record is None
+                or record.aside
+                or record.is_snapshot != is_snapshot
+                or record.state not in _LIVE
+            ):
                 return
             is_kept = record.is_for_backup if record.is_snapshot else not record.is_view
             if is_kept and record.state is State.READY and record.parameters.on_delete is OnDelete.TRASH:
@@ -151,15 +160,31 @@ class Provisioner:
                 self.store.move(record, State.REMOVING)
 
     def restore(self, identity: str, title: str) -> Record:
-        """Takes a claim out of the trash. The bound on overcommit does not keep anybody from their files."""
+        """Takes a claim out of the trash, or returns a view of set-aside files. The bound on overcommit does
+        not keep anybody from their files."""
+        if (entry := self.store.refresh(identity)) and entry.aside:
+            return self._view(entry, title)
         with self.store.locked(identity) as record:
             if record is not None and record.state is State.TRASHED and not record.is_snapshot:
                 record = self.store.move(record, State.READY)
             record = _ready(identity, record, is_snapshot=False)
             return record if record.title == title else self.store.write(replace(record, title=title))
 
+    def _view(self, entry: Record, title: str) -> Record:
+        """It is read-only, because clients keep charging a file that has moved to its former PVC."""
+        view = Record(
+            name=view_name(entry.id, title),
+            size=(entry.copied // _MIB + 1) * _MIB,
+            created=self.clock(),
+            title=title,
+            modes=("ReadOnlyMany",),
+            source=entry.id,
+            is_view=True,
+        )
+        return self.create(view, 0)
+
 
 def _ready(identity: str, record: Record | None, *, is_snapshot: bool) -> Record:
-    if record is None or record.is_snapshot != is_snapshot or record.state is not State.READY:
+    if record is None or record.aside or record.is_snapshot != is_snapshot or record.state is not State.READY:
         raise Refusal(Code.NOT_FOUND, f"there is no {'snapshot' if is_snapshot else 'PVC'} {identity!r}")
     return record

@@ -52,7 +52,7 @@ class Record:
     origin: str = ""
     """The ID of the folder that has the source's files."""
     is_view: bool = False
-    """Whether it shows the files of the snapshot `origin`, and has none of its own."""
+    """Whether it shows the files of the snapshot or set-aside entry `origin`, and has none of its own."""
     copied: int = 0
     """The usage of the copy when it was made."""
     id: str = ""

@@ -101,7 +101,7 @@ class Recount:
         idle = max(IDLE_SECONDS, REST_WHILE_IDLE * sum(count.took for count in self._counts.values()))
         for record in known:
             try:
-                if record.is_snapshot or record.is_view:
+                if record.is_snapshot or record.is_view or record.aside:
                     self.used[record.id] = record.copied
                 elif record.state is State.READY:
                     self.used[record.id] = self._tend(record, idle)

@@ -51,6 +51,15 @@ class Store:
     def all(self) -> list[Record]:
         return sorted(self._records.copy().values(), key=lambda record: record.id)
 
+    def is_set_aside(self, identity: str) -> bool:
+        record = self._records.get(identity)
+        return record is not None and record.aside is not None
+
+    def refresh(self, identity: str) -> Record | None:
+        """Reads a record that another process may have changed. Raises like `locked`."""
+        with self.locked(identity) as record:
+            return record
+
     def damaged(self) -> dict[str, str]:
         """Says for each such folder what is wrong."""
         return self._damaged.copy()

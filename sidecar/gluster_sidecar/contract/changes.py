@@ -2,30 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final
 
+from .claims import SetAside as SetAside
 from .claims import is_provisioned
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.changes")
 MAINTENANCE: Final = "gluster-maintenance"
 """Names a PVC of the whole volume, and the PodTemplate of the Jobs that mount it."""
 ASIDE_PREFIX: Final = "pvc-aside-"
-
-
-@dataclass(frozen=True, slots=True)
-class SetAside:
-    """Says where set-aside files have come from."""
-
-    purpose: str
-    """Such as `revert to monday`."""
-    folder: str
-    """The PVC's, in the volume."""
-    former_mark: str = ""
-    """The mark that the PVC had before, and gets again if the change is undone."""
-    is_finished: bool = False
-    is_damaged: bool = False
-    """Whether a lost replica set may have taken some of the files or the journal, so it cannot be undone."""
 
 
 def overlap(first: str, second: str) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -109,6 +110,11 @@ def directory(identity: str) -> str:
     return f"{FOLDER}/{identity}/{DATA}"
 
 
+def view_name(identity: str, title: str) -> str:
+    """Names the view that the PVC `title` has of set-aside files. The view's ID begins with that name."""
+    return "pvc-view-" + hashlib.sha256(f"{identity} {title}".encode()).hexdigest()[:16]
+
+
 def is_provisioned(folder: str) -> bool:
     """Whether a path in the volume belongs to a provisioned claim or a snapshot."""
     return folder.strip("/").startswith(f"{FOLDER}/")
@@ -127,8 +133,23 @@ class State(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class SetAside:
+    """Says where set-aside files have come from."""
+
+    purpose: str
+    """Such as `revert to monday`."""
+    folder: str
+    """The PVC's, in the volume."""
+    former_mark: str = ""
+    """The mark that the PVC had before, and gets again if the change is undone."""
+    is_finished: bool = False
+    is_damaged: bool = False
+    """Whether a lost replica set may have taken some of the files or the journal, so it cannot be undone."""
+
+
+@dataclass(frozen=True, slots=True)
 class Entry:
-    """A claim or a snapshot in the report."""
+    """A claim, a snapshot or set-aside files in the report."""
 
     id: str
     state: State
@@ -141,6 +162,9 @@ class Entry:
     """The ID that it was made from."""
     note: str = ""
     """The progress of a copy, the end of its time in the trash, or what is wrong."""
+    aside: SetAside | None = None
+    created: datetime | None = None
+    """When the files were set aside; None for other entries."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,6 +189,12 @@ class Report:
     """The machines that have lost such a claim, and have not unmounted it yet."""
     old_plugins: tuple[str, ...] = ()
     """The machines whose plugins mount such a claim without asking who has it."""
+    set_aside: tuple[Entry, ...] = ()
+    """Newest first. They are not among `entries`, where an older release would take them for PVCs."""
+    set_aside_omitted: int = 0
+    set_aside_bytes: int = 0
+    marks: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """The PVCs that are half changed or damaged, with their `RESTORING_ANNOTATION`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,3 +206,5 @@ class Restored:
     attributes: Mapping[str, str]
     modes: tuple[str, ...]
     options: tuple[str, ...] = ()
+    id: str = ""
+    """The volume handle. Controllers before 0.4.0 leave it empty."""

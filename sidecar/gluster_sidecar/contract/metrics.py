@@ -178,6 +178,7 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_claims_trashed_bytes": _of_claims(
         "The usage of deleted claims and snapshots that are still there"
     ),
+    "gluster_claims_set_aside_bytes": _of_claims("The usage of the files that commands have set aside"),
     "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
     # the first release's names
     "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),

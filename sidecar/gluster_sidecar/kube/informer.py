@@ -101,7 +101,7 @@ class Informer:
         """Returns the list's resourceVersion, and the stored part of each object by name."""
         objects = dict[str, Object]()
         for page in list_pages(self._api.get, self._path, PAGE, self._query):
-            objects |= {item["metadata"]["name"]: self._keep(item) for item in page["items"]}
+            objects |= {_key(item): self._keep(item) for item in page["items"]}
         return page["metadata"]["resourceVersion"], objects
 
     def _list_and_watch(self) -> None:
@@ -122,10 +122,14 @@ class Informer:
                 self._stop.wait(self._retry_seconds)
 
     def _take(self, event: Object) -> None:
-        name = event["object"]["metadata"]["name"]
+        name = _key(event["object"])
         with self._lock:
             if event["type"] == "DELETED":
                 self._objects.pop(name, None)
             else:
                 self._objects[name] = self._keep(event["object"])
         self._changed()
+
+
+def _key(item: Object) -> str:
+    return f"{item['metadata'].get('namespace', '')}/{item['metadata']['name']}"

@@ -42,6 +42,8 @@ RENAMED: dict[str, dict[str, str]] = {
         "of_claims": "format_claims",
         "of_entries": "format_entries",
         "chosen": "select_entry",
+        **_now_in("gluster_sidecar.cli.commands.lookup", "VOLUMES", "claims_path", "find", "new_title"),
+        **_now_in("gluster_sidecar.cli.commands.undelete", "SECONDS"),
     },
     "gluster_sidecar.cli.commands.scrub": {
         "COMPARED": "gluster_sidecar.report.replicas:SERVES",

@@ -12,6 +12,7 @@ from xml.etree.ElementTree import Element
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.claims import Report
 from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.status import set_aside
 from gluster_sidecar.status.claims import Listed, listed, summary
 from gluster_sidecar.status.clients import promised_to, promised_words
 from gluster_sidecar.status.render import copy_words
@@ -133,7 +134,9 @@ def claims(use: Use, sets: int, volume: Volume | None) -> Iterator[Element]:
     yield from (
         tag("p", *prose(f"{line}.")) for line in (summary(use.provisioned) if use.provisioned else ())
     )
-    rows = {row.claim: row for row in listed(use.report, use.claims, ())}
+    rows = {
+        row.claim: row for row in listed(use.report, use.claims, (), use.report.marks if use.report else None)
+    }
     lines = [
         _claim(claim, rows[claim.title], by_claim.get(claim, []), use.hidden)
         for claim in use.claims[:MOST_CLAIMS]
@@ -141,6 +144,20 @@ def claims(use: Use, sets: int, volume: Volume | None) -> Iterator[Element]:
     yield tag("ul", *lines, class_="rows")
     if len(use.claims) > MOST_CLAIMS:
         yield tag("p", f"and {len(use.claims) - MOST_CLAIMS} more: `kubectl gluster who`")
+    if use.report and use.report.set_aside:
+        yield from _set_aside(use.report)
+
+
+def _set_aside(report: Report) -> Iterator[Element]:
+    lines = [
+        tag("li", tag("strong", title), tag("span", f"{used}, {when} UTC: {cause}"), tag("span", identity))
+        for identity, title, used, when, cause in set_aside.rows(report)
+    ]
+    yield tag("h3", "Set-aside files")
+    yield tag("ul", *lines, class_="rows")
+    if report.set_aside_omitted:
+        yield tag("p", f"and {report.set_aside_omitted} more")
+    yield from (tag("p", f"{goal}: ", tag("code", command)) for goal, command in set_aside.ACTIONS.items())
 
 
 def _claim(claim: Claim, row: Listed, users: Sequence[User], hidden: Mapping[str, str]) -> Element:
@@ -153,6 +170,8 @@ def _claim(claim: Claim, row: Listed, users: Sequence[User], hidden: Mapping[str
     if claim.id:
         snapshots = f"; snapshots: {', '.join(row.snapshots[:MOST_PODS])}" if row.snapshots else ""
         shows = (f"{size(row.size or 0)}, used: {row.usage}{snapshots}",)
+    if row.warning:
+        shows = (*shows, "; ", tag("span", row.warning, class_="warning"))
     none = "its pods are not known" if claim.namespace in hidden else "no pod uses it"
     using = tag("ul", *pods) if pods else tag("span", none, title=hidden.get(claim.namespace))
     return tag("li", tag("strong", claim.title), tag("span", *shows), using)

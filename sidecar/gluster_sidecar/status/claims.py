@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -53,6 +53,9 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
         multi_attached=tuple(MultiAttached(*item) for item in sorted(report.multi_attached.items())),
         fenced=report.fenced,
         old_plugins=report.old_plugins,
+        set_aside=report.set_aside_bytes,
+        set_aside_entries=len(report.set_aside) + report.set_aside_omitted,
+        marked=tuple(sorted(report.marks)),
         unknown=f"the controller last reported {duration(age.total_seconds())} ago; {_LOOK}"
         if age > STALE
         else "",
@@ -69,6 +72,17 @@ def summary(found: Provisioned) -> Iterator[str]:
         if found.allowed is not None:
             said.append(f"{size(max(0, found.allowed - found.promised))} left for new PVCs")
         yield f"Provisioned: {what}, {', '.join(said)}"
+    if found.set_aside_entries:
+        changes = count(found.set_aside_entries, "change", "changes")
+        yield (
+            f"Set aside: {size(found.set_aside or 0)} from {changes}, kept until you discard it; see"
+            " `kubectl gluster claims set-aside`"
+        )
+    if found.marked:
+        yield (
+            f"Half changed or damaged, and not backed up: PVC {first_few(found.marked, MOST_NAMED)}. See"
+            " docs/changes.md"
+        )
     if found.unknown:
         yield f"Provisioned PVCs are not known: {found.unknown}"
     if machines := found.without_limits:
@@ -112,6 +126,12 @@ class Listed:
     pods: tuple[str, ...]
     snapshots: tuple[str, ...]
     note: str
+    mark: str = ""
+    """Its `RESTORING_ANNOTATION`."""
+
+    @property
+    def warning(self) -> str:
+        return f"half changed or damaged ({self.mark})" if self.mark else ""
 
     @property
     def usage(self) -> str:
@@ -120,7 +140,12 @@ class Listed:
         return f"{size(self.used)} ({min(100, Room(self.used, max(0, self.size - self.used)).percent)} %)"
 
 
-def listed(report: Report | None, known: Sequence[Claim], using: Iterable[User]) -> list[Listed]:
+def listed(
+    report: Report | None,
+    known: Sequence[Claim],
+    using: Iterable[User],
+    marks: Mapping[str, str] | None = None,
+) -> list[Listed]:
     """Returns the provisioned claims, also those in the making, and then the static ones."""
     entries = report.entries if report else ()
     pods, snapshots = dict[str, list[str]](), dict[str, list[str]]()
@@ -157,6 +182,7 @@ def listed(report: Report | None, known: Sequence[Claim], using: Iterable[User])
         for claim in known
         if claim.title not in reported
     ]
+    rows = [replace(row, mark=(marks or {}).get(row.claim, "")) for row in rows]
     return sorted(rows, key=lambda row: (not row.id, row.claim))
 
 

@@ -29,7 +29,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, SidecarError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.claims import Claim, claims
+from gluster_sidecar.kube.parse.claims import Claim, claims, marks
 from gluster_sidecar.report.observed import Observation, unpack
 
 from .backup import with_affected_claims
@@ -134,6 +134,10 @@ class Reader:
             list(pool.map(read, spaces[:most]))
         skipped = "`kubectl gluster who` reads all namespaces"
         return known, users(pods, known), {s: hidden.get(s, skipped) for s in spaces if s not in pods}
+
+    def marks(self) -> dict[str, str]:
+        """Returns the marks of all PVCs that have one, by their titles. Raises SidecarError."""
+        return marks(_items(self.source.get("/api/v1/persistentvolumeclaims", {})))
 
     def report(self) -> Report | None:
         """Returns the controller's report; None if the stack provisions no claims. Raises SidecarError."""

@@ -212,6 +212,10 @@ class Provisioned:
     multi_attached: tuple[MultiAttached, ...] = ()
     fenced: tuple[str, ...] = ()
     old_plugins: tuple[str, ...] = ()
+    set_aside: int | None = None
+    set_aside_entries: int = 0
+    marked: tuple[str, ...] = ()
+    """The PVCs that are half changed or damaged."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,6 +7,8 @@ from functools import partial
 import pytest
 from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.claims.set_aside_watcher import SetAsideWatcher
+from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.claims import FOLDER, Parameters, directory
 from gluster_sidecar.contract.refusal import Code, Refusal
 
@@ -17,6 +19,7 @@ from tests.integration.claims.claim_writers import BANK, IN_ORDER, check_bank, c
 from tests.integration.claims.provisioned import MIB, A, B, claims_on, created, mount_for, wanted
 from tests.integration.commands import wait_for
 from tests.sidecar.claims.deaths import dies_at
+from tests.sidecar.claims.samples import finish, set_aside
 
 pytestmark = pytest.mark.lab
 SIZE = 64 * MIB
@@ -41,6 +44,29 @@ def test_a_snapshot_its_restore_and_a_clone_keep_everything(claims):
         assert described(claims.path(copy, B)) == expected
         assert (claims.path(copy, B) / "holes").stat().st_blocks * 512 < MIB
     assert claims.used(restored) == claims.used(clone) > 30 * MIB
+
+
+@pytest.mark.thorough
+def test_files_that_another_node_sets_aside_are_noticed_shown_and_cloned(claims):
+    volume, store = Volume(claims.pool.files(B) / "pods"), claims.provisioner.store
+    watcher = SetAsideWatcher(store)
+
+    def known():
+        for _ in range(3):  # the last one lists nothing
+            watcher.round()
+        return [record for record in store.all() if record.aside]
+
+    with volume.workplace("job", print) as scratch:
+        assert known() == []
+        entry = set_aside(volume.hidden, scratch=scratch)
+        assert known() == [entry]
+        assert [finish(volume.hidden, entry)] == known()
+        view = claims.provisioner.restore(entry.id, "web/before")
+        for claim in (view, claims.new(SIZE, source=view.id)):
+            assert (claims.path(claim) / "file").read_text() == "displaced"
+        claims.provisioner.delete(view.id, is_snapshot=False)
+        (volume.hidden / entry.id).rename(scratch / "discarded")
+        assert known() == []
 
 
 def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):

@@ -40,7 +40,7 @@ class Cluster:
         items = {
             "configmaps": [{"metadata": {"name": "gluster-claims"}, "data": self.data}],
             "persistentvolumes": [] if query else [provisioned, volume("web", "all")],
-            "persistentvolumeclaims": [{"spec": {"volumeName": "pvc-1"}}],
+            "persistentvolumeclaims": [{"metadata": {"name": "uploads"}, "spec": {"volumeName": "pvc-1"}}],
             "pods": [pod("shop", "uploads", "m1")],
         }
         return {"items": items.get(path.rpartition("/")[2], [])}

@@ -14,8 +14,10 @@ from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.client import Api, find
 from gluster_sidecar.kube.informer import Informer
+from gluster_sidecar.kube.parse.claims import marks
 
 _VOLUMES: Final = "/api/v1/persistentvolumes"
+_CLAIMS: Final = "/api/v1/persistentvolumeclaims"
 _CONTENTS: Final = f"{SNAPSHOTS_API}/volumesnapshotcontents"
 CRD_SECONDS: Final = 20.0
 """How often a cluster without the snapshot controller's CRDs is asked again."""
@@ -38,6 +40,7 @@ class Cluster:
         self._api, self._driver = api, driver_name(namespace)
         self._volumes = Informer(api, _VOLUMES, {}, _unheeded, keep=self._volume)
         self._contents = Informer(api, _CONTENTS, {}, _unheeded, CRD_SECONDS, self._content)
+        self._claims = Informer(api, _CLAIMS, {}, _unheeded, keep=_claim)
         pods, clients = f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"name={CLIENT}"}
         self._clients = Informer(api, pods, clients, _unheeded, keep=_client)
         without_token = {
@@ -53,6 +56,12 @@ class Cluster:
     def snapshots(self) -> dict[str, User] | None:
         """By snapshot handle."""
         return _users(self._contents)
+
+    def marks(self) -> dict[str, str]:
+        """Returns the known marks of this driver's PVCs, by their titles."""
+        ours = {user.title for user in (self.volumes() or {}).values()}
+        marked = (pair for claim in self._claims.known() or () for pair in claim["marks"].items())
+        return {title: mark for title, mark in sorted(marked) if title in ours}
 
     def deleted(self) -> dict[str, str]:
         """Returns the handles of the objects that `is_deleted`, by their paths in the API."""
@@ -158,6 +167,10 @@ def _users(mirror: Informer) -> dict[str, User] | None:
         for one in found
         if one["handle"]
     }
+
+
+def _claim(item: Object) -> Object:
+    return {"metadata": {"name": item["metadata"]["name"]}, "marks": marks([item])}
 
 
 def _client(pod: Object) -> Object:

@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import housekeeping, recount, space
+from gluster_sidecar.claims import housekeeping, recount, set_aside_watcher, space
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Damaged, Record
@@ -69,6 +69,7 @@ class Leader:
         copies = Copies(store, options.copy_rate * 1e6, _now, self.is_ready)
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
         self._recount = recount.Recount(store)
+        self._set_aside = set_aside_watcher.SetAsideWatcher(store)
         self._cluster = Cluster(api, namespace)
         self.is_ephemeral = self._cluster.is_ephemeral
         self._space = space.Space(self.provisioner, self._recount, self._announce, options.keep_trash)
@@ -88,6 +89,7 @@ class Leader:
         """Contends for the lease until `stop`. Each task has a thread, because any of them may hang."""
         self._outbox.start()
         self._every(stop, "records", 0.5, self._load, always=True)
+        self._every(stop, "set aside", set_aside_watcher.ROUND_SECONDS, self._set_aside.round)
         self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.round)
         self._every(
             stop,
@@ -211,6 +213,7 @@ class Leader:
                 multi_attached=self._detacher.multi_attached,
                 fenced=self._detacher.fenced,
                 old_plugins=self._cluster.old_plugins(),
+                marks=self._cluster.marks(),
             )
             self._publisher.report(report.shortened(self.report))
 
@@ -222,10 +225,12 @@ class Leader:
 
     def _restore(self, identity: str, title: str) -> Any:
         record = self.provisioner.restore(identity, title)
-        self.provisioner.asked[identity] = time.monotonic()  # its objects follow
+        self.provisioner.asked[record.id] = time.monotonic()  # its objects follow
         modes = record.modes or ("ReadWriteMany",)
         return encode(
-            Restored(record.size, self._options.storage_class, attributes(record), modes, record.options)
+            Restored(
+                record.size, self._options.storage_class, attributes(record), modes, record.options, record.id
+            )
         )
 
     def _discard(self, identity: str) -> None:

@@ -6,18 +6,24 @@ import time
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Final
 
 from gluster_sidecar.claims.housekeeping import expiry
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.contract.amounts import first_few
+from gluster_sidecar.contract.changes import ASIDE_PREFIX
 from gluster_sidecar.contract.claims import Entry, Report, State
 from gluster_sidecar.contract.metrics import Samples
 
 from .cluster import User
 
 MOST_ENTRIES: Final = 2500
+MOST_SET_ASIDE: Final = 500
+MOST_MARKS: Final = 200
+MARK_LENGTH: Final = 100
+"""The owner of a PVC can write any text into its annotation."""
 MOST_NAMED: Final = 10
 DECLARE_SECONDS: Final = 30.0
 """Kubernetes gets this long to create the object for a new folder."""
@@ -37,7 +43,7 @@ class Sources:
 def entries(sources: Sources) -> Iterator[Entry]:
     store = sources.provisioner.store
     known, damaged = store.all(), store.damaged()
-    yield from (_entry(sources, record) for record in known)
+    yield from (_entry(sources, record) for record in known if not record.aside)
     users = {**(sources.volumes or {}), **(sources.snapshots or {})}
     for identity, why in sorted(damaged.items()):
         yield Entry(identity, State.DAMAGED, users[identity].title if identity in users else "", note=why)
@@ -58,6 +64,9 @@ def _entry(sources: Sources, record: Record) -> Entry:
         note = f"kept for the next backup, {until}" if record.is_snapshot else until
     elif state is State.READY and users is not None and user is None and not is_new:
         state = State.ORPHAN
+    elif record.is_view and record.origin.startswith(ASIDE_PREFIX):
+        is_there = sources.provisioner.store.is_set_aside(record.origin)
+        note = f"shows {record.origin}" if is_there else f"showed {record.origin}, which is gone"
     elif record.is_view:
         note = "shows a snapshot"
     title = user.title if user else record.title
@@ -65,12 +74,20 @@ def _entry(sources: Sources, record: Record) -> Entry:
     return Entry(record.id, state, title, record.size, used, record.is_snapshot, record.source, note)
 
 
+def _set_aside_entry(record: Record) -> Entry:
+    is_counted = record.copied or (record.aside and record.aside.is_finished)
+    used = record.copied if is_counted else None
+    return Entry(record.id, record.state, record.title, used=used, aside=record.aside, created=record.created)
+
+
 def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
     """Has all entries; see `shortened`. Raises OSError."""
     provisioner, known = sources.provisioner, sources.provisioner.store.all()
+    set_aside = sorted((record for record in known if record.aside), key=lambda record: record.created)
+    owners = [record for record in known if not (record.is_view or record.aside)]
 
     def used(*states: State) -> int:
-        return sum(sources.used.get(one.id, 0) for one in known if one.state in states and not one.is_view)
+        return sum(sources.used.get(record.id, 0) for record in owners if record.state in states)
 
     return Report(
         at=provisioner.clock(),
@@ -80,11 +97,19 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
         allowed=provisioner.allowed(),
         entries=tuple(entries(sources)),
         without_limits=old_clients,
+        set_aside=tuple(map(_set_aside_entry, reversed(set_aside))),
+        set_aside_bytes=sum(record.copied for record in set_aside),
     )
 
 
 def shortened(whole: Report) -> Report:
     """Keeps what an operator may have to act on, and then the fullest claims."""
+    whole = replace(
+        whole,
+        set_aside=whole.set_aside[:MOST_SET_ASIDE],
+        set_aside_omitted=len(whole.set_aside[MOST_SET_ASIDE:]),
+        marks={title: mark[:MARK_LENGTH] for title, mark in islice(whole.marks.items(), MOST_MARKS)},
+    )
     if len(whole.entries) <= MOST_ENTRIES:
         return whole
     ranked = sorted(
@@ -105,6 +130,7 @@ def samples(whole: Report) -> Samples:
     found: dict[tuple[str, ...], float] = {
         ("gluster_claims_promised_bytes",): whole.promised,
         ("gluster_claims_trashed_bytes",): whole.trashed,
+        ("gluster_claims_set_aside_bytes",): whole.set_aside_bytes,
         ("gluster_claims_orphans",): wrong,
     }
     if whole.allowed is not None:

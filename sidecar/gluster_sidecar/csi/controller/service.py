@@ -205,7 +205,7 @@ class Controller:
         return csi.ListSnapshotsResponse(entries=entries, next_token=token)
 
     def _ready(self, *, is_snapshot: bool) -> list[Record]:
-        known = self.provisioner.store.all()
+        known = (record for record in self.provisioner.store.all() if not record.aside)
         return [one for one in known if one.state is State.READY and one.is_snapshot == is_snapshot]
 
 
@@ -241,7 +241,7 @@ def _volume(record: Record) -> csi.Volume:
     volume = csi.Volume(volume_id=record.id, capacity_bytes=record.size, volume_context=attributes(record))
     if record.source.startswith("snapshot-"):
         volume.content_source.snapshot.snapshot_id = record.source
-    elif record.source:
+    elif record.source and not record.is_view:
         volume.content_source.volume.volume_id = record.source
     return volume
 

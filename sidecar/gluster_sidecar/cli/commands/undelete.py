@@ -1,0 +1,128 @@
+"""Makes a PVC of a folder that has none: one in the trash, an orphan, or set-aside files."""
+
+from __future__ import annotations
+
+import json
+from typing import Any, Final
+
+from gluster_sidecar.codec import decode
+from gluster_sidecar.contract import CONTROLLER, driver_name
+from gluster_sidecar.contract.claims import (
+    CONTAINER,
+    OPERATOR_COMMAND,
+    Entry,
+    Restored,
+    view_name,
+)
+from gluster_sidecar.kube import Object
+from gluster_sidecar.kube.access import Source, Unavailable
+
+from .lookup import VOLUMES, claims_path, find, new_title
+
+SECONDS: Final = 60.0
+
+
+def restore(source: Source, entry: Entry, name: str) -> str:
+    """Gives the folder a PersistentVolume and a claim, and returns that claim's title. Can be repeated.
+
+    `name` is `NAME`, `NAMESPACE/NAME`, or empty for the former one. Raises Unavailable.
+    """
+    if entry.is_snapshot:
+        raise Unavailable(
+            f"{entry.id} is a snapshot: a VolumeSnapshotContent with that snapshotHandle shows it"
+        )
+    if entry.aside and not name:
+        raise Unavailable(
+            f"{entry.id} has set-aside files of {entry.title}: add --as NAME to read them in a new PVC, or"
+            f" put them back with `kubectl gluster claims undo {entry.id} -n {source.namespace}`"
+        )
+    title = new_title(name, entry.title)
+    identity = view_name(entry.id, title) if entry.aside else entry.id
+    namespace, claim = title.split("/")
+    claims = claims_path(namespace)
+    source.get(f"/api/v1/namespaces/{namespace}", {})
+    existing = find(source, claims, claim)
+    bound = existing["spec"].get("volumeName", "") if existing else identity
+    if not (bound.startswith(identity) if entry.aside else bound == identity):
+        raise Unavailable(f"PVC {title} exists: delete it, or restore under another name with --as")
+    has_volume = _has_volume(source, identity, title)
+    restored = decode(Restored, call_controller(source, "restore", identity=entry.id, title=title))
+    if restored.id not in ("", identity):  # an earlier view of that name is still being removed
+        identity, has_volume = restored.id, _has_volume(source, restored.id, title)
+    shared = {"accessModes": [*restored.modes], "storageClassName": restored.storage_class}
+    if not has_volume:
+        source.create(VOLUMES, _volume(identity, title, restored, shared, driver_name(source.namespace)))
+    if existing is None:
+        spec = {
+            **shared,
+            "volumeName": identity,
+            "resources": {"requests": {"storage": _quantity(restored.size)}},
+        }
+        body = {
+            "apiVersion": "v1",
+            "kind": "PersistentVolumeClaim",
+            "metadata": {"name": claim},
+            "spec": spec,
+        }
+        source.create(claims, body)
+    return title
+
+
+def _has_volume(source: Source, identity: str, title: str) -> bool:
+    """Raises Unavailable if that PersistentVolume exists for another purpose."""
+    if (volume := find(source, VOLUMES, identity)) is not None and not _awaits(volume, title):
+        raise Unavailable(
+            f"PersistentVolume {identity} still exists: `kubectl describe pv {identity}` says why"
+        )
+    return volume is not None
+
+
+def _awaits(volume: Object, title: str) -> bool:
+    """Whether the PersistentVolume is from an earlier attempt at this restore."""
+    owner = volume["spec"].get("claimRef") or {}
+    is_over = volume.get("status", {}).get("phase") in ("Released", "Failed")
+    return f"{owner.get('namespace')}/{owner.get('name')}" == title and not is_over
+
+
+def _volume(identity: str, title: str, restored: Restored, shared: Object, driver: str) -> Object:
+    namespace, claim = title.split("/")
+    return {
+        "apiVersion": "v1",
+        "kind": "PersistentVolume",
+        "metadata": {"name": identity, "annotations": {"pv.kubernetes.io/provisioned-by": driver}},
+        "spec": {
+            **shared,
+            "capacity": {"storage": _quantity(restored.size)},
+            "persistentVolumeReclaimPolicy": "Delete",
+            "mountOptions": [*restored.options],
+            "claimRef": {"namespace": namespace, "name": claim},
+            "csi": {
+                "driver": driver,
+                "volumeHandle": identity,
+                "volumeAttributes": dict(restored.attributes),
+            },
+        },
+    }
+
+
+def _quantity(number: int) -> str:
+    """Kubernetes shows a quantity with the kind of unit that it was given in.
+
+    >>> _quantity(1 << 30), _quantity(10**9)
+    ('1024Mi', '1000000000')
+    """
+    return str(number) if number % (1 << 20) else f"{number >> 20}Mi"
+
+
+def call_controller(source: Source, method: str, **words: str) -> Any:
+    """Calls the controller in its pod. Raises Unavailable."""
+    query = {"labelSelector": f"name={CONTROLLER}", "fieldSelector": "status.phase=Running"}
+    pods = source.get(f"/api/v1/namespaces/{source.namespace}/pods", query)["items"]
+    why = f"no pod of {CONTROLLER} runs"
+    for pod in (pod["metadata"] for pod in pods if "deletionTimestamp" not in pod["metadata"]):
+        command = (*OPERATOR_COMMAND, method, json.dumps(words))
+        answer = json.loads(source.execute(pod["name"], CONTAINER, command, SECONDS))
+        if "result" in answer:
+            return answer["result"]
+        why = answer["error"]
+    raise Unavailable(why)

@@ -1,0 +1,227 @@
+"""The controller follows, reports and shows set-aside files, and leaves them as they are."""
+
+import json
+import os
+import threading
+from dataclasses import replace
+
+import pytest
+from gluster_sidecar.backup.snapshots import require_intact
+from gluster_sidecar.claims import records
+from gluster_sidecar.claims.housekeeping import remove_expired
+from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.claims.recount import Recount
+from gluster_sidecar.claims.set_aside_watcher import LIST_ROUNDS, REREAD, SetAsideWatcher
+from gluster_sidecar.cli.__main__ import main
+from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import RESTORING_ANNOTATION
+from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, directory
+from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.csi.controller import report
+from gluster_sidecar.csi.controller.cluster import Cluster
+from gluster_sidecar.csi.controller.leader import Leader, Options
+from gluster_sidecar.page import lists
+from gluster_sidecar.page.html import html
+from gluster_sidecar.status.claims import provisioned, summary
+from gluster_sidecar.status.reader import Reader
+
+from tests.integration.claims.provisioned import MIB, controller, created, now, wanted
+from tests.integration.commands import wait_for
+from tests.sidecar.claims.samples import asked, finish, set_aside
+from tests.sidecar.status.samples import volume
+
+pytestmark = pytest.mark.linux
+
+
+def reported(provisioner, volumes=None):
+    recount = Recount(provisioner.store)
+    recount.round()
+    return report.report(report.Sources(provisioner, recount.used, 7, volumes, None), ())
+
+
+def marked(namespace, mark):
+    metadata = {"namespace": namespace, "name": "files", "annotations": {RESTORING_ANNOTATION: mark}}
+    return {"metadata": metadata, "spec": {}}
+
+
+class Kubernetes:
+    """Stores objects, and passes `exec` on to the controller's own code."""
+
+    namespace = "default"
+
+    def __init__(self, root):
+        self.leader = Leader(self, self.namespace, "pod", root, Options("shared", 7, 0, 100, False))
+        self.leader.is_ready = lambda: True
+        self.provisioner = self.leader.provisioner
+        self.provisioner.store.load()
+        self.volumes = [{**volume("web", "files"), "metadata": {"name": "static"}}]
+        self.volumes[0]["spec"]["csi"]["volumeHandle"] = "web/files"
+        self.claims = [marked("web", "revert to monday"), marked("foreign", "other")]
+
+    def get(self, path, query):
+        data = {"report": json.dumps(encode(reported(self.provisioner)))}
+        items = {
+            "configmaps": [{"metadata": {"name": "gluster-claims"}, "data": data}],
+            "persistentvolumes": self.volumes,
+            "persistentvolumeclaims": self.claims,
+            "pods": [{"metadata": {"name": "pod"}}] if query else [],
+        }.get(path.rpartition("/")[2], [])
+        name = query.get("fieldSelector", "").partition("metadata.name=")[2]
+        items = [item for item in items if name in ("", item["metadata"]["name"])]
+        return {"items": items, "metadata": {"resourceVersion": "1"}}
+
+    def watch(self, path, query):
+        threading.Event().wait()
+
+    def create(self, path, body):
+        (self.volumes if body["kind"] == "PersistentVolume" else self.claims).append(body)
+
+    def execute(self, pod, container, command, seconds):
+        return json.dumps({"result": self.leader.operator_methods()[command[-2]](**json.loads(command[-1]))})
+
+
+@pytest.fixture
+def entry(tmp_path):
+    return finish(tmp_path, set_aside(tmp_path))
+
+
+@pytest.fixture
+def kubernetes(tmp_path, entry):
+    return Kubernetes(tmp_path)
+
+
+@pytest.fixture
+def run(kubernetes, monkeypatch, capsys):
+    def output(*words, code=0):
+        assert main(["claims", *words]) == code
+        return " ".join("".join(capsys.readouterr()).split())
+
+    monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: kubernetes)
+    return output
+
+
+def test_one_round_notices_each_step_of_a_job(tmp_path):
+    provisioner = controller(tmp_path)
+    watcher = SetAsideWatcher(provisioner.store)
+
+    def usage():
+        watcher.round()
+        return [entry.used for entry in reported(provisioner).set_aside]
+
+    os.utime(tmp_path, (1, 1))
+    assert [usage() for _ in range(3)] == [[]] * 3
+    entry = set_aside(tmp_path)
+    assert usage() == [None]
+    finish(tmp_path, entry)
+    assert usage() == [3 * MIB]
+    (tmp_path / entry.id).rename(tmp_path / ".discarded")
+    assert usage() == []
+
+
+def test_an_idle_round_is_cheap_and_still_nothing_is_missed(tmp_path, monkeypatch):
+    entries = [finish(tmp_path, set_aside(tmp_path, f"pvc-aside-{number}")) for number in range(3 * REREAD)]
+    watcher = SetAsideWatcher(store := controller(tmp_path).store)
+    os.utime(tmp_path, (1, 1))
+    watcher.round()
+    watcher.round()
+    listed, listdir = [], os.listdir
+    monkeypatch.setattr(os, "listdir", lambda path: listed.append(path) or listdir(path))
+    watcher.round()
+    assert len(listed) == REREAD
+    assert tmp_path not in listed
+    changed = {finish(tmp_path, entries[-1], used=1), set_aside(tmp_path, "pvc-aside-new")}
+    os.utime(tmp_path, (1, 1))
+    for _ in range(LIST_ROUNDS):
+        watcher.round()
+    assert changed <= set(store.all())
+
+
+def test_the_controller_neither_changes_nor_counts_an_entry(tmp_path, entry, kubernetes):
+    provisioner, terms = controller(tmp_path), Meter(tmp_path / entry.id).terms()
+    provisioner.delete(entry.id, is_snapshot=False)
+    provisioner.purge(entry.id)
+    with pytest.raises(Refusal, match="there is no PVC"):
+        provisioner.expand(entry.id, 9 * MIB)
+    with pytest.raises(Refusal, match="neither an orphan"):
+        kubernetes.leader.operator_methods()["discard"](entry.id)
+    remove_expired(provisioner, 0, 0)
+    whole = reported(provisioner, volumes={})
+    assert (whole.entries, whole.promised, whole.used, whole.trashed) == ((), 0, 0, 0)
+    assert report.samples(whole)[("gluster_claims_set_aside_bytes",)] == 3 * MIB
+    assert (records.read(tmp_path / entry.id), Meter(tmp_path / entry.id).terms()) == (entry, terms)
+
+
+def test_a_view_can_be_cloned_backed_up_and_deleted(tmp_path, entry):
+    provisioner = controller(tmp_path)
+    view = provisioner.restore(entry.id, "web/before")
+    clone = provisioner.create(wanted(view.size, source=view.id), 60)
+    require_intact(tmp_path / view.shown / "data", is_view=True)
+    provisioner.delete(view.id, is_snapshot=False)
+    remove_expired(provisioner, 7)
+    assert {path.name: (path / "data/file").read_text() for path in tmp_path.iterdir()} == {
+        entry.id: "displaced",
+        clone.id: "displaced",
+    }
+    assert records.read(tmp_path / entry.id) == entry
+
+
+def test_restore_makes_one_read_only_pvc_also_right_after_its_deletion(run, kubernetes, entry):
+    for _ in ("first", "while the deleted view waits for its removal"):
+        for what in (entry.id, "files", "web/files"):
+            assert "as read-only PVC web/before" in run("restore", what, "--as", "before")
+        assert "shown by PVC web/before To put" in run("set-aside")
+        csi, claim = kubernetes.volumes.pop()["spec"]["csi"], kubernetes.claims.pop()["spec"]
+        assert (len(kubernetes.volumes), len(kubernetes.claims)) == (1, 2)
+        assert csi["volumeAttributes"] == {"directory": directory(entry.id), READ_ONLY_ATTRIBUTE: "true"}
+        assert (claim["accessModes"], claim["volumeName"]) == (["ReadOnlyMany"], csi["volumeHandle"])
+        assert kubernetes.provisioner.ready(csi["volumeHandle"], is_snapshot=False).is_view
+        kubernetes.provisioner.delete(csi["volumeHandle"], is_snapshot=False)
+
+
+def test_a_name_means_the_trash_first(run, kubernetes):
+    deleted = created(kubernetes.provisioner, replace(asked(), title="web/files"))
+    kubernetes.provisioner.delete(deleted.id, is_snapshot=False)
+    assert f"Restored {deleted.id} as PVC" in run("restore", "files", "--as", "before")
+
+
+@pytest.mark.parametrize(
+    ("words", "why"),
+    [
+        (["restore", "pvc-aside-1"], "add --as NAME"),
+        (["restore", "pvc-aside-1", "--as", "files"], "PVC web/files exists"),
+        (["discard", "web/files", "--yes"], "is neither in"),
+    ],
+)
+def test_a_doubtful_command_changes_nothing(run, kubernetes, entry, words, why):
+    assert why in run(*words, code=2)
+    assert kubernetes.provisioner.store.all() == [entry]
+
+
+def test_the_lists_and_the_page_show_entries_and_marks(run, kubernetes, entry):
+    for output in (run(), run("set-aside")):
+        assert f"pvc-aside-1 web/files 3 MiB {entry.created:%F %R} revert to monday" in output
+        assert "claims undo ID -n default" in output
+    assert "half changed or damaged (revert to monday)" in run()
+    assert "Set aside: 3 MiB from 1 change" in run()
+    document = json.loads(run("-o", "json"))
+    assert document["setAside"] == json.loads(run("set-aside", "-o", "json"))
+    assert document["setAside"][0]["aside"]["purpose"] == document["claims"][0]["mark"] == "revert to monday"
+    reader = Reader(kubernetes)
+    page = "".join(map(html, lists.claims(lists.Use(*reader.users(), *reader.provisioned()), 1, None)))
+    assert entry.id in page
+    assert "claims discard ID" in page
+
+
+def test_status_has_the_marks_of_our_pvcs_among_others_of_the_same_name(kubernetes):
+    cluster = Cluster(kubernetes, "default")
+    wait_for("the PVCs are listed", lambda: cluster.marks() == {"web/files": "revert to monday"})
+    whole = replace(reported(kubernetes.provisioner), marks=cluster.marks())
+    assert "not backed up: PVC web/files." in " ".join(summary(provisioned(whole, now())))
+
+
+def test_the_report_stays_small_and_counts_what_it_leaves_out(kubernetes):
+    whole = reported(kubernetes.provisioner)
+    marks = {f"web/{number}": "x" * 10_000 for number in range(5000)}
+    short = report.shortened(replace(whole, set_aside=whole.set_aside * 5000, marks=marks))
+    assert len(json.dumps(encode(short))) < MIB // 4
+    assert provisioned(short, now()).set_aside_entries == 5000
