@@ -1,0 +1,154 @@
+"""Plans a change of one PVC, and carries it out. Methods raise ChangeFailed, OSError or the source's errors."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, ExitStack, closing
+from dataclasses import dataclass
+from itertools import groupby
+from pathlib import Path
+from typing import Protocol
+
+from gluster_sidecar.claims import tree
+from gluster_sidecar.claims.room import Available
+from gluster_sidecar.contract.changes import Terms
+
+from . import merge
+from .aside import Aside
+from .comparison import NEW, Action, Comparison, Mode, Scope
+from .entries import Entry, are_equal, as_unicode, look, scan
+from .index import Index
+from .merge import Merge
+from .plan import Plan, demand, on_disk
+from .progress import Progress
+
+
+@dataclass(frozen=True, slots=True)
+class Portion:
+    bytes: int
+    load: Callable[[Path], Path]
+    """Fills an empty folder and syncs it. Returns the folder in it that stands for the PVC's top."""
+
+
+class Source(Protocol):
+    def entries(self) -> Iterator[Entry]: ...
+
+    def equals(self, entry: Entry, present: Entry) -> bool | None:
+        """See `comparison.Equals`. Several threads call it."""
+
+    def portions(self, comparison: Comparison, most_bytes: int) -> Iterator[Portion]:
+        """Divides what must be loaded. Only a single file may exceed `most_bytes`."""
+
+
+class Site(Protocol):
+    """A PVC's folder, and places on the same mount for what comes and what goes."""
+
+    @property
+    def target(self) -> Path: ...
+
+    def room(self) -> Available: ...
+
+    def make_room(self, needed: int) -> None: ...
+
+    def scratch(self) -> AbstractContextManager[Path]:
+        """Yields a folder that is removed afterwards."""
+
+    def aside(self) -> AbstractContextManager[Aside]: ...
+
+
+class Change:
+    def __init__(self, source: Source, site: Site, scope: Scope, progress: Progress) -> None:
+        self._source, self._site, self._scope, self._progress = source, site, scope, progress
+        self.comparison, self.placed = Comparison(scope, progress), Index()
+        self.is_expendable: Callable[[Entry], bool] = lambda _: False
+
+    def close(self) -> None:
+        self.comparison.close()
+        self.placed.close()
+
+    def present(self) -> Iterator[Entry]:
+        return scan(self._site.target, self._scope.below, self._scope.skipped)
+
+    def compare(self) -> None:
+        self.comparison.compare(self._source.entries(), self.present(), self._source.equals)
+
+    def plan(self) -> Plan:
+        needs = demand(self.comparison, self.is_expendable, on_disk)
+        return Plan(self._progress.title, self.comparison, needs, self._site.room())
+
+    def apply(self, plan: Plan, terms: Terms, most_bytes: int | None = None) -> None:
+        """Deletes last, so that a source which fails midway deletes nothing."""
+        mode = Mode.ADD if plan.title in terms.writers and not terms.in_use else self._scope.mode
+        with ExitStack() as stack:
+            scratch = stack.enter_context(self._site.scratch())
+            aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside())
+            mover = Merge(mode is not Mode.ADD, len(self._scope.below), aside=aside)
+            mover.replaces_folders, mover.is_expendable = mode is Mode.MIRROR, self.is_expendable
+            limit = min(plan.portion_bytes, plan.portion_bytes if most_bytes is None else most_bytes)
+            for portion in self._source.portions(self.comparison, limit):
+                self._site.make_room(portion.bytes)
+                (place := scratch / "portion").mkdir(0o700)
+                self._place(portion.load(place), mover)
+                shutil.rmtree(place)
+            if aside:
+                set_aside(self._site.target, self.comparison.topmost(Action.DELETE), aside)
+        self._set_folder_times(mode)
+
+    def first_difference(self) -> str:
+        """Lists both sides again. Returns a path that differs, or an empty text."""
+        with closing(Comparison(self._scope, self._progress)) as again:
+            again.compare(self._source.entries(), self.present(), self._is_untouched)
+            differing = next(again.source.entries(*NEW, Action.ADJUST), None)
+            differing = differing or next(again.target.entries(Action.DELETE), None)
+        return f"/{differing.path}" if differing else ""
+
+    def _is_untouched(self, entry: Entry, present: Entry) -> bool | None:
+        """A rewrite can keep a file's outline, but not its time of change."""
+        before = self.comparison.source.get(entry.names)
+        is_known = self.placed.get(entry.names) or self.comparison.target.get(entry.names) == present
+        return bool(entry.is_folder or (before == entry and is_known)) or self._source.equals(entry, present)
+
+    def _place(self, loaded: Path, mover: Merge) -> None:
+        source = self.comparison.source
+        with closing(Index()) as arrived:
+            arrived.add(self._relinked(loaded, entry) for entry in scan(loaded) if not entry.is_folder)
+            with merge.opened(loaded) as ours, merge.opened(self._site.target) as theirs:
+                mover.fill(ours, theirs)
+            self.placed.add(arrived.entries())
+            for entry in arrived.entries():
+                source.tag(entry.names, Action.PLACED)
+
+    def _relinked(self, loaded: Path, entry: Entry) -> Entry:
+        """Makes a loaded file a hard link, if another of its names is in the PVC already."""
+        source, target = self.comparison.source, self._site.target
+        listed = source.get(entry.names) or source.get(as_unicode(entry.names))
+        for action in (Action.PLACED, Action.SAME, Action.CHECK):
+            other = listed and source.link_with(listed, action)
+            if other and other != listed and are_equal((loaded, entry.names), (target, other.names)):
+                (path := loaded.joinpath(*entry.names)).unlink()
+                with tree.opened(target, other.names[:-1]) as folder:
+                    os.link(other.names[-1], path, src_dir_fd=folder, follow_symlinks=False)
+                return Entry.of(entry.names, path.lstat())
+        return entry
+
+    def _set_folder_times(self, mode: Mode) -> None:
+        """A change that only adds leaves them where the PVC has files of its own."""
+        source, target = self.comparison.source, self.comparison.target
+        has_own = any(entry.names for entry in target.entries("", Action.KEEP))
+        for entry in source.entries(Action.ADD) if mode is Mode.ADD and has_own else source.entries():
+            if entry.is_folder and source.tag_of(entry.names) != Action.SKIP:
+                present = look(self._site.target, entry.names)
+                if present and present.modified != entry.modified:
+                    with tree.unless_gone(), tree.opened(self._site.target, entry.names, os.O_RDONLY) as folder:
+                        os.utime(folder, ns=(os.fstat(folder).st_atime_ns, entry.modified))
+
+
+def set_aside(target: Path, entries: Iterable[Entry], aside: Aside) -> None:
+    for names, group in groupby(entries, lambda entry: entry.names[:-1]):
+        if (above := look(target, names)) and above.is_folder:
+            with tree.opened(target, names, os.O_RDONLY) as folder:
+                aside.note(names, folder)
+                aside.take(names, folder, [entry.names[-1] for entry in group])
+                os.fsync(folder)
