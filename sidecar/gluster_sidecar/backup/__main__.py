@@ -9,9 +9,8 @@ import argparse
 import json
 import os
 import random
-import signal
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -20,35 +19,30 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import unquote
 
+from gluster_sidecar.changes import job
+from gluster_sidecar.changes.job import Gate, say
 from gluster_sidecar.claims.volume import Volume
-from gluster_sidecar.codec import encode
+from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract import BACKUP
-from gluster_sidecar.contract.backup import FAILED, MOUNT_POINT, SECRET_FOLDER, Report, Verb
+from gluster_sidecar.contract.backup import MOUNT_POINT, SECRET_FOLDER, Report, Verb
+from gluster_sidecar.contract.orders import Terms
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.report import printable
 
 from . import catalog, run
-from .cluster import Cluster
+from .cluster import Cluster, LiveClaim
 from .rehearsal import Rehearsal
 from .repository import Repository
-from .restic import Failed, NoRepository, Restic, credentials
+from .restic import Failed, NoRepository, Restic, Unusable, credentials
 from .restore import Item, Restore, require_path
 from .snapshots import Snapshots
 from .turn import BackupLock
 
 POST_SECONDS: Final = 5.0
 VOLUME: Final = Volume(Path(MOUNT_POINT))
-
-
-class Stopped(BaseException):
-    """Kubernetes ends the pod. No Exception, so that it passes the handling of one claim's errors."""
-
-    def __str__(self) -> str:
-        return "it was stopped; no backup is lost, and the same command goes on from here"
 
 
 @dataclass(slots=True)
@@ -62,10 +56,6 @@ class Attempt:
     claims: Mapping[str, datetime] | None = None
 
 
-def say(line: str) -> None:
-    print(printable(line), flush=True)
-
-
 def _now() -> datetime:
     return datetime.now(UTC)  # noqa: TID251
 
@@ -77,6 +67,7 @@ class Job:
         settings, pod = Settings.from_env(os.environ), os.uname().nodename
         self._api, self._namespace = Api.in_cluster(os.environ), settings.namespace
         self._cluster = Cluster(self._api, settings.namespace, settings.volume_name)
+        self._pod = pod
         self._turn = BackupLock(self._api, settings.namespace, pod, _now)
 
     def backup(self, options: argparse.Namespace) -> None:
@@ -140,13 +131,27 @@ class Job:
             if identity not in backups:
                 raise Failed(f"backup {identity[:8]} has been removed meanwhile: repeat the command")
             claim = run.named(claims, title)
-            begun = claim.restoring if options.resume else ""
+            begun = claim.restoring.partition(" ")[0] if options.resume else ""
             items.append(Item(catalog.resumed(backups[identity], begun, backups.values()), claim))
-        Restore(repository, VOLUME, options.path, options.overwrite).run(items, self._cluster.restored)
+        given = {"roll_back": (), "gate": Gate(), "recovery": None} | vars(options)
+
+        def mark(claim: LiveClaim, text: str) -> None:
+            self._require_recovery(given["recovery"])
+            self._cluster.mark(claim, text, self._pod)
+
+        self._require_recovery(given["recovery"])
+        Restore(
+            repository, VOLUME, options.path, options.overwrite, given["roll_back"], given["gate"], mark
+        ).run(items)
         if max(backups.values(), key=lambda one: one.at).storage != self._cluster.identity():
             say(
                 f"These backups are another storage cluster's. To add this one's to them, run {run.TAKE_OVER}"
             )
+
+    def _require_recovery(self, since: datetime | None) -> None:
+        """The Job of a stale command would roll back PVCs that are in use again."""
+        if since and not ((now := self._cluster.recovery()) and now.since == since and now.admits_restore):
+            raise Unusable("the recovery has ended meanwhile, so nothing more is restored")
 
     def _repository(self, ended: Sequence[str] = ()) -> Repository:
         settings = self._turn.read()[1].settings
@@ -186,26 +191,22 @@ def _parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("--path", default="", type=partial(unquote, errors="surrogateescape"))
     parser.add_argument("--until", type=datetime.fromisoformat)
+    parser.add_argument(
+        "--recovery", type=datetime.fromisoformat, help="when the recovery began that runs it"
+    )
+    parser.add_argument("--roll-back", action="append", default=[], metavar="NAMESPACE/NAME")
+    parser.add_argument("--terms", default="", metavar="JSON")
     for flag in ("--reread", "--take-over", "--overwrite", "--resume"):
         parser.add_argument(flag, action="store_true")
     return parser
 
 
-def _stop(*_: object) -> None:
-    signal.signal(signal.SIGTERM, signal.SIG_IGN)
-    raise Stopped
-
-
 def main() -> int:
     options = _parser().parse_intermixed_args()
-    signal.signal(signal.SIGTERM, _stop)
-    try:
-        work: Callable[[argparse.Namespace], None] = getattr(Job(), options.verb)
-        work(options)
-    except (SidecarError, OSError, Stopped) as error:
-        say(f"{FAILED}{error}")
-        return 1
-    return 0
+    options.gate = Gate(decode(Terms, json.loads(options.terms or "{}")))
+    return job.run(
+        lambda: getattr(Job(), options.verb)(options), options.gate.outcome if options.terms else None
+    )
 
 
 if __name__ == "__main__":

@@ -1,66 +1,108 @@
-"""Divides a backup's small files into portions that fit on the job's own disk. Each is a list of path
-prefixes."""
+"""Divides what a restore must load into portions that fit the room.
+
+restic compares each name with each pattern, so a portion is a short list of path prefixes. They may cover
+small files that are not wanted, which costs less than to name all others.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+import os
+from collections.abc import Iterable, Iterator
 from contextlib import closing
-from typing import Any, Final
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
 
 from gluster_sidecar.claims.copy_engine.database import Database
 from gluster_sidecar.claims.meter import NAME_BYTES
 
 MOST_BYTES: Final = 512 << 20
+"""Of a portion that passes through the Job's own disk."""
 LEAST_FILES: Final = 25
 MOST_MEAN_BYTES: Final = 256 << 10
 """Larger files gain nothing from batches."""
 MOST_PREFIXES: Final = 2000
 """They are in one command line."""
+LARGE_BYTES: Final = 4 << 30
+LARGE_PORTIONS: Final = 20
+"""A portion of large files has `LARGE_BYTES` or this part of all, which is what an interruption wastes."""
 EVERYTHING: Final = ""
 
+_GROUPS: Final = f"""
+    select prefix, min(first), max(last), sum(names), sum(size) + {NAME_BYTES} * sum(names), sum(wanted),
+        sum((wanted = 0) * (size + {NAME_BYTES} * names)), sum(size < {MOST_MEAN_BYTES}), sum(size * names)
+    from (
+        select substr(path, 1, length(?) + 1) as prefix, min(path) as first, max(path) as last,
+            count(*) as names, max(size) as size, sum(is_wanted) as wanted
+        from entries where path > ? and path < ? || char(0x10ffff, 0x10ffff) group by 1, inode
+    ) group by 1 having sum(wanted) order by 1
+"""
 
-def plan(entries: Iterable[Mapping[str, Any]]) -> list[list[str]]:
-    """Takes the nodes of `restic ls`. Files with several names are in no portion, unless one has
-    everything."""
+
+class Row(NamedTuple):
+    path: str
+    """Ends with a slash, also for a file, so that some prefix covers only it."""
+    size: int
+    inode: str
+    is_wanted: bool
+
+
+@dataclass(slots=True)
+class Part:
+    is_small: bool = False
+    """Whether it has small files, which are written faster in batches."""
+    prefixes: list[str] = field(default_factory=list)
+    names: int = 0
+    bytes: int = 0
+
+
+class _Group(NamedTuple):
+    """The entries with one prefix."""
+
+    prefix: str
+    first: str
+    last: str
+    names: int
+    bytes: int
+    wanted: int
+    unwanted_bytes: int
+    small_files: int
+    bytes_of_all_names: int
+
+    @property
+    def is_small(self) -> bool:
+        """A tree of many hard links is not cut into small portions, each of which would load them again."""
+        if self.bytes > MOST_BYTES and self.bytes_of_all_names > 2 * self.bytes:
+            return False
+        return self.small_files >= LEAST_FILES or self.bytes <= self.names * MOST_MEAN_BYTES
+
+
+def divide(rows: Iterable[Row], most_bytes: int) -> list[Part]:
+    """Only a single file exceeds `most_bytes`."""
     with closing(Database()) as index:
-        index.define("create table entries (path, bytes, inode, is_linked)")
-        rows = (
-            (entry["path"], NAME_BYTES + entry.get("size", 0), str(entry.get("inode"))) for entry in entries
-        )
-        index.run_for_each("insert into entries values (?, ?, ?, 0)", rows)
-        if _is_worthwhile(*index.run("select count(*), total(bytes) from entries")[0]):
-            return [[EVERYTHING]]
-        index.define(
-            "update entries set is_linked = 1"
-            " where inode in (select inode from entries group by inode having count(*) > 1);"
-            " create index paths on entries (path, bytes, is_linked)"
-        )
-        largest = sorted(_prefixes(index), reverse=True)[:MOST_PREFIXES]
-    portions, room = list[list[str]](), 0
-    for prefix, size in sorted((prefix, size) for _, prefix, size in largest):
-        if size > room:
-            portions.append([])
-            room = MOST_BYTES
-        portions[-1].append(prefix)
-        room -= size
-    return portions
+        index.define("create table entries (path, size, inode, is_wanted)")
+        index.run_for_each("insert into entries values (?, ?, ?, ?)", rows)
+        index.define("create index paths on entries (path, size, inode, is_wanted)")
+        large = max(LARGE_BYTES, int(index.value("select total(size) from entries")) // LARGE_PORTIONS)
+        limits = {True: min(most_bytes, MOST_BYTES), False: min(most_bytes, large)}
+        parts, last = list[Part](), dict[bool, Part]()
+        for group in _cover(index, limits):
+            part = last.get(kind := group.is_small)
+            if part is None or part.bytes + group.bytes > limits[kind] or len(part.prefixes) >= MOST_PREFIXES:
+                parts.append(part := Part(kind))
+                last[kind] = part
+            part.prefixes.append(group.prefix)
+            part.names, part.bytes = part.names + group.names, part.bytes + group.bytes
+    return parts
 
 
-def _is_worthwhile(files: int, size: int) -> bool:
-    return files >= LEAST_FILES and size <= min(MOST_BYTES, files * MOST_MEAN_BYTES)
-
-
-def _prefixes(index: Database) -> Iterator[tuple[int, str, int]]:
-    """Yields the shortest that are worthwhile, between their numbers of files and of bytes."""
-    query = (
-        "select substr(path, 1, length(?) + 1), count(*), sum(bytes), max(is_linked) from entries"
-        " where path > ? and path < ? || char(0x10ffff) group by 1 having count(*) >= ?"
-    )
-    too_short = [""]
-    while too_short:
-        stem = too_short.pop()
-        for prefix, files, size, has_links in index.run(query, stem, stem, stem, LEAST_FILES):
-            if _is_worthwhile(files, size) and not has_links:
-                yield files, prefix, size
+def _cover(index: Database, limits: dict[bool, int]) -> Iterator[_Group]:
+    stems = [EVERYTHING]
+    while stems:
+        stem = stems.pop()
+        for group in map(_Group._make, index.run(_GROUPS, stem, stem, stem)):
+            shared = os.path.commonprefix([group.first, group.last])
+            is_thrifty = group.unwanted_bytes <= group.wanted * MOST_MEAN_BYTES
+            if group.first == group.last or (is_thrifty and group.bytes <= limits[group.is_small]):
+                yield group._replace(prefix=shared)
             else:
-                too_short.append(prefix)
+                stems.append(shared)

@@ -1,41 +1,37 @@
-"""Restores backups into claims, so that it can be interrupted anywhere and repeated.
+"""Restores backups into PVCs, as one change for each.
 
-restic writes only into the scratch folder. In the claim itself it would leave partial files that a repetition
+restic writes only into the scratch folder. In the PVC itself it would leave partial files that a repetition
 cannot tell from the user's, and it would follow links that pods put in its way.
 """
 
 from __future__ import annotations
 
-import contextlib
-import hashlib
-import os
-import shutil
-import time
-from collections import deque
-from collections.abc import Callable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, field, replace
 from typing import Final
 
-from gluster_sidecar.claims import records, tree
-from gluster_sidecar.claims.copy_engine import files
-from gluster_sidecar.claims.copy_engine.writer import Writer
+from gluster_sidecar.changes.change import Change
+from gluster_sidecar.changes.comparison import Action, Comparison, Mode, Scope
+from gluster_sidecar.changes.entries import names_of
+from gluster_sidecar.changes.errors import ChangeFailed, NeedsConsent, Refused, describe
+from gluster_sidecar.changes.job import Gate
+from gluster_sidecar.changes.plan import Amount, Plan
+from gluster_sidecar.changes.progress import Progress
+from gluster_sidecar.changes.site import VolumeSite
 from gluster_sidecar.claims.volume import Volume
+from gluster_sidecar.contract import marks
 from gluster_sidecar.contract.amounts import count, first_few
+from gluster_sidecar.contract.changes import SetAside, overlap
+from gluster_sidecar.contract.claims import FOLDER
 
-from . import merge
 from .catalog import Backup
 from .cluster import LiveClaim
-from .merge import Merge
 from .repository import Repository
-from .restic import PROGRESS_SECONDS, Failed, Unusable
-from .staging import Loader
+from .restic import Failed, Unusable
+from .source import BackupSource
 
-SYNCERS: Final = 16
 MOST_NAMED: Final = 3
-_LOADING, _LOADED, _DONE = "loading", "loaded", "done"
-_FILES, _TOP = "files", "top"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,109 +45,142 @@ class Restore:
     repository: Repository
     volume: Volume
     path: str = ""
-    """In each claim, without slashes at its ends; empty for all files."""
+    """In each PVC, without slashes at its ends; empty for all files."""
     overwrite: bool = False
+    rolled_back: Collection[str] = ()
+    """The PVCs that become equal to their backups."""
+    gate: Gate = field(default_factory=Gate)
+    mark: Callable[[LiveClaim, str], None] = lambda claim, text: None
 
-    def run(self, items: Sequence[Item], restored: Callable[[LiveClaim], None]) -> None:
-        """Calls `restored` for each claim that is done. Raises Failed after trying all, or OSError."""
-        # A static claim comes before those inside it, so that links between their files stay links.
-        items = sorted(items, key=lambda item: (item.claim.folder, item.claim.title))
-        plan = repr(([(one.backup.id, one.claim.uid) for one in items], self.path, self.overwrite))
-        failures = dict[str, str]()
-        with self.volume.workplace(
-            hashlib.sha256(plan.encode()).hexdigest()[:16], self.repository.say
-        ) as place:
-            for number, item in enumerate(items):
-                try:
-                    said = self._restore(item, place / str(number))
-                    restored(item.claim)
-                except Unusable:
+    def run(self, items: Sequence[Item], restored: Callable[[LiveClaim], None] = lambda claim: None) -> None:
+        """Calls `restored` for each PVC that is done. Raises Refused, or Failed after trying all."""
+        items, terms, failures = _in_order(items), self.gate.terms, dict[str, str]()
+        if terms.dry_run or (len(items) > 1 and self.overwrite and (terms.asks or terms.writers)):
+            self._review(items)
+        for item in () if terms.dry_run else items:
+            try:
+                said = self._restore(item, items)
+                restored(item.claim)
+            except (Failed, ChangeFailed, OSError) as error:
+                if isinstance(error, Unusable) or (len(items) == 1 and isinstance(error, Refused)):
                     raise
-                except (Failed, OSError) as error:
-                    if len(items) == 1:
-                        raise Failed(f"{item.claim.title} is not restored: {error}") from error
-                    failures[item.claim.title] = str(error)
-                    said = f"NOT restored: {error}"
-                self.repository.say(f"{item.claim.title}: {said}")
-            if failures:
-                (first, why), *_ = failures.items()
-                raise Failed(
-                    f"not restored: {first_few([*failures], MOST_NAMED)}; the same command goes on from here."
-                    f" {first}: {why}"
-                )
+                if len(items) == 1:
+                    raise Failed(f"{item.claim.title} is not restored: {describe(error)}") from error
+                failures[item.claim.title] = describe(error)
+                said = f"NOT restored: {describe(error)}"
+            self.repository.say(f"{item.claim.title}: {said}")
+        if failures:
+            (first, why), *_ = failures.items()
+            raise Failed(
+                f"not restored: {first_few([*failures], MOST_NAMED)}; the same command goes on from here."
+                f" {first}: {why}"
+            )
 
-    def _restore(self, item: Item, place: Path) -> str:
-        if item.claim.is_view or item.claim.other_volume:
-            raise Failed("it shows a snapshot or another volume: restore under another name with --as")
-        place.mkdir(exist_ok=True)
-        if (place / _DONE).exists():
-            return f"restored from {item.backup.short} before the interruption"
-        lacks = "" if item.backup.is_complete else ", which is INCOMPLETE"
-        self.repository.say(
-            f"{item.claim.title}: restoring {item.backup.short} of {item.backup.time} UTC{lacks}"
+    def _review(self, items: Sequence[Item]) -> None:
+        """Shows all plans before any PVC is changed."""
+        gate, taken, objections = Gate(replace(self.gate.terms, dry_run=True)), 0, list[Refused]()
+        for item in items:
+            try:
+                with self._planned(item, items, taken) as (_, _, _, plan):
+                    taken += max(0, plan.needs.lasting - plan.holes)
+                    gate.admits(plan, Progress(plan.title, self.repository.say))
+            except Refused as objection:
+                objections.append(objection)
+            except Failed as error:
+                if isinstance(error, Unusable) or self.gate.terms.dry_run:
+                    raise
+        if objections:
+            raise min(objections, key=lambda objection: isinstance(objection, NeedsConsent))
+
+    def _restore(self, item: Item, items: Sequence[Item]) -> str:
+        claim, backup, mode = item.claim, item.backup, self._mode(item)
+        with self._planned(item, items) as (site, source, change, plan):
+            self.gate.admits(plan, progress := Progress(claim.title, self.repository.say))
+            lacks = "" if backup.is_complete else ", which is INCOMPLETE"
+            progress.say(f"restoring {backup.short} of {backup.time} UTC{lacks}")
+            kept, own = self._kept(change.comparison), self._mark(item)
+            is_marked = bool(claim.restoring) or not (mode is Mode.ADD and (self.path or plan.is_empty))
+            if is_marked:
+                self.mark(claim, marks.during_restore(claim.restoring, own))
+            try:
+                change.apply(plan, self.gate.terms)
+            finally:
+                self.gate.outcome.asides += (site.aside_id,) if site.aside_id else ()
+            source.require_all_placed(change.comparison)
+            if site.aside_id:
+                site.recount()
+            if is_marked:
+                self.mark(claim, left := marks.after_restore(claim.restoring, own))
+                kept += f"; it is still marked ({left})" if left else ""
+        aside = f"; what was in the way is in {site.aside_id}" if site.aside_id else ""
+        return f"restored {f'/{self.path} ' if self.path else ''}from {backup.short}{aside}{kept}"
+
+    @contextmanager
+    def _planned(
+        self, item: Item, items: Sequence[Item], taken: int = 0
+    ) -> Iterator[tuple[VolumeSite, BackupSource, Change, Plan]]:
+        """`taken` is the room that earlier plans need."""
+        claim, own, say = item.claim, self._mark(item), self.repository.say
+        if claim.is_view or claim.other_volume:
+            raise Failed(
+                f"{claim.title} is a read-only view, or shows another volume: give --as another name"
+            )
+        with suppress(FileNotFoundError), self.volume.opened(claim.folder):
+            pass  # fails if a link is on the way
+        about = SetAside(marks.RESTORE_OF + own, claim.folder, marks.before(claim.restoring, own))
+        site = VolumeSite(self.volume, claim.title, about, say)
+        source = BackupSource(
+            self.repository, item.backup, claim.title, site.target, self.path, site.room().free // 4
         )
-        result = Merge(self.overwrite, len(self.path.split("/")) if self.path else 0)
-        with self.volume.opened(item.claim.folder, make=item.claim.description.static is not None) as target:
-            if not (place / _LOADED).exists():
-                self._load(item, place / _LOADING, result, target)
-                (place / _LOADING).rename(place / _LOADED)
-            with merge.opened(place / _LOADED / _FILES / item.backup.top) as source:
-                result.move(source, target)
-            if (place / _LOADED / _TOP).exists():
-                with merge.opened(place / _LOADED / _TOP) as model:
-                    merge.copy_attributes(model, target)
-        (place / _DONE).touch()
-        shutil.rmtree(place / _LOADED)
-        return f"restored {f'/{self.path} ' if self.path else ''}from {item.backup.short}{self._kept(result)}"
+        with closing(Change(source, site, self._scope(item, items), Progress(claim.title, say))) as change:
+            change.compare()
+            if change.comparison.source.get(names_of(self.path)) is None:
+                raise Failed(f"backup {item.backup.short} has no /{self.path}")
+            plan = change.plan()
+            plan.room = replace(plan.room, free=plan.room.free - taken)
+            plan.holes = source.possible_holes() if plan.shortage else 0
+            yield site, source, change, plan
 
-    def _load(self, item: Item, place: Path, result: Merge, target: int) -> None:
-        place.mkdir(0o700, exist_ok=True)
-        title, paths = item.claim.title, [self.path] if self.path else []
-        if Writer(place).is_fast:
-            Loader(self.repository, item.backup, title, place / _FILES, self.path).load()
-        else:
-            self.repository.load(item.backup, title, place / _FILES, paths)
-            self._sync(title, place)
-        top = place / _FILES / item.backup.top
-        if not os.path.lexists(top / self.path):
-            raise Failed(f"backup {item.backup.short} has no /{self.path}")
-        # The moves change the times of the top folder, and what the claim's looked like. So an empty folder
-        # keeps the attributes for it.
-        with contextlib.suppress(FileNotFoundError):
-            (place / _TOP).rmdir()
-        if result.adopts(target, 0):
-            (place / _TOP).mkdir()
-            with merge.opened(top) as source, merge.opened(place / _TOP) as model:
-                merge.copy_attributes(source, model)
-        records.sync(place)
+    def _mode(self, item: Item) -> Mode:
+        if item.claim.title in self.rolled_back:
+            return Mode.MIRROR
+        return Mode.OVERWRITE if self.overwrite else Mode.ADD
 
-    def _sync(self, title: str, top: Path) -> None:
-        """restic syncs nothing, and a repetition would keep a file that a power cut has emptied."""
-        running, done, said = deque[Future[None]](), 0, time.monotonic()
-        with ThreadPoolExecutor(SYNCERS) as pool:
-            for listing in tree.walk(top, lambda entry: entry.is_file(follow_symlinks=False)):
-                for name in (*(name for name, is_file in listing.files.items() if is_file), "."):
-                    running.append(pool.submit(_sync, top.joinpath(*listing.names, name)))
-                    if len(running) > 4 * SYNCERS:
-                        running.popleft().result()
-                        done += 1
-                    if time.monotonic() - said > PROGRESS_SECONDS:
-                        self.repository.say(f"{title}: synced {done} files and folders")
-                        said = time.monotonic()
-            for rest in running:
-                rest.result()
+    def _mark(self, item: Item) -> str:
+        how = {Mode.ADD: "", Mode.OVERWRITE: marks.OVERWRITE, Mode.MIRROR: marks.ROLL_BACK}[self._mode(item)]
+        return marks.of_restore(item.backup.short, how, self.path)
 
-    def _kept(self, result: Merge) -> str:
-        if not result.kept:
+    def _scope(self, item: Item, items: Sequence[Item]) -> Scope:
+        """Leaves out the folders that are restored from backups of their own, which show other times."""
+        depth = len(names_of(folder := item.claim.folder))
+        inner = (
+            names_of(other.claim.folder)[depth:] for other in items if overlap(folder, other.claim.folder)
+        )
+        skipped = frozenset(filter(None, (*inner, () if folder else (FOLDER,))))
+        return Scope(self._mode(item), names_of(self.path), skipped)
+
+    def _kept(self, comparison: Comparison) -> str:
+        differing, source = Amount(), comparison.source
+        for present in comparison.target.entries(Action.KEEP):
+            if (entry := source.get(present.names)) and not (entry.is_folder and present.is_folder):
+                differing.add(present)
+        unlike = differing.files + differing.folders
+        if not (kept := unlike + sum(not entry.is_folder for entry in source.entries(Action.SAME))):
             return ""
-        said = f"; kept {count(result.kept, 'file that was', 'files that were')} there"
-        if not result.differing:
-            return said
+        said = f"; kept {count(kept, 'file that was', 'files that were')} there"
         way = "a folder is never replaced" if self.overwrite else "--overwrite replaces them"
-        more = ", ..." if result.differing > len(result.named) else ""
-        return (
-            f"{said}, {result.differing} of them unlike the backup ({', '.join(result.named)}{more}): {way}"
-        )
+        return f"{said}, {unlike} of them unlike the backup ({differing.named}): {way}" if unlike else said
+
+
+def _in_order(items: Sequence[Item]) -> list[Item]:
+    """A static PVC comes before those inside it. Several of one folder all get the newest of their backups."""
+    newest = {
+        item.claim.folder: item.backup
+        for item in sorted(items, key=lambda item: item.backup.at)
+        if not item.claim.other_volume
+    }
+    ordered = sorted(items, key=lambda item: (item.claim.folder, item.claim.title))
+    return [Item(newest.get(item.claim.folder, item.backup), item.claim) for item in ordered]
 
 
 def require_path(repository: Repository, backup: Backup, path: str, of_claim: Sequence[Backup]) -> None:
@@ -164,8 +193,3 @@ def require_path(repository: Repository, backup: Backup, path: str, of_claim: Se
     else:
         way = "nor has any other. A path begins at the claim's top, and has no wildcards"
     raise Failed(f"backup {backup.short} of {backup.claim.title} has no /{path}; {way}")
-
-
-def _sync(path: Path) -> None:
-    with files.opened(str(path), os.O_RDONLY | os.O_NOFOLLOW) as handle:
-        os.fsync(handle)

@@ -4,7 +4,6 @@ ones to the job's own disk, and they go on in batches."""
 from __future__ import annotations
 
 import errno
-import hashlib
 import os
 import shutil
 import tempfile
@@ -12,27 +11,28 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
-from itertools import chain, repeat
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.copy_engine import bulk, files, ranges
 from gluster_sidecar.claims.copy_engine.writer import BricksChangedError, Writer
 from gluster_sidecar.claims.tree import Attributes
 
 from . import portions
 from .catalog import Backup
-from .portions import EVERYTHING
+from .portions import Part
 from .repository import Repository, pattern
 from .restic import Failed, Unusable
 
 THREADS: Final = 8
+SYNCERS: Final = 16
 ATTEMPTS: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Loader:
-    """Needs a `Writer` that is fast. Methods raise Failed or OSError."""
+    """Methods raise Failed or OSError."""
 
     repository: Repository
     backup: Backup
@@ -40,47 +40,29 @@ class Loader:
     target: Path
     path: str = ""
 
-    def load(self) -> None:
-        """Returns once all is on the disks. A repetition skips the portions that are."""
-        is_resumed = self.target.exists()
+    def load(self, part: Part | None = None, prune: Callable[[Path], None] = lambda folder: None) -> None:
+        """Returns once the part, or all, is on the disks. `prune` gets the folder that restic has filled."""
         self.target.mkdir(0o700, exist_ok=True)
-        plan, staged = self._plan(), list[str]()
-        for number, prefixes in enumerate(plan, 1):
-            done = self.target.with_name(hashlib.sha256(ascii(prefixes).encode()).hexdigest()[:16])
-            self.repository.say(f"{self.title}: loading small files, part {number} of {len(plan)}")
-            if done.exists() or self._stage(prefixes):
-                done.touch()
-                staged += prefixes
-        if EVERYTHING not in staged:
-            repeats = chain([is_resumed], repeat(True))
-            self._synced(lambda _: self._restore(self.target, "--exclude", staged, is_repeated=next(repeats)))
+        filters = [f"--include={_pattern(prefix)}" for prefix in part.prefixes] if part else []
 
-    def _plan(self) -> list[list[str]]:
+        def restore(folder: Path) -> None:
+            paths = [self.path] if self.path else []
+            self.repository.load(self.backup, self.title, folder, paths, filters=filters)
+            prune(folder)
+
+        if not Writer(self.target).is_fast:
+            restore(self.target)
+            _sync_each(self.target)
+        elif not (part and part.is_small and part.names >= portions.LEAST_FILES and self._stage(restore)):
+            self._synced(lambda _: restore(self.target))
+
+    def _stage(self, restore: Callable[[Path], None]) -> bool:
+        """Returns False if the Job's disk does not take the files."""
         if not _can_stage():
-            return []
-        only = ("--recursive", f"/{self.backup.top}/{self.path}") if self.path else ()
-        plan = portions.plan(self.repository.entries(self.backup, *only))
-        # restic cannot include a path and exclude parts of it.
-        return plan if not self.path or plan == [[EVERYTHING]] else []
-
-    def _restore(
-        self, target: Path, flag: str, prefixes: Sequence[str], *, is_repeated: bool = False
-    ) -> None:
-        filters = [f"{flag}={pattern(prefix)}*" for prefix in prefixes if prefix != EVERYTHING]
-        self.repository.load(
-            self.backup,
-            self.title,
-            target,
-            [self.path] if self.path else [],
-            filters=filters,
-            is_repeated=is_repeated,
-        )
-
-    def _stage(self, prefixes: Sequence[str]) -> bool:
-        """Returns False if the job's disk does not take them."""
+            return False
         with tempfile.TemporaryDirectory() as local:
             try:
-                self._restore(Path(local), "--include", prefixes)
+                restore(Path(local))
             except Unusable:
                 raise
             except Failed:
@@ -96,6 +78,25 @@ class Loader:
             except BricksChangedError as error:
                 self.repository.say(f"{self.title}: {error}; writing them again")
         raise Failed("bricks keep stopping or starting: repeat it when `kubectl gluster status` is healthy")
+
+
+def _pattern(prefix: str) -> str:
+    """A byte that is not UTF-8 is known only as the character that replaces it."""
+    literal = pattern(prefix).replace("\ufffd", "?")
+    return literal[:-1] if prefix.endswith("/") else f"{literal}*"
+
+
+def _sync_each(top: Path) -> None:
+    """restic syncs nothing, and a repetition would keep a file that a power cut has emptied."""
+
+    def sync(folder: int, name: str) -> None:
+        with files.opened(name, os.O_RDONLY | os.O_NOFOLLOW, folder) as handle:
+            os.fsync(handle)
+
+    with ThreadPoolExecutor(SYNCERS) as pool:
+        for listing in tree.walk(top, lambda entry: entry.is_file(follow_symlinks=False)):
+            names = (name for name, is_file in listing.files.items() if is_file)
+            list(pool.map(partial(sync, listing.handle), (*names, ".")))
 
 
 def _can_stage() -> bool:

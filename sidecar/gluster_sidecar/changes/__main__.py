@@ -9,7 +9,7 @@ from pathlib import Path
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract.backup import MOUNT_POINT
-from gluster_sidecar.contract.changes import Order, Terms
+from gluster_sidecar.contract.orders import Order, Terms
 
 from . import job
 from .maintenance import Maintenance

@@ -13,7 +13,7 @@ from typing import Protocol
 
 from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.room import Available
-from gluster_sidecar.contract.changes import Terms
+from gluster_sidecar.contract.orders import Terms
 
 from . import merge
 from .aside import Aside
@@ -111,14 +111,13 @@ class Change:
         return bool(entry.is_folder or (before == entry and is_known)) or self._source.equals(entry, present)
 
     def _place(self, loaded: Path, mover: Merge) -> None:
-        source = self.comparison.source
         with closing(Index()) as arrived:
-            arrived.add(self._relinked(loaded, entry) for entry in scan(loaded) if not entry.is_folder)
+            arrived.add(entry if entry.is_folder else self._relinked(loaded, entry) for entry in scan(loaded))
             with merge.opened(loaded) as ours, merge.opened(self._site.target) as theirs:
                 mover.fill(ours, theirs)
-            self.placed.add(arrived.entries())
+            self.placed.add(entry for entry in arrived.entries() if not entry.is_folder)
             for entry in arrived.entries():
-                source.tag(entry.names, Action.PLACED)
+                self.comparison.settle(entry.names, Action.PLACED)
 
     def _relinked(self, loaded: Path, entry: Entry) -> Entry:
         """Makes a loaded file a hard link, if another of its names is in the PVC already."""
@@ -134,15 +133,14 @@ class Change:
         return entry
 
     def _set_folder_times(self, mode: Mode) -> None:
-        """A change that only adds leaves them where the PVC has files of its own."""
-        source, target = self.comparison.source, self.comparison.target
-        has_own = any(entry.names for entry in target.entries("", Action.KEEP))
-        for entry in source.entries(Action.ADD) if mode is Mode.ADD and has_own else source.entries():
-            if entry.is_folder and source.tag_of(entry.names) != Action.SKIP:
-                present = look(self._site.target, entry.names)
-                if present and present.modified != entry.modified:
-                    with tree.unless_gone(), tree.opened(self._site.target, entry.names, os.O_RDONLY) as folder:
-                        os.utime(folder, ns=(os.fstat(folder).st_atime_ns, entry.modified))
+        """A change that only adds leaves those of existing folders, if the PVC has files of its own."""
+        source, target, top = self.comparison.source, self.comparison.target, self._site.target
+        only_new = mode is Mode.ADD and any(entry.names for entry in target.entries("", Action.KEEP))
+        for entry in source.entries(Action.PLACED, Action.SAME, Action.CHECK):
+            if entry.is_folder and not (only_new and target.get(entry.names)):
+                with tree.unless_gone(), tree.opened(top, entry.names) as folder:
+                    if (present := os.fstat(folder)).st_mtime_ns != entry.modified:
+                        os.utime(tree.path_of(folder), ns=(present.st_atime_ns, entry.modified))
 
 
 def set_aside(target: Path, entries: Iterable[Entry], aside: Aside) -> None:

@@ -77,11 +77,14 @@ class Comparison:
         for entry, action in self._progress.counting("compared {} entries", self._actions(equals)):
             if action in _ALIKE and self.scope.mode is not Mode.ADD and not self._is_linked_alike(entry):
                 action = Action.REPLACE
-            self.source.tag(entry.names, action)
-            self.target.tag(entry.names, action)
+            self.settle(entry.names, action)
         for entry in self.target.entries("") if self.scope.mode is Mode.MIRROR else ():
             if not self.scope.leads_to_skipped(entry.names):
                 self.target.tag(entry.names, Action.DELETE)
+
+    def settle(self, names: Names, action: Action) -> None:
+        self.source.tag(names, action)
+        self.target.tag(names, action)
 
     def topmost(self, *actions: Action) -> Iterator[Entry]:
         """Yields the target's entries with these actions, but none in a folder that goes as a whole."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.backup import FAILED
-from gluster_sidecar.contract.changes import Outcome, Terms
+from gluster_sidecar.contract.orders import Outcome, Terms
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.report import printable
 

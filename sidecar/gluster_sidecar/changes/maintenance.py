@@ -10,8 +10,9 @@ from dataclasses import dataclass
 
 from gluster_sidecar.claims import records, tree
 from gluster_sidecar.claims.volume import Volume
-from gluster_sidecar.contract.changes import IMPORT_FOLDER, Order, SetAside
-from gluster_sidecar.contract.claims import DATA
+from gluster_sidecar.contract.changes import SetAside
+from gluster_sidecar.contract.claims import DATA, Entry
+from gluster_sidecar.contract.orders import IMPORT_FOLDER, Order
 
 from .aside import Aside
 from .aside_store import AsideStore
@@ -55,7 +56,14 @@ class Maintenance:
                     )
 
     def undo(self) -> None:
-        record, about = AsideStore(self.volume).get(self.order.id)
+        store = AsideStore(self.volume)
+        purposes = {record.id: record.aside.purpose for record in store.all() if record.aside}
+        done = tuple(identity for identity, purpose in purposes.items() if purpose == self.order.purpose)
+        if done and self.order.id not in purposes:
+            self.say(f"{self.order.id} has been undone before, so there is nothing to change")
+            self.gate.outcome.has_begun, self.gate.outcome.asides = True, done
+            return
+        record, about = store.get(self.order.id)
         if about.is_damaged:
             raise Refused(
                 f"{record.id} has lost files with a replica set: `kubectl gluster claims restore {record.id}"
@@ -85,7 +93,17 @@ class Maintenance:
         (store := AsideStore(self.volume)).remove(store.get(self.order.id)[0])
 
     def list(self) -> None:
-        self.gate.outcome.listed = tuple(map(_listed, AsideStore(self.volume).all()))
+        self.gate.outcome.listed = tuple(
+            Entry(
+                record.id,
+                record.state,
+                record.title,
+                used=record.copied or None,
+                aside=record.aside,
+                created=record.created,
+            )
+            for record in AsideStore(self.volume).all()
+        )
 
     @contextmanager
     def _site(self) -> Iterator[VolumeSite]:

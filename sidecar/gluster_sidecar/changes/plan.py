@@ -9,7 +9,7 @@ from typing import Final
 from gluster_sidecar.claims.meter import NAME_BYTES
 from gluster_sidecar.claims.room import Available
 from gluster_sidecar.contract.amounts import count, size
-from gluster_sidecar.contract.changes import Terms, in_use
+from gluster_sidecar.contract.orders import Terms, in_use
 
 from .comparison import NEW, Action, Comparison
 from .entries import Entry
@@ -75,11 +75,15 @@ class Demand:
         return self.lasting + self.passing
 
 
-def demand(comparison: Comparison, is_expendable: Callable[[Entry], bool], weight: Callable[[Entry], int]) -> Demand:
+def demand(
+    comparison: Comparison, is_expendable: Callable[[Entry], bool], weight: Callable[[Entry], int]
+) -> Demand:
     """What is set aside frees nothing."""
     result, source = Demand(), comparison.source
     for entry in source.entries(*NEW):
-        needed = weight(entry if source.link_with(entry, *NEW) == entry else entry._replace(size=0, allocated=0))
+        needed = weight(
+            entry if source.link_with(entry, *NEW) == entry else entry._replace(size=0, allocated=0)
+        )
         present = comparison.target.get(entry.names)
         freed = min(needed, weight(present)) if present and is_expendable(present) else 0
         result.lasting += needed - freed
@@ -122,7 +126,9 @@ class Plan:
     @property
     def portion_bytes(self) -> int:
         """How much may be loaded at once, of which any part may turn out to be needless."""
-        return max((self.room.free - self.needs.lasting) // 2, self.needs.lasting // MOST_PORTIONS, NAME_BYTES)
+        return max(
+            (self.room.free - self.needs.lasting) // 2, self.needs.lasting // MOST_PORTIONS, NAME_BYTES
+        )
 
     def lines(self) -> Iterator[str]:
         if self.is_empty:
@@ -145,7 +151,11 @@ class Plan:
             return f"{line}, which is NOT enough"
         if self.shortage:
             return f"{line}, which is enough only if the files are sparse"
-        return f"{line}, so deleted PVCs will leave the trash early" if self.needs.peak > self.room.free else line
+        return (
+            f"{line}, so deleted PVCs will leave the trash early"
+            if self.needs.peak > self.room.free
+            else line
+        )
 
     def require_allowed(self, terms: Terms) -> None:
         """Raises Refused or NeedsConsent."""
@@ -164,5 +174,7 @@ class Plan:
         if self.undone:
             return f"this undoes work that was done on {self.title}: {self.undone.named}"
         if deleted.files > MOST_DELETED * present.files or deleted.bytes > MOST_DELETED * present.bytes:
-            return f"this deletes {deleted} from {self.title}, which has {count(present.files, 'file', 'files')}"
+            return (
+                f"this deletes {deleted} from {self.title}, which has {count(present.files, 'file', 'files')}"
+            )
         return "" if self.is_empty else self.doubt

@@ -73,7 +73,9 @@ class Undo:
             self._reset_folders(aside)
             self._site.recount()
         if any(not entry.is_folder for entry in scan(former.data)):
-            raise ChangeFailed("a listing has omitted files that move between replica sets: repeat the command")
+            raise ChangeFailed(
+                "a listing has omitted files that move between replica sets: repeat the command"
+            )
         self._store.remove(self._record)
 
     def _added(self) -> set[Names]:

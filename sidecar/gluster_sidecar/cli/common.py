@@ -7,7 +7,7 @@ import re
 import sys
 from typing import Final, TypeAlias
 
-from gluster_sidecar.kube.access import Unavailable, source
+from gluster_sidecar.kube.access import Source, Unavailable, source
 from gluster_sidecar.report import printable
 from gluster_sidecar.status.reader import Reader
 
@@ -57,6 +57,10 @@ def connection_flags(default: str | None = None) -> argparse.ArgumentParser:
 def connect(options: argparse.Namespace) -> Reader:
     given = {"context": options.context, "kubeconfig": options.kubeconfig}
     return Reader(source(options.namespace, tuple(f"--{k}={v}" for k, v in given.items() if v)))
+
+
+def connect_to(options: argparse.Namespace, namespace: str) -> Source:
+    return connect(argparse.Namespace(**{**vars(options), "namespace": namespace})).source
 
 
 def print_lines(*lines: str) -> None:

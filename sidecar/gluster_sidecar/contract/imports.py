@@ -52,6 +52,24 @@ class Measured:
     has_acls: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class Target:
+    """What the command knows of the PVC, and its Job cannot see."""
+
+    title: str = "the PVC"
+    source: str = ""
+    is_imported: bool = False
+    """Whether an import of that source has created it, and has not had its final run."""
+    baseline: str = ""
+    was_interrupted: bool = False
+    quota: int = 0
+    trash: int = 0
+    is_collected: bool = False
+    """Whether the command moves set-aside files out of the PVC. That of 0.3.0 does not."""
+    keeps_journal: bool = False
+    """Whether an earlier Job of this import may have set files aside."""
+
+
 def parse_share(text: str) -> Share:
     """Raises ValueError.
 

@@ -1,1 +1,1 @@
-"""The Job of `kubectl gluster import`: `measure` reads the source's names, and `rsync` copies it."""
+"""The Jobs of `kubectl gluster import`: `measure` reads the names of the source, and `copy` changes the PVC."""

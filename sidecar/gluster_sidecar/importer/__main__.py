@@ -1,4 +1,7 @@
-"""`python3 -m gluster_sidecar.importer VERB SOURCE`. It exits with 1 after a line that begins with FAILED."""
+"""`python3 -m gluster_sidecar.importer VERB SOURCE [TARGET TERMS]`, the last two as JSON.
+
+It exits with 1 after a line that begins with FAILED.
+"""
 
 from __future__ import annotations
 
@@ -6,21 +9,26 @@ import json
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
-from gluster_sidecar.codec import encode
-from gluster_sidecar.contract.backup import FAILED
-from gluster_sidecar.contract.imports import SOURCE_FOLDER, TARGET_FOLDER, Kind, Share, Verb, parse_share
-from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.report import printable
+from gluster_sidecar.changes.errors import ChangeFailed
+from gluster_sidecar.changes.job import Gate, run, say
+from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.contract.imports import (
+    SOURCE_FOLDER,
+    TARGET_FOLDER,
+    Kind,
+    Share,
+    Target,
+    Verb,
+    parse_share,
+)
+from gluster_sidecar.contract.orders import Terms
 from gluster_sidecar.system.volume_mount import mounted, unreachable_bricks
 
+from .copy import Copy
 from .measure import measure
-from .rsync import Copy, ImportFailed
-
-
-def say(line: str) -> None:
-    print(printable(line), flush=True)
 
 
 @contextmanager
@@ -33,30 +41,31 @@ def _opened(share: Share) -> Iterator[Copy]:
 
         def require_bricks() -> None:
             if missing := unreachable_bricks(top):
-                raise ImportFailed(
+                raise ChangeFailed(
                     f"{missing} of the source's bricks cannot be reached, so files may be missing or old: see"
                     f" `gluster volume status {share.name}` there"
                 )
 
         require_bricks()
         if not (folder := top / share.folder).is_dir() or not folder.resolve().is_relative_to(top):
-            raise ImportFailed(f"volume {share.name!r} has no folder {share.folder!r}")
+            raise ChangeFailed(f"volume {share.name!r} has no folder {share.folder!r}")
         yield Copy(folder, Path(TARGET_FOLDER), say, require_bricks)
 
 
-def main(verb: str, source: str) -> int:
-    try:
-        with _opened(parse_share(source)) as copy:
+def main(verb: str, source: str, target: str = "{}", terms: str = "{}") -> int:
+    about, gate = decode(Target, json.loads(target)), Gate(decode(Terms, json.loads(terms)))
+
+    def work() -> None:
+        with _opened(parse_share(source)) as opened:
+            copy = replace(opened, about=about, gate=gate)
             if verb == Verb.MEASURE:
                 print(json.dumps(encode(measure(copy.source, say))), flush=True)
             elif verb == Verb.COPY:
                 copy.update()
             else:
                 copy.finish()
-    except (SidecarError, OSError, ValueError) as error:
-        say(f"{FAILED}{error}")
-        return 1
-    return 0
+
+    return run(work, gate.outcome if about.is_collected else None)
 
 
 if __name__ == "__main__":

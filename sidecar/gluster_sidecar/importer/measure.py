@@ -9,10 +9,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from gluster_sidecar.changes.progress import PROGRESS_SECONDS
 from gluster_sidecar.claims.meter import NAME_BYTES
 from gluster_sidecar.contract.imports import Measured
-
-from .rsync import PROGRESS_SECONDS
 
 
 def measure(top: Path, say: Callable[[str], None]) -> Measured:

@@ -6,6 +6,7 @@ MOVED: dict[str, str] = {
     "gluster_sidecar.actions.gluster": "gluster_sidecar.planner.actions.gluster",
     "gluster_sidecar.actions.notes": "gluster_sidecar.planner.actions.notes",
     "gluster_sidecar.actions.objects": "gluster_sidecar.planner.actions.objects",
+    "gluster_sidecar.backup.merge": "gluster_sidecar.changes.merge",
     "gluster_sidecar.backup.volume": "gluster_sidecar.claims.volume",
     "gluster_sidecar.claims.backlog": "gluster_sidecar.claims.copy_engine.backlog",
     "gluster_sidecar.claims.bulk": "gluster_sidecar.claims.copy_engine.bulk",

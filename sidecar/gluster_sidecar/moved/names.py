@@ -10,6 +10,9 @@ RENAMED: dict[str, dict[str, str]] = {
         **_now_in("gluster_sidecar.controller.main", "REPEATED_SECONDS", "LAST_EVENTS_SECONDS"),
         **_now_in("gluster_sidecar.controller.main", "LISTED_SECONDS"),
     },
+    "gluster_sidecar.backup.__main__": _now_in("gluster_sidecar.changes.job", "Stopped"),
+    "gluster_sidecar.backup.portions": _now_in("gluster_sidecar.moved.portions", "plan"),
+    "gluster_sidecar.backup.restore": _now_in("gluster_sidecar.backup.staging", "SYNCERS"),
     "gluster_sidecar.backup.save": {"lacks": "describe_missing"},
     "gluster_sidecar.backup.turn": {"Turn": "BackupLock"},
     "gluster_sidecar.claims": _now_in("gluster_sidecar.kube.parse.claims", "Claim", "claims"),
@@ -134,6 +137,11 @@ RENAMED: dict[str, dict[str, str]] = {
         **_now_in("gluster_sidecar.daemon.blame_reporter", "REST", "LEAST_REST", "MOST_REST", "NAMED"),
         **_now_in("gluster_sidecar.daemon.blame_reporter", "LASTING_SECONDS"),
         **_now_in("gluster_sidecar.controller.observe.blames", "Volfile", "clients", "Names", "Blames"),
+    },
+    "gluster_sidecar.importer.copy": {
+        "ImportFailed": "ChangeFailed",
+        **_now_in("gluster_sidecar.changes.folder_source", "Pass"),
+        **_now_in("gluster_sidecar.changes.progress", "PROGRESS_SECONDS"),
     },
     "gluster_sidecar.kube.client": {
         "Silence": "WatchTimeout",

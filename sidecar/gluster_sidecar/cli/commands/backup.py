@@ -5,7 +5,8 @@ from __future__ import annotations
 import argparse
 import json
 import re
-from collections.abc import Callable, Iterator, Sequence
+import sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Final
@@ -19,12 +20,16 @@ from gluster_sidecar.contract.backup import Verb
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.status.json_output import plain
 
+from . import change_runner
 from .backup_claims import Targets
 from .backup_jobs import Jobs
+from .change_runner import ChangeRunner, Consent
+from .change_writers import bound_claims
 from .job_runner import JobFailed, exit_code
 from .lookup import new_title, table
+from .maintenance_jobs import MaintenanceJobs
 
-JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or Kubernetes refuses"
+JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or the command is refused"
 MOST_NAMED: Final = 30
 
 
@@ -75,7 +80,10 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
     restore.add_argument(
         "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore into this claim"
     )
-    restore.add_argument("--overwrite", action="store_true", help="replace the files that exist")
+    restore.add_argument(
+        "--overwrite", action="store_true", help="replace the files that exist, and set them aside"
+    )
+    change_runner.add_flags(restore)
     verb("rehearse", "check the repository, and restore and compare a sample")
 
 
@@ -129,22 +137,33 @@ class Commands:
                 f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when
             )
             backups, missing = {new_title(options.name, entry.backup.claim.title): entry.backup}, ()
-        Targets(self.jobs.source, tell).ensure(backups)
-        words = [f"--path={where}"]
-        if options.overwrite:
-            words.append("--overwrite")
-        if not options.origin:
-            words.append("--resume")
-        self.jobs.run(
-            Verb.RESTORE, [*words, *(f"{backup.id}={title}" for title, backup in backups.items())], tell
+        change = ChangeRunner(self.jobs.source, (), tell, Consent.of(options))
+        # In a script, --overwrite is the answer, as it has always been.
+        change.consent.yes |= not (change.consent.dry_run or sys.stdin.isatty())
+        with change.summing_up():
+            self._restore(change, backups, where)
+            if missing:
+                raise JobFailed(
+                    f"not restored, for lack of a complete backup{' from that time' if until else ''}:"
+                    f" {first_few(missing, MOST_NAMED)}; see `kubectl gluster backup list CLAIM`"
+                )
+            if options.all and not change.consent.dry_run:
+                tell(f"Restored {count(len(backups), 'PVC', 'PVCs')}")
+
+    def _restore(self, change: ChangeRunner, backups: Mapping[str, Backup], where: str) -> None:
+        options, storage = self.options, self.jobs.source
+        if options.overwrite or change.consent.dry_run:
+            MaintenanceJobs(storage)  # an older storage would not set files aside
+        Targets(storage, self.jobs.tell).ensure(
+            backups, path_of(options.path), dry_run=change.consent.dry_run
         )
-        if missing:
-            raise JobFailed(
-                f"not restored, for lack of a complete backup{' from that time' if until else ''}:"
-                f" {first_few(missing, MOST_NAMED)}; see `kubectl gluster backup list CLAIM`"
-            )
-        if options.all:
-            tell(f"Restored {count(len(backups), 'claim', 'claims')}")
+        change.targets = [claim for claim in bound_claims(storage) if claim.title in backups]
+        titles = [claim.title for claim in change.targets] if change.consent.dry_run else backups
+        flags = {f"--path={where}": True, "--overwrite": options.overwrite, "--resume": not options.origin}
+        if items := [f"{backups[title].id}={title}" for title in titles]:
+            words = [*(flag for flag, is_set in flags.items() if is_set), *items]
+            self.jobs.restore(change, words, only_adds=not options.overwrite)
+            change.require_no_new_writers()
 
 
 def path_of(text: str) -> str:

@@ -9,8 +9,14 @@ from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup, Description
 from gluster_sidecar.claims.meter import NAME_BYTES
-from gluster_sidecar.contract import CLUSTER_LABEL, RESTORING_ANNOTATION, driver_name, volume_attributes
-from gluster_sidecar.contract.amounts import size
+from gluster_sidecar.contract import (
+    CLUSTER_LABEL,
+    RESTORING_ANNOTATION,
+    driver_name,
+    marks,
+    volume_attributes,
+)
+from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
@@ -31,7 +37,7 @@ class Targets:
     source: Source
     tell: Callable[[str], None]
 
-    def ensure(self, backups: Mapping[str, Backup]) -> None:
+    def ensure(self, backups: Mapping[str, Backup], path: str = "", *, dry_run: bool = False) -> None:
         """Returns when a bound claim of this storage has each title. Creates nothing if one is in the way."""
         ours = {
             one.title: one for one in claims(self.source.get(VOLUMES, {})["items"], self.source.namespace)
@@ -54,8 +60,12 @@ class Targets:
             if not (classes or _stays_static(title, backup.claim)):
                 raise Unavailable(f"the storage has no StorageClass for {title}: switch `provisioning` on")
         for title, backup in missing.items():
-            self._create(title, backup, classes)
-        for title in backups:
+            if dry_run:
+                files = count(backup.files, "file", "files")
+                self.tell(f"{title}: will be created, and get up to {files} ({size(backup.bytes)})")
+            else:
+                self._create(title, backup, classes, marks.of_restore(backup.short, "", path))
+        for title in () if dry_run else backups:
             self.await_bound(title)
 
     def classes(self) -> list[str]:
@@ -72,7 +82,7 @@ class Targets:
         namespace, name = title.split("/")
         return find(self.source, claims_path(namespace), name)
 
-    def _create(self, title: str, backup: Backup, classes: list[str]) -> None:
+    def _create(self, title: str, backup: Backup, classes: list[str], mark: str) -> None:
         (namespace, name), claim = title.split("/"), backup.claim
         if find(self.source, "/api/v1/namespaces", namespace) is None:
             self.source.create("/api/v1/namespaces", _object("Namespace", {"name": namespace}))
@@ -90,7 +100,7 @@ class Targets:
         # Annotations say which release of Helm and the like own the claim of that name.
         annotations = {
             **(claim.annotations if title == claim.title else {}),
-            RESTORING_ANNOTATION: backup.short,
+            RESTORING_ANNOTATION: mark,
         }
         metadata = {"name": name, "labels": dict(claim.labels), "annotations": annotations}
         spec["resources"] = {"requests": {"storage": amount}}

@@ -11,12 +11,15 @@ from gluster_sidecar.backup.catalog import Listed
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import COMMAND, MOUNT_POINT, Verb
+from gluster_sidecar.contract.orders import Terms
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.report import printable
 
+from .change_runner import ChangeRunner
 from .job_runner import KEPT_SECONDS, JobRunner
 from .lookup import find
+from .maintenance_jobs import argument
 
 
 class Jobs(JobRunner):
@@ -24,6 +27,21 @@ class Jobs(JobRunner):
 
     def run(self, verb: Verb, words: Sequence[str], take: Callable[[str], None]) -> None:
         self.execute(job(self._template(), f"{BACKUP}-{verb}-{secrets.token_hex(3)}", verb, words), take)
+
+    def restore(self, change: ChangeRunner, words: Sequence[str], *, only_adds: bool = False) -> None:
+        """A restore that only adds has no terms, so it also works with the image of an older release."""
+        template = self._template()
+
+        def body(terms: Terms | None = None) -> Object:
+            flags = [f"--terms={argument(terms)}"] if terms else []
+            return job(
+                template, f"{BACKUP}-{Verb.RESTORE}-{secrets.token_hex(3)}", Verb.RESTORE, [*flags, *words]
+            )
+
+        if only_adds and not change.consent.dry_run:
+            change.execute(self, body)
+        else:
+            change.run(self, body)
 
     def listed(self, *words: str) -> Sequence[Listed]:
         backups: list[Listed] = []

@@ -32,10 +32,10 @@ class ImportJobs:
     """The only one that can mount the claims now."""
     tolerations: tuple[Object, ...] = ()
 
-    def job(self, verb: Verb) -> Object:
+    def job(self, verb: Verb, *arguments: str) -> Object:
         labels = {LABEL: label_of(self.claim)}
         metadata = {"labels": {**labels, **POD_LABELS}, "annotations": POD_ANNOTATIONS}
-        template = {"metadata": metadata, "spec": self._pod(verb)}
+        template = {"metadata": metadata, "spec": self._pod(verb, arguments)}
         return {
             "apiVersion": "batch/v1",
             "kind": "Job",
@@ -43,7 +43,7 @@ class ImportJobs:
             "spec": {"backoffLimit": 0, "ttlSecondsAfterFinished": KEPT_SECONDS, "template": template},
         }
 
-    def _pod(self, verb: Verb) -> Object:
+    def _pod(self, verb: Verb, arguments: tuple[str, ...]) -> Object:
         share, volumes = parse_share(self.source), dict[str, Object]()
         if share.kind is Kind.CLAIM:
             volumes[SOURCE_FOLDER] = {"persistentVolumeClaim": {"claimName": share.name}}
@@ -54,7 +54,8 @@ class ImportJobs:
         container = {
             "name": "import",
             **{key: self.client["containers"][0][key] for key in ("image", "imagePullPolicy")},
-            "args": [*COMMAND, verb, self.source.replace("$", "$$")],  # Kubernetes would expand $(NAME)
+            # Kubernetes would expand $(NAME).
+            "args": [*COMMAND, verb, self.source.replace("$", "$$"), *arguments],
             "securityContext": {"runAsUser": 0, "privileged": share.kind is Kind.GLUSTERFS},  # for FUSE
             "volumeMounts": [
                 {"name": path[1:], "mountPath": path, "readOnly": path == SOURCE_FOLDER} for path in volumes

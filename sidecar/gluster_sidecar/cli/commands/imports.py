@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import argparse
 import json
-from contextlib import suppress
 from dataclasses import dataclass
-from typing import Final
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
+from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CLIENT, IMPORTED_ANNOTATION, mount_options
 from gluster_sidecar.contract.amounts import count, size
@@ -18,17 +16,17 @@ from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims
-from gluster_sidecar.report import printable
 
+from . import change_runner
 from .backup import JOB_CODES
 from .backup_claims import Targets
+from .change_runner import ChangeRunner, Consent
 from .import_jobs import LABEL, ImportJobs, label_of
 from .import_placement import machine_for, tolerations
-from .job_runner import JobFailed, JobRunner, exit_code
+from .import_run import ImportRun
+from .job_runner import TidyJobRunner, exit_code
 from .lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
-
-START_SECONDS: Final = 150.0
-"""The kubelet tries a mount for two minutes."""
+from .maintenance_jobs import START_SECONDS, MaintenanceJobs
 
 
 def register(commands: Subparsers) -> None:
@@ -43,7 +41,7 @@ def register(commands: Subparsers) -> None:
         "claim", metavar="NAMESPACE/CLAIM", help="the claim to fill; it is created if need be"
     )
     parser.add_argument(
-        "--final", action="store_true", help="also compare checksums, and delete what the source lacks"
+        "--final", action="store_true", help="also compare contents, and delete what the source lacks"
     )
     parser.add_argument(
         "--size",
@@ -51,7 +49,7 @@ def register(commands: Subparsers) -> None:
         help="of a new claim, such as 50Gi (default: a quarter more than needed, in whole GiB)",
     )
     common.add_tolerate_flag(parser, "let the Jobs run on machines with a taint of this key")
-    common.add_yes_flag(parser)
+    change_runner.add_flags(parser)
 
 
 def execute(options: argparse.Namespace) -> int:
@@ -64,7 +62,7 @@ def execute(options: argparse.Namespace) -> int:
         raise wrong_namespace_error(reader)
     if find(reader.source, "/api/v1/namespaces", namespace) is None:
         raise Unavailable(f"there is no namespace {namespace}: create it, or correct {options.claim!r}")
-    there = common.connect(argparse.Namespace(**{**vars(options), "namespace": namespace})).source
+    there = common.connect_to(options, namespace)
     source, mounted = options.source.strip(), [find(there, claims_path(namespace), name)]
     if share.kind is Kind.CLAIM:
         source_name = share.name.rpartition("/")[2]
@@ -106,71 +104,50 @@ class Import:
 
     def run(self) -> None:
         self._refuse_second_job()
+        maintenance = MaintenanceJobs(self.storage)
+        change = ChangeRunner(self.storage, (), print_lines, Consent.of(self.options))
         if existing := find(self.there, claims_path(self.there.namespace), self.jobs.claim):
-            self._volume()
-            self._confirm(existing)
-        needs = decode(Measured, json.loads(self._execute(Verb.MEASURE)))
+            change.targets = [self._volume()[1]]
+            if self.options.final:
+                change.refuse_writers()
+        needs = self._measure()
+        with change.summing_up():
+            if not existing:
+                self._create(needs, dry_run=change.consent.dry_run)
+            if existing or not change.consent.dry_run:
+                change.targets = [self._prepare(needs, dry_run=change.consent.dry_run)]
+                ImportRun(change, self.there, self.jobs, maintenance, self.options.final).run()
+
+    def _measure(self) -> Measured:
+        answers = list[str]()
+        TidyJobRunner(self.there, print_lines, START_SECONDS).execute(
+            self.jobs.job(Verb.MEASURE),
+            lambda line: answers.append(line) if line.startswith("{") else print_lines(line),
+        )
+        needs = decode(Measured, json.loads("".join(answers)))
         print_lines(
             f"The source has {count(needs.names, 'file or folder', 'files and folders')}, and needs"
             f" {size(needs.usage)}"
         )
-        if not existing:
-            self._create(needs)
-        self._prepare(needs)
-        self._execute(Verb.FINAL if self.options.final else Verb.COPY)
-        if self.options.final:
-            # From now on, another run would undo the application's work.
-            change = {"metadata": {"annotations": {IMPORTED_ANNOTATION: None}}}
-            self.there.merge(self.jobs.claim, change, "persistentvolumeclaims")
-            print_lines(f"{self.title} equals the source")
-        else:
-            print_lines("Repeat this as often as you like. Then stop the source's writers, and add --final.")
-
-    def _execute(self, verb: Verb) -> str:
-        """Returns the Job's line of JSON."""
-        job, answers = self.jobs.job(verb), list[str]()
-        runner = JobRunner(self.there, print_lines, START_SECONDS)
-        try:
-            runner.execute(
-                job, lambda line: answers.append(line) if line.startswith("{") else print_lines(line)
-            )
-        except (JobFailed, KeyboardInterrupt):
-            self._remove(job)
-            raise
-        self._remove(job)
-        return "".join(answers)
-
-    def _remove(self, job: Object) -> None:
-        """A pod that has ended still keeps its claims from being deleted."""
-        with suppress(Unavailable):
-            self.there.merge(job["metadata"]["name"], {"spec": {"ttlSecondsAfterFinished": 0}}, "jobs")
+        return needs
 
     def _refuse_second_job(self) -> None:
+        """Spares a second measurement, and knows the Jobs of 0.3.0, which take no lock."""
         namespace, query = self.there.namespace, {"labelSelector": f"{LABEL}={label_of(self.jobs.claim)}"}
         for job in self.there.get(f"/apis/batch/v1/namespaces/{namespace}/jobs", query)["items"]:
             if job["status"].get("active") and job["spec"].get("ttlSecondsAfterFinished"):
                 log = f"kubectl logs -n {namespace} --follow job/{job['metadata']['name']}"
                 raise Unavailable(f"an import into {self.title} is running: {log}")
 
-    def _confirm(self, claim: Object) -> None:
-        former = (claim["metadata"].get("annotations") or {}).get(IMPORTED_ANNOTATION)
-        if former == self.jobs.source or self.options.yes:
-            return
-        effect = (
-            "replaces its files, and deletes those that the source lacks"
-            if self.options.final
-            else "replaces its files of the same names"
-        )
-        print_lines(f"Claim {self.title} exists. The import {effect}.")
-        if not confirm(printable(f"Import {self.jobs.source}?")):
-            raise JobFailed("the import has not begun")
-
-    def _create(self, needs: Measured) -> None:
+    def _create(self, needs: Measured, *, dry_run: bool) -> None:
         targets, amount = Targets(self.storage, print_lines), self.options.size or _room_for(needs)
         if not (classes := targets.classes()):
             raise Unavailable(f"the storage has no StorageClass for {self.title}: switch `provisioning` on")
         if (quantity(amount) or 0) < needs.usage:
             raise UsageError(f"--size={amount!r} is less than the source needs: take {_room_for(needs)}")
+        if dry_run:
+            print_lines(f"{self.title}: will be created ({amount}, class {classes[0]}), and get all files")
+            return
         metadata = {"name": self.jobs.claim, "annotations": {IMPORTED_ANNOTATION: self.jobs.source}}
         spec = {
             "accessModes": ["ReadWriteMany"],
@@ -191,15 +168,16 @@ class Import:
             f"claim {self.title} is not bound to this storage: wait for that, or name a new claim"
         )
 
-    def _prepare(self, needs: Measured) -> None:
+    def _prepare(self, needs: Measured, *, dry_run: bool) -> Claim:
         volume, claim = self._volume()
         if claim.id and (room := claim.capacity or 0) < needs.usage:
             raise Unavailable(f"claim {self.title} has only {size(room)}: enlarge it to {_room_for(needs)}")
         flags = volume["spec"].get("mountOptions") or ()
-        if needs.has_acls and "acl" not in mount_options.split(flags):
+        if needs.has_acls and "acl" not in mount_options.split(flags) and not dry_run:
             change = {"spec": {"mountOptions": [*flags, "acl"]}}
             self.storage.merge(volume["metadata"]["name"], change, "persistentvolumes")
             print_lines(f"The source has ACLs, so new pods mount {self.title} with the option acl")
+        return claim
 
 
 def _room_for(needs: Measured) -> str:

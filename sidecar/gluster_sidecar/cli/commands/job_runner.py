@@ -19,6 +19,7 @@ from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.jobs import container_end
 from gluster_sidecar.report import printable
 
+from .change_lock import has_finished
 from .lookup import find
 
 INTERRUPTED: Final = 130
@@ -33,6 +34,10 @@ class JobFailed(Unavailable):
     """The job has run, and has failed."""
 
 
+class JobNotStarted(JobFailed):
+    """Its container has never run."""
+
+
 @dataclass(frozen=True, slots=True)
 class JobRunner:
     """Methods raise Unavailable."""
@@ -44,10 +49,16 @@ class JobRunner:
 
     OUT_OF_MEMORY: ClassVar[str] = "it ran out of memory"
 
-    def execute(self, body: Object, take: Callable[[str], None]) -> None:
-        """Calls `take` with each line of the log but the failure. Ctrl-C stops the job. Raises JobFailed."""
+    def execute(
+        self, body: Object, take: Callable[[str], None], start: Callable[[], None] | None = None
+    ) -> None:
+        """Calls `take` with each line of the log but the failure. `start` creates the job in its own way.
+        Ctrl-C stops the job. Raises JobFailed."""
         name = body["metadata"]["name"]
-        self.source.create(self._path("jobs"), body)
+        if start:
+            start()
+        else:
+            self.source.create(self._path("jobs"), body)
         try:
             self._follow(name, body["spec"]["template"]["spec"]["containers"][0]["name"], take)
         except KeyboardInterrupt:
@@ -108,7 +119,7 @@ class JobRunner:
                 why = warning(self.source, self.source.namespace, pod["metadata"]["name"] if pod else name)
                 if why and time.monotonic() - began > self.start_seconds:
                     self._stop(name)
-                    raise JobFailed(f"job {name} cannot start: {why}")
+                    raise JobNotStarted(f"job {name} cannot start: {why}")
                 if why and why != last_reason:
                     self.tell(f"Waiting for job {name}: {why}")
                     last_reason = why
@@ -121,7 +132,11 @@ class JobRunner:
         except Unavailable:  # the operator may only be allowed to create Jobs
             return
         if item and (why := (item["metadata"].get("annotations") or {}).get(NOT_STARTED_ANNOTATION)):
-            raise JobFailed(f"job {name} could not start ({why}): remove the cause, and repeat the command")
+            raise JobNotStarted(
+                f"job {name} could not start ({why}): remove the cause, and repeat the command"
+            )
+        if item and has_finished(item) and self._pod(name) is None:
+            raise JobFailed(_killed("it has ended without a pod"))
 
     def _pod(self, name: str) -> Object | None:
         query = {"labelSelector": f"batch.kubernetes.io/job-name={name}"}
@@ -131,6 +146,20 @@ class JobRunner:
 
     def _path(self, kind: str) -> str:
         return f"/apis/batch/v1/namespaces/{self.source.namespace}/{kind}"
+
+
+class TidyJobRunner(JobRunner):
+    """Removes each Job afterwards, because a pod that has ended still keeps its PVCs from being deleted."""
+
+    def execute(
+        self, body: Object, take: Callable[[str], None], start: Callable[[], None] | None = None
+    ) -> None:
+        try:
+            super().execute(body, take, start)
+        except (JobFailed, KeyboardInterrupt):
+            self._remove(body["metadata"]["name"])
+            raise
+        self._remove(body["metadata"]["name"])
 
 
 def exit_code(work: Callable[[], None]) -> int:

@@ -1,0 +1,50 @@
+"""The values of `RESTORING_ANNOTATION`, and which change makes a marked PVC whole again. Pure.
+
+A final import, a revert and a roll-back make all files equal to their source, so they clear any mark.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+OVERWRITE: Final = " --overwrite"
+ROLL_BACK: Final = " --roll-back"
+RESTORE_OF: Final = "restore of "
+"""Makes the mark of a restore the purpose of what it sets aside. For other changes, the two are the same."""
+_RESTORE: Final = re.compile(f"recovery.*|[0-9a-f]{{8}}(?P<how>{OVERWRITE})?(?P<path> --path=.*)?")
+
+
+def of_restore(backup: str, how: str, path: str) -> str:
+    return backup + how + (f" --path={path!a}" if path else "")
+
+
+def before(found: str, own: str) -> str:
+    """Returns the mark that a PVC had before the first attempt of a change."""
+    return "" if found == own else found
+
+
+def during_restore(found: str, own: str) -> str:
+    return after_restore(found, own) or own
+
+
+def after_restore(found: str, own: str) -> str:
+    """
+    >>> [after_restore(found, "0a1b2c3d") for found in ("recovery of 1", "ffff0000 --overwrite", "revert to a")]
+    ['', 'ffff0000 --overwrite', 'revert to a']
+    >>> after_restore("0a1b2c3d", of_restore("0a1b2c3d", OVERWRITE, "one/file"))
+    '0a1b2c3d'
+    """
+    if own.endswith(ROLL_BACK):
+        return ""
+    ours, theirs = _RESTORE.fullmatch(own), _RESTORE.fullmatch(found)
+    covers = ours and theirs and ours["path"] in (None, theirs["path"]) and (ours["how"] or not theirs["how"])
+    return "" if covers else found
+
+
+def after_undo(found: str, own: str, purpose: str, former: str) -> str:
+    """
+    >>> after_undo("revert to a", "undo", "revert to a", ""), after_undo("", "undo", "revert to a", "recovery")
+    ('', 'recovery')
+    """
+    return former if found in ("", own, purpose.removeprefix(RESTORE_OF)) else found
