@@ -100,7 +100,7 @@ def _cover(index: Database, limits: dict[bool, int]) -> Iterator[_Group]:
     while stems:
         stem = stems.pop()
         for group in map(_Group._make, index.run(_GROUPS, stem, stem, stem)):
-            shared = os.path.commonprefix([group.first, group.last])
+            shared = os.path.commonprefix([group.first, group.last])  # noqa: RUF071
             is_thrifty = group.unwanted_bytes <= group.wanted * MOST_MEAN_BYTES
             if group.first == group.last or (is_thrifty and group.bytes <= limits[group.is_small]):
                 yield group._replace(prefix=shared)

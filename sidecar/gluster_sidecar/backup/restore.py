@@ -173,7 +173,8 @@ class Restore:
 
 
 def _in_order(items: Sequence[Item]) -> list[Item]:
-    """A static PVC comes before those inside it. Several of one folder all get the newest of their backups."""
+    """A static PVC comes before those inside it. Several of one folder all get the newest of their
+    backups."""
     newest = {
         item.claim.folder: item.backup
         for item in sorted(items, key=lambda item: item.backup.at)

@@ -1,4 +1,4 @@
-"""Plans a change of one PVC, and carries it out. Methods raise ChangeFailed, OSError or the source's errors."""
+"""Plans a change of one PVC, and carries it out. Methods raise SidecarError or OSError."""
 
 from __future__ import annotations
 

@@ -7,6 +7,7 @@ import os
 import re
 import stat
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 from itertools import zip_longest
 from pathlib import Path
 from typing import NamedTuple
@@ -75,14 +76,27 @@ def scan(top: Path, below: Names = (), skipped: Collection[Names] = ()) -> Itera
     if (first := look(top, below)) is None or not first.is_folder:
         yield from [first] if first else ()
         return
-    for listing in tree.walk(top.joinpath(*below), lambda entry: entry.stat(follow_symlinks=False)):
-        names = (*below, *listing.names)
-        listing.folders[:] = [name for name in {*listing.folders} if (*names, name) not in skipped]
-        listing.folders.sort()
+    unread = {below}
+    for listing in tree.walk(top.joinpath(*below), _stat):
+        unread.remove(names := (*below, *listing.names))
+        listing.folders[:] = sorted(name for name in {*listing.folders} if (*names, name) not in skipped)
+        unread.update((*names, name) for name in listing.folders)
         yield Entry.of(names, os.fstat(listing.handle))
         for name, file in sorted(listing.files.items()):
-            if (*names, name) not in skipped:
+            if file is None:
+                unread.add((*names, name))
+            elif (*names, name) not in skipped:
                 yield Entry.of((*names, name), file)
+    # The walk takes ESTALE for a deletion. From an NFS server, it can also mean a lost disk.
+    for names in unread:
+        with suppress(FileNotFoundError, NotADirectoryError), tree.opened(top, names, os.O_RDONLY) as folder:
+            os.listdir(folder)
+
+
+def _stat(entry: os.DirEntry[str]) -> os.stat_result | None:
+    with tree.unless_gone():
+        return entry.stat(follow_symlinks=False)
+    return None
 
 
 def are_equal(first: tuple[Path, Names], second: tuple[Path, Names], *, reads: bool = True) -> bool:

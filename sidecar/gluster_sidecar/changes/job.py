@@ -56,7 +56,7 @@ def _stop(*_: object) -> None:
 
 
 def run(work: Callable[[], None], outcome: Outcome | None) -> int:
-    """Returns the exit code. Prints the outcome as JSON, and then a line that begins with FAILED if need be."""
+    """Returns the exit code. Prints the outcome as JSON, and then any failure after FAILED."""
     signal.signal(signal.SIGTERM, _stop)
     failure = ""
     try:

@@ -161,7 +161,8 @@ class Plan:
         """Raises Refused or NeedsConsent."""
         if self.shortage > self.holes:
             raise Refused(
-                f"{self.title} needs {size(self.shortage)} more than the volume has free: enlarge the disks, or"
+                f"{self.title} needs {size(self.shortage)} more than the volume has free: enlarge the"
+                " disks, or"
                 " discard what `kubectl gluster claims set-aside` lists"
             )
         if (pods := terms.writers.get(self.title)) and not (terms.in_use or self.only_adds):

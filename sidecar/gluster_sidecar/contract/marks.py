@@ -30,7 +30,7 @@ def during_restore(found: str, own: str) -> str:
 
 def after_restore(found: str, own: str) -> str:
     """
-    >>> [after_restore(found, "0a1b2c3d") for found in ("recovery of 1", "ffff0000 --overwrite", "revert to a")]
+    >>> [after_restore(found, "0a1b2c3d") for found in ("recovery", "ffff0000 --overwrite", "revert to a")]
     ['', 'ffff0000 --overwrite', 'revert to a']
     >>> after_restore("0a1b2c3d", of_restore("0a1b2c3d", OVERWRITE, "one/file"))
     '0a1b2c3d'
@@ -44,7 +44,7 @@ def after_restore(found: str, own: str) -> str:
 
 def after_undo(found: str, own: str, purpose: str, former: str) -> str:
     """
-    >>> after_undo("revert to a", "undo", "revert to a", ""), after_undo("", "undo", "revert to a", "recovery")
-    ('', 'recovery')
+    >>> after_undo("revert to a", "undo", "revert to a", ""), after_undo("", "undo", "revert to a", "lost")
+    ('', 'lost')
     """
     return former if found in ("", own, purpose.removeprefix(RESTORE_OF)) else found

@@ -1,1 +1,1 @@
-"""The Jobs of `kubectl gluster import`: `measure` reads the names of the source, and `copy` changes the PVC."""
+"""The Jobs of `kubectl gluster import`: `measure` reads the source's names, and `copy` changes the PVC."""

@@ -73,7 +73,8 @@ class Copy:
             outcome.needs_collection = outcome.has_begun and site.needs_collection
         if outcome.needs_collection and not self.about.is_collected:
             self.say(
-                f"What was in the way is in the PVC's folder /{IMPORT_FOLDER}/data: delete it when you are sure"
+                f"What was in the way is in the PVC's folder /{IMPORT_FOLDER}/data: delete it when you"
+                " are sure"
             )
 
     def _change(self, change: Change, site: ImportSite, progress: Progress) -> None:
@@ -95,7 +96,8 @@ class Copy:
         change.apply(plan, self.gate.terms, spare)
         if is_final and (path := change.first_difference()):
             raise ChangeFailed(
-                f"{path!r} differs again: stop all that write to the source or the PVC, and repeat the command"
+                f"{path!r} differs again: stop all that write to the source or the PVC, and repeat the"
+                " command"
             )
         if kept := amount(comparison.target, Action.KEEP):
             progress.say(f"only --final replaces a folder by a file, so these stay: {kept.named}")
@@ -126,7 +128,8 @@ class Copy:
         return ""
 
     def _spare_quota(self, change: Change, plan: Plan, site: ImportSite) -> int | None:
-        """Returns the most bytes of a portion; a negative number if the old files must leave the PVC first."""
+        """Returns the most bytes of a portion; a negative number if the old files must leave the PVC
+        first."""
         if (left := site.quota_left()) is None:
             return None
         leaving = plan.overwritten.usage + plan.deleted.usage if self.about.is_collected else 0

@@ -93,6 +93,7 @@ MOVED: dict[str, str] = {
     "gluster_sidecar.heals": "gluster_sidecar.controller.observe.heal_info",
     "gluster_sidecar.health": "gluster_sidecar.controller.probes",
     "gluster_sidecar.idle": "gluster_sidecar.controller.resync",
+    "gluster_sidecar.importer.rsync": "gluster_sidecar.importer.copy",
     "gluster_sidecar.keys": "gluster_sidecar.tls.secrets",
     "gluster_sidecar.kubernetes": "gluster_sidecar.kube.client",
     "gluster_sidecar.lease": "gluster_sidecar.kube.election",

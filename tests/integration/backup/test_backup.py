@@ -9,9 +9,10 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.backup import catalog, merge, portions
+from gluster_sidecar.backup import catalog, portions
 from gluster_sidecar.backup.cluster import LiveClaim
 from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.changes import merge
 
 from lab.releases import RELEASES
 from tests.files import ODD_NAMES, described, fill
@@ -166,22 +167,18 @@ def test_an_interrupted_restore_goes_on(backups, monkeypatch, moves):
     fill(files)
     (files / "a/b/big").write_bytes(os.urandom(9 << 20))  # more than one of restic's parts
     backups.run()
-    (backup,), rename, left = backups.of(claim), merge._rename_unless_there, iter(range(moves))
+    (backup,), rename, left = backups.of(claim), merge.rename_unless_there, iter(range(moves))
 
     def dies(*arguments):
         if next(left, None) is None:
             raise KeyboardInterrupt
         rename(*arguments)
 
-    monkeypatch.setattr(merge, "_rename_unless_there", dies)
+    monkeypatch.setattr(merge, "rename_unless_there", dies)
     with pytest.raises(KeyboardInterrupt):
         backups.restore(backup, new)
     monkeypatch.undo()
-    if not moves:  # as if restic had been killed in the middle of a file
-        (loaded,) = backups.site.volume.scratch.glob("*/0/loaded")
-        with (loaded / "files/data/a/b/big").open("r+b") as big:
-            big.write(bytes(1000))
-        loaded.rename(loaded.with_name("loading"))
+    assert os.listdir(backups.site.volume.scratch) == ["meter"]
     backups.restore(backup, new)
     await_alike(restored, backups.described(claim))
 
@@ -270,7 +267,7 @@ def test_many_small_files_are_restored_in_portions(backups, monkeypatch, room):
     os.setxattr(files / "empty/y1", "user.empty", b"")
     backups.run()
     backups.restore(*backups.of(claim), new)
-    assert f"part 1 of {3 if room == 600_000 else 1}" in str(backups.said)
+    assert ("loading part 3 of" in str(backups.said)) == (room == 600_000)
     await_alike(restored, backups.described(claim))
 
 

@@ -3,10 +3,11 @@
 import os
 
 import pytest
-from gluster_sidecar.backup import merge, save
+from gluster_sidecar.backup import save
 from gluster_sidecar.backup.catalog import Description
 from gluster_sidecar.backup.cluster import placement
 from gluster_sidecar.backup.repository import Saved
+from gluster_sidecar.changes import merge
 from gluster_sidecar.contract import PLAN_NAME
 
 from tests.integration.claims.provisioned import now

@@ -67,7 +67,8 @@ class ChangeLock:
             time.sleep(PAUSE_SECONDS)
 
     def start(self, home: Source, job: Object, prepare: Callable[[], None]) -> None:
-        """Creates the Job in the namespace of `home`. Calls `prepare` under the lock, before it gets a pod."""
+        """Creates the Job in the namespace of `home`. Calls `prepare` under the lock, before it gets a
+        pod."""
         job, name = deepcopy(job), job["metadata"]["name"]
         job["spec"] |= {"parallelism": 0, "completions": 1, "activeDeadlineSeconds": RESERVED_SECONDS}
         for metadata in (job["metadata"], job["spec"]["template"]["metadata"]):

@@ -1,4 +1,4 @@
-"""`kubectl gluster claims revert` and `undo`, and `discard` for set-aside files. Methods raise Unavailable."""
+"""`kubectl gluster claims revert` and `undo`, and `discard` for set-aside files. Raises Unavailable."""
 
 from __future__ import annotations
 

@@ -7,10 +7,13 @@ import os
 import shutil
 
 import pytest
+from gluster_sidecar.changes.errors import ChangeFailed
 from gluster_sidecar.cli.commands.import_jobs import ImportJobs
 from gluster_sidecar.contract.imports import Kind, Measured, Share, Verb, parse_share
+from gluster_sidecar.importer.copy import Copy
 from gluster_sidecar.importer.measure import measure
-from gluster_sidecar.importer.rsync import Copy, ImportFailed
+
+from tests.sidecar.changes.trees import put
 
 pytestmark = pytest.mark.linux
 
@@ -48,32 +51,31 @@ def test_only_the_final_run_deletes_and_finds_a_change_that_keeps_size_and_time(
     file.write_text("NEW")
     os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
     copy.finish()
-    assert [path.read_text() for path in copy.target.rglob("*") if path.is_file()] == ["NEW"]
-    assert capsys.readouterr().out.endswith("Copied 1 file or folder (3 B), and deleted 1\n")
+    assert [path.read_text() for path in copy.target.glob("folder/*")] == ["NEW"]
+    assert not (copy.target / "extra").exists()
+    assert "Copied 1 file or folder (3 B), and deleted 1\n" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("make", [lambda path: path.write_text("x"), os.mkdir], ids=["file", "folder"])
+@pytest.mark.parametrize("make", [put, lambda path: put(path / "file")], ids=["file", "folder"])
 def test_nothing_is_deleted_if_the_source_is_not_read_whole(copy, wrap, make):
     wrap("setpriv --bounding-set=-dac_override,-dac_read_search" if os.geteuid() == 0 else "")
     make(secret := copy.source / "secret")
     secret.chmod(0)
-    with pytest.raises(
-        ImportFailed, match=r'^nothing was deleted: cannot read 1 entry .*"/secret".*no_root_squash'
-    ):
+    with pytest.raises(ChangeFailed, match=r"^cannot read .*secret.*no_root_squash"):
         copy.finish()
     assert (copy.target / "extra").exists()
 
 
 def test_an_empty_source_deletes_nothing(copy):
     shutil.rmtree(copy.source / "folder")
-    with pytest.raises(ImportFailed, match="the source is empty"):
+    with pytest.raises(ChangeFailed, match="the source is empty"):
         copy.finish()
     assert (copy.target / "extra").exists()
 
 
 def test_a_source_that_is_still_written_is_not_called_equal(copy, wrap):
     wrap(f"echo more >> {copy.source}/log;")
-    with pytest.raises(ImportFailed, match="'log' differs again: stop all that write"):
+    with pytest.raises(ChangeFailed, match="'/log' differs again: stop all that write"):
         copy.finish()
 
 

@@ -1,0 +1,118 @@
+"""Imports that come late, twice, or from a source that has lost its disk."""
+
+import shutil
+from dataclasses import replace
+
+import pytest
+from gluster_sidecar.changes.errors import NeedsConsent, Refused
+from gluster_sidecar.changes.job import Gate
+from gluster_sidecar.claims import tree
+from gluster_sidecar.contract.imports import Target
+from gluster_sidecar.contract.orders import IMPORT_FOLDER, Terms
+from gluster_sidecar.importer.copy import Copy
+from gluster_sidecar.importer.site import ImportSite
+
+from tests.sidecar.changes.trees import needs_rsync, put, rewrite_unseen, texts
+
+pytestmark = [pytest.mark.linux, needs_rsync]
+
+
+class Import:
+    def __init__(self, top):
+        self.old, self.new, self.aside = top / "old", top / "new", top / "new" / IMPORT_FOLDER / "data"
+        self.about = Target("shop/new", "pvc/old", is_imported=True, is_collected=True)
+        for number in range(20):
+            put(self.old / f"data/{number}")
+        put(self.old / "db", "monday")
+        self.new.mkdir()
+        self.run()
+
+    def run(self, final=False, asks=True, **terms):
+        copy = Copy(self.old, self.new, print, about=self.about, gate=Gate(Terms(asks=asks, **terms)))
+        (copy.finish if final else copy.update)()
+        self.about = replace(self.about, baseline=copy.gate.outcome.baseline)
+        return copy.gate.outcome
+
+
+@pytest.fixture
+def imported(tmp_path):
+    return Import(tmp_path)
+
+
+def test_its_own_copies_are_kept_only_when_they_are_deleted(imported):
+    put(imported.old / "db", "tuesday")
+    (imported.old / "data/1").unlink()
+    assert not imported.run().needs_collection
+    assert not imported.aside.parent.exists()
+    put(imported.old / "db", "wednesday")
+    assert imported.run(final=True).needs_collection
+    assert texts(imported.aside) == {"data/1": "x"}
+
+
+@pytest.mark.parametrize("between", [False, True], ids=["at once", "after another run"])
+@pytest.mark.parametrize(
+    ("work", "kept"),
+    [
+        (lambda top: put(top / "order", "new"), {"order": "new"}),
+        (lambda top: rewrite_unseen(top / "db", "MONDAY"), {"db": "MONDAY"}),
+        (lambda top: (top / "db").rename(top / "moved"), {"moved": "monday"}),
+    ],
+)
+def test_a_late_final_run_asks_and_sets_the_work_aside(imported, work, kept, between):
+    work(imported.new)
+    if between:
+        imported.run()
+    before = texts(imported.new)
+    with pytest.raises(NeedsConsent):
+        imported.run(final=True)
+    assert texts(imported.new) == before
+    imported.run(final=True, asks=False)
+    assert texts(imported.aside) == kept
+
+
+def test_without_a_baseline_it_asks_only_about_files_that_are_newer_than_the_source(imported):
+    """0.3.0 has left none."""
+    imported.about = replace(imported.about, baseline="")
+    put(imported.old / "db", "tuesday")
+    imported.run(final=True, dry_run=True)
+    put(imported.new / "db", "wednesday")
+    with pytest.raises(NeedsConsent, match="undoes work that was done on shop/new: /db"):
+        imported.run(final=True)
+
+
+def test_a_source_whose_disk_is_not_mounted_gets_a_question(imported):
+    shutil.rmtree(imported.old / "data")
+    (imported.old / "data").mkdir()
+    with pytest.raises(NeedsConsent, match=r"deletes 20 files .* which has 21 files"):
+        imported.run(final=True)
+
+
+def test_only_the_final_run_replaces_a_folder(imported, capsys):
+    shutil.rmtree(imported.old / "data")
+    (imported.old / "data").symlink_to("nowhere")
+    imported.run()
+    assert len(texts(imported.new)) == 21
+    assert "these stay: /data" in capsys.readouterr().out
+
+
+def test_beside_a_writer_it_only_adds(imported):
+    put(imported.old / "more")
+    imported.run(writers={"shop/new": "pod shop/app"})
+    put(imported.old / "more", "changed")
+    with pytest.raises(Refused, match="pod shop/app can write"):
+        imported.run(asks=False, writers={"shop/new": "pod shop/app"})
+    assert texts(imported.new)["more"] == "x"
+
+
+def test_old_files_leave_first_if_the_quota_is_too_small_for_both(imported, monkeypatch):
+    quota = tree.usage(imported.new) * 5 // 4
+    monkeypatch.setattr(ImportSite, "quota_left", lambda site: quota - tree.usage(site.target))
+    (imported.old / "data").rename(imported.old / "archive")
+    assert imported.run(final=True, asks=False).continues
+    assert len(texts(imported.aside)) == 20
+    shutil.rmtree(imported.aside.parent)
+    assert not imported.run(final=True).continues
+    assert texts(imported.new) == texts(imported.old)
+    put(imported.old / "large", "x" * quota)
+    with pytest.raises(Refused, match="the PVC is full: enlarge shop/new by"):
+        imported.run()
