@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 from urllib.parse import unquote
 
 from gluster_sidecar.changes import job
@@ -133,7 +133,7 @@ class Job:
             claim = run.named(claims, title)
             begun = claim.restoring.partition(" ")[0] if options.resume else ""
             items.append(Item(catalog.resumed(backups[identity], begun, backups.values()), claim))
-        given = {"roll_back": (), "gate": Gate(), "recovery": None} | vars(options)
+        given: dict[str, Any] = {"roll_back": (), "gate": Gate(), "recovery": None} | vars(options)
 
         def mark(claim: LiveClaim, text: str) -> None:
             self._require_recovery(given["recovery"])

@@ -146,7 +146,7 @@ class Plan:
             yield self._room_line()
 
     def _room_line(self) -> str:
-        line = f"this needs {size(self.needs.peak)}, and the volume has {size(max(0, self.room.free))} free"
+        line = f"this needs {size(self.needs.peak)}, and {size(max(0, self.room.free))} are free"
         if self.shortage > self.holes:
             return f"{line}, which is NOT enough"
         if self.shortage:

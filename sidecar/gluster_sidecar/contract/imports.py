@@ -37,7 +37,7 @@ class Share:
 
     kind: Kind
     name: str
-    """Of the claim or the volume, or the path of the export."""
+    """Of the PVC or the volume, or the path of the export."""
     host: str = ""
     port: str = ""
     folder: str = ""
@@ -48,7 +48,7 @@ class Share:
 class Measured:
     names: int = 0
     usage: int = 0
-    """As a claim counts it."""
+    """As a PVC counts it."""
     has_acls: bool = False
 
 
@@ -86,7 +86,7 @@ def parse_share(text: str) -> Share:
     if address["kind"].lower() == Kind.NFS:
         if address["port"]:
             raise ValueError(
-                f"SOURCE {text!r} has a port: make it a claim with that mount option, and name that"
+                f"SOURCE {text!r} has a port: make it a PVC with that mount option, and name that"
             )
         return Share(Kind.NFS, "/" + "/".join(names), address["host"])
     if not names:

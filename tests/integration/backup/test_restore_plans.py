@@ -43,7 +43,9 @@ class Site:
     def restore(self, *items, terms=None, **how):
         """Returns the files that it has set aside."""
         gate = Gate(terms or Terms())
-        Restore(self.repository, self.volume, gate=gate, mark=lambda _, text: self.marks.append(text), **how).run(items)
+        Restore(
+            self.repository, self.volume, gate=gate, mark=lambda _, text: self.marks.append(text), **how
+        ).run(items)
         return [texts(self.volume.root / directory(identity)) for identity in gate.outcome.asides]
 
 

@@ -67,9 +67,9 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
     )
     lists = verb("list", "list the newest backup of each PVC", "list all backups of this one")
     lists.add_argument("-o", "--output", choices=["json"], help="print JSON, for programs")
-    restore = verb("restore", "restore files, and create their claims if need be", "the claim to restore")
-    restore.add_argument("--all", action="store_true", help="restore all claims")
-    restore.add_argument("--path", default="", help="restore only this file or folder, from the claim's top")
+    restore = verb("restore", "restore files, and create their PVCs if need be", "the PVC to restore")
+    restore.add_argument("--all", action="store_true", help="restore all PVCs")
+    restore.add_argument("--path", default="", help="restore only this file or folder, from the PVC's top")
     restore.add_argument(
         "--from",
         dest="origin",
@@ -78,7 +78,7 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
         help="a backup's ID, or a day or time in UTC for the last backup until then (default: the newest)",
     )
     restore.add_argument(
-        "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore into this claim"
+        "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore into this PVC"
     )
     restore.add_argument(
         "--overwrite", action="store_true", help="replace the files that exist, and set them aside"
@@ -118,10 +118,10 @@ class Commands:
     def restore(self) -> None:
         options, tell = self.options, self.jobs.tell
         if options.all == bool(options.what) or (options.all and (options.name or options.path)):
-            raise Unavailable("name one claim, or give --all without --as and --path")
+            raise Unavailable("name one PVC, or give --all without --as and --path")
         path, (identity, until) = path_of(options.path), origin_of(options.origin)
         if options.all and identity:
-            raise Unavailable(f"--from={options.origin!r}: a backup has one claim, so --all takes a time")
+            raise Unavailable(f"--from={options.origin!r}: a backup has one PVC, so --all takes a time")
         if options.name:
             new_title(options.name, "namespace/")  # refuses a wrong one before any job runs
         when, where = [f"--until={until.isoformat()}"] if until else [], quote(path, errors="surrogateescape")
@@ -129,9 +129,7 @@ class Commands:
             listing = self.jobs.listed(*when)
             backups, missing = select_all_backups(listing, until)
             if gone := [entry.backup.claim.title for entry in listing if not entry.is_current]:
-                tell(
-                    f"Skipping deleted or left-out claims, which you can name: {first_few(gone, MOST_NAMED)}"
-                )
+                tell(f"Skipping deleted or left-out PVCs, which you can name: {first_few(gone, MOST_NAMED)}")
         else:
             (entry,) = self.jobs.listed(
                 f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when
@@ -173,7 +171,7 @@ def path_of(text: str) -> str:
     """
     names = [name for name in text.split("/") if name not in ("", ".")]
     if ".." in names:
-        raise Unavailable(f"--path={text!r} must lead down from the top of the claim, without `..`")
+        raise Unavailable(f"--path={text!r} must lead down from the top of the PVC, without `..`")
     return "/".join(names)
 
 
@@ -203,7 +201,7 @@ def origin_of(text: str) -> tuple[str, datetime | None]:
 def select_all_backups(
     listed: Sequence[Listed], until: datetime | None
 ) -> tuple[dict[str, Backup], tuple[str, ...]]:
-    """Returns the backups by title, and the claims without one. Leaves out those that were deleted."""
+    """Returns the backups by title, and the PVCs without one. Leaves out those that were deleted."""
     current = {one.backup.claim.title: one.backup for one in listed if one.is_current}
     found = {title: backup for title, backup in current.items() if backup.fits(until)}
     if not found:

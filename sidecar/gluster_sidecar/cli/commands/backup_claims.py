@@ -1,4 +1,4 @@
-"""Declares the claims that a restore needs. That takes the operator's rights: the jobs may create none."""
+"""Declares the PVCs that a restore needs. That takes the operator's rights: the jobs may create none."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from .job_runner import warning
 from .lookup import VOLUMES, claims_path, find
 
 BIND_SECONDS: Final = 120.0
-"""How long the next claim may take to be bound."""
+"""How long the next PVC may take to be bound."""
 CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 STATIC_REQUEST: Final = "1Gi"
 
@@ -38,7 +38,7 @@ class Targets:
     tell: Callable[[str], None]
 
     def ensure(self, backups: Mapping[str, Backup], path: str = "", *, dry_run: bool = False) -> None:
-        """Returns when a bound claim of this storage has each title. Creates nothing if one is in the way."""
+        """Returns when a bound PVC of this storage has each title. Creates nothing if one is in the way."""
         ours = {
             one.title: one for one in claims(self.source.get(VOLUMES, {})["items"], self.source.namespace)
         }
@@ -47,14 +47,12 @@ class Targets:
             if (found := self._claim(title)) is None:
                 missing[title] = backup
             elif "deletionTimestamp" in found["metadata"]:
-                raise Unavailable(f"claim {title} is being deleted: wait until it has gone")
+                raise Unavailable(f"PVC {title} is being deleted: wait until it has gone")
             elif title not in ours and found["spec"].get("storageClassName") not in classes:
-                raise Unavailable(
-                    f"claim {title} exists, and cannot take these files: give --as another name"
-                )
+                raise Unavailable(f"PVC {title} exists, and cannot take these files: give --as another name")
             elif title in ours and ours[title].id and (room := ours[title].capacity or 0) < backup.bytes:
                 self.tell(
-                    f"{title}: the backup has {size(backup.bytes)} and the claim {size(room)}: enlarge it"
+                    f"{title}: the backup has {size(backup.bytes)} and the PVC {size(room)}: enlarge it"
                 )
         for title, backup in missing.items():
             if not (classes or _stays_static(title, backup.claim)):
@@ -105,10 +103,10 @@ class Targets:
         metadata = {"name": name, "labels": dict(claim.labels), "annotations": annotations}
         spec["resources"] = {"requests": {"storage": amount}}
         self.source.create(claims_path(namespace), _object("PersistentVolumeClaim", metadata, spec=spec))
-        self.tell(f"Created claim {title} ({kind})")
+        self.tell(f"Created PVC {title} ({kind})")
 
     def _static_volume(self, claim: Description) -> str:
-        """Returns the name of a PersistentVolume that awaits the claim."""
+        """Returns the name of a PersistentVolume that awaits the PVC."""
         namespace, name = claim.title.split("/")
         volume = f"{namespace}-{name}"
         if (found := find(self.source, VOLUMES, volume)) is not None:
@@ -116,7 +114,7 @@ class Targets:
                 (claim.title, "")
             ]:
                 raise Unavailable(
-                    f"PersistentVolume {volume} is in the way: restore the claim under another name with --as"
+                    f"PersistentVolume {volume} is in the way: restore the PVC under another name with --as"
                 )
             return volume
         folder = {volume_attributes.DIRECTORY: claim.static, volume_attributes.MAKE_DIRECTORY: "true"}
@@ -141,7 +139,7 @@ class Targets:
         while ((self._claim(title) or {}).get("status") or {}).get("phase") != "Bound":
             if time.monotonic() > end:
                 why = warning(self.source, *title.split("/")) or "see docs/how-to/pod-cannot-mount.md"
-                raise Unavailable(f"claim {title} is not bound: {why}; then repeat the command")
+                raise Unavailable(f"PVC {title} is not bound: {why}; then repeat the command")
             time.sleep(0.5)
 
 

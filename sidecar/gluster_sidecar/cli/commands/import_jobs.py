@@ -1,4 +1,4 @@
-"""The Jobs of an import. They run in the claim's namespace, because a pod mounts claims only there."""
+"""The Jobs of an import. They run in the PVC's namespace, because a pod mounts PVCs only there."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ LABEL: Final = f"{DOMAIN}/import"
 
 
 def label_of(claim: str) -> str:
-    """A claim's name may be too long for a label."""
+    """A PVC's name may be too long for a label."""
     return hashlib.sha256(claim.encode()).hexdigest()[:16]
 
 
@@ -29,7 +29,7 @@ class ImportJobs:
     client: Object
     """The spec of the storage's client pods, which has the image and the machines that can mount."""
     machine: str = ""
-    """The only one that can mount the claims now."""
+    """The only one that can mount the PVCs now."""
     tolerations: tuple[Object, ...] = ()
 
     def job(self, verb: Verb, *arguments: str) -> Object:

@@ -18,7 +18,7 @@ from .lookup import VOLUMES, find
 
 @dataclass(frozen=True, slots=True)
 class _Use:
-    """A pod's use of a PVC that is meant for one machine."""
+    """A pod's use of a PVC that is meant for one node."""
 
     claim: str
     pod: str
@@ -42,8 +42,8 @@ def machine_for(storage: Source, namespace: str, claims: Sequence[Object]) -> st
     uses = [use for claim in claims if (use := _use(storage, claim, pods))]
     binding = [use for use in uses if use.excludes_others]
     if len({use.machine for use in binding}) > 1:
-        both = ", and ".join(f"pod {use.pod} has claim {use.claim} on {use.machine}" for use in binding)
-        raise Unavailable(f"{both}; each claim allows one machine, so stop one of the pods first")
+        both = ", and ".join(f"pod {use.pod} has PVC {use.claim} on {use.machine}" for use in binding)
+        raise Unavailable(f"{both}; each PVC allows one node, so stop one of the pods first")
     return next((use.machine for use in binding or uses), "")
 
 
@@ -53,7 +53,7 @@ def _use(storage: Source, claim: Object, pods: Iterable[Object]) -> _Use | None:
     if pod is None or "ReadWriteMany" in modes:
         return None
     if "ReadWriteOncePod" in modes:
-        raise Unavailable(f"claim {name} is ReadWriteOncePod: stop pod {pod['metadata']['name']} first")
+        raise Unavailable(f"PVC {name} is ReadWriteOncePod: stop pod {pod['metadata']['name']} first")
     volume = find(storage, VOLUMES, claim["spec"].get("volumeName", ""))
     if volume and volume["spec"].get("csi", {}).get("driver") == driver_name(storage.namespace):
         excludes_others = is_exclusive(volume, claim)

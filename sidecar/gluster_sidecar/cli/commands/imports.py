@@ -1,4 +1,4 @@
-"""`kubectl gluster import`: copies a claim, an NFS export or a GlusterFS volume into a claim."""
+"""`kubectl gluster import`: copies a PVC, an NFS export or a GlusterFS volume into a PVC."""
 
 from __future__ import annotations
 
@@ -33,22 +33,20 @@ def register(commands: Subparsers) -> None:
     parser = commands.add_parser(
         "import",
         parents=[common.connection_flags()],
-        help="copy existing files into a claim",
+        help="copy existing files into a PVC",
         epilog=JOB_CODES,
     )
     parser.add_argument("source", metavar="SOURCE", help=FORMS)
-    parser.add_argument(
-        "claim", metavar="NAMESPACE/CLAIM", help="the claim to fill; it is created if need be"
-    )
+    parser.add_argument("claim", metavar="NAMESPACE/CLAIM", help="the PVC to fill; it is created if need be")
     parser.add_argument(
         "--final", action="store_true", help="also compare contents, and delete what the source lacks"
     )
     parser.add_argument(
         "--size",
         default="",
-        help="of a new claim, such as 50Gi (default: a quarter more than needed, in whole GiB)",
+        help="of a new PVC, such as 50Gi (default: a quarter more than needed, in whole GiB)",
     )
-    common.add_tolerate_flag(parser, "let the Jobs run on machines with a taint of this key")
+    common.add_tolerate_flag(parser, "let the Jobs run on nodes with a taint of this key")
     change_runner.add_flags(parser)
 
 
@@ -67,7 +65,7 @@ def execute(options: argparse.Namespace) -> int:
     if share.kind is Kind.CLAIM:
         source_name = share.name.rpartition("/")[2]
         if (source_claim := find(there, claims_path(namespace), source_name)) is None:
-            raise Unavailable(f"namespace {namespace} has no claim {source_name!r}; SOURCE is {FORMS}")
+            raise Unavailable(f"namespace {namespace} has no PVC {source_name!r}; SOURCE is {FORMS}")
         source, mounted = f"pvc/{source_name}", [source_claim, *mounted]
     machine = machine_for(reader.source, namespace, [claim for claim in mounted if claim])
     tolerated = tolerations(reader.source, options.tolerate)
@@ -76,7 +74,7 @@ def execute(options: argparse.Namespace) -> int:
 
 
 def _title(text: str, share: Share) -> str:
-    """A source claim with a namespace lends it to the target."""
+    """A source PVC with a namespace lends it to the target."""
     home, _, source = share.name.rpartition("/") if share.kind is Kind.CLAIM else ("", "", "")
     try:
         title = new_title(text.strip().removeprefix("pvc/"), f"{home}/")
@@ -84,7 +82,7 @@ def _title(text: str, share: Share) -> str:
         raise UsageError(f"CLAIM {text!r} must be NAMESPACE/NAME, in lower case") from None
     namespace, name = title.split("/")
     if home not in ("", namespace) or source == name:
-        raise UsageError(f"CLAIM {text!r} must be another claim in the namespace of {share.name!r}")
+        raise UsageError(f"CLAIM {text!r} must be another PVC in the namespace of {share.name!r}")
     return title
 
 
@@ -94,7 +92,7 @@ class Import:
 
     storage: Source
     there: Source
-    """In the claim's namespace."""
+    """In the PVC's namespace."""
     jobs: ImportJobs
     options: argparse.Namespace
 
@@ -156,7 +154,7 @@ class Import:
         }
         body = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
         self.there.create(claims_path(self.there.namespace), body)
-        print_lines(f"Created claim {self.title} ({amount}, class {classes[0]})")
+        print_lines(f"Created PVC {self.title} ({amount}, class {classes[0]})")
         targets.await_bound(self.title)
 
     def _volume(self) -> tuple[Object, Claim]:
@@ -164,14 +162,12 @@ class Import:
             for claim in claims([volume], self.storage.namespace):
                 if claim.title == self.title and volume["status"].get("phase") == "Bound":
                     return volume, claim
-        raise Unavailable(
-            f"claim {self.title} is not bound to this storage: wait for that, or name a new claim"
-        )
+        raise Unavailable(f"PVC {self.title} is not bound to this storage: wait for that, or name a new PVC")
 
     def _prepare(self, needs: Measured, *, dry_run: bool) -> Claim:
         volume, claim = self._volume()
         if claim.id and (room := claim.capacity or 0) < needs.usage:
-            raise Unavailable(f"claim {self.title} has only {size(room)}: enlarge it to {_room_for(needs)}")
+            raise Unavailable(f"PVC {self.title} has only {size(room)}: enlarge it to {_room_for(needs)}")
         flags = volume["spec"].get("mountOptions") or ()
         if needs.has_acls and "acl" not in mount_options.split(flags) and not dry_run:
             change = {"spec": {"mountOptions": [*flags, "acl"]}}
