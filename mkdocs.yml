@@ -70,6 +70,7 @@ nav:
       - docs/status.md
       - docs/how-to/grow-or-shrink.md
       - docs/backup.md
+      - docs/changes.md
       - docs/how-to/append-only-backups.md
       - docs/monitoring.md
       - docs/security.md
@@ -82,6 +83,7 @@ nav:
   - Repair:
       - docs/how-to/pod-cannot-mount.md
       - docs/how-to/restore-file.md
+      - docs/how-to/revert.md
       - Alerts and runbooks: docs/reference/alerts.md
       - docs/failures.md
       - docs/how-to/up-waits.md

@@ -32,7 +32,7 @@ from gluster_sidecar.kube.event_recorder import EventRecorder
 from gluster_sidecar.kube.events import Events
 from gluster_sidecar.report import printable
 
-from . import catalog, run
+from . import catalog, marks, run
 from .cluster import Cluster, LiveClaim
 from .rehearsal import Rehearsal
 from .repository import Repository
@@ -110,7 +110,7 @@ class Job:
             storage = self._cluster.identity()
             own = catalog.newest(each for each in backups if each.storage == storage and each.is_complete)
             backups = [each for each in backups if each.storage == storage or each.claim.title not in own]
-        found = catalog.overview(backups, options.until)
+        found = catalog.overview(backups, options.until, marks.affected(self._cluster.claims()))
         if options.claim:
             by_title = {one.backup.claim.title: one for one in found}
             title = catalog.title_of(options.claim, by_title, "the repository has no backup of")

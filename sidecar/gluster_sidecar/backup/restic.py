@@ -8,6 +8,7 @@ import os
 import re
 import selectors
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -126,6 +127,22 @@ class Restic:
                 _stop(process)
         if code not in (0, _INCOMPLETE):
             raise self._failure(code, last)
+
+    def raw_lines(self, *words: str) -> Iterator[str]:
+        """For names that are not UTF-8, which JSON cannot hold. Raises Failed."""
+        with tempfile.TemporaryFile() as output:
+            ended = subprocess.run(
+                [*self.program, "--quiet", *words],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=subprocess.PIPE,
+                env=self._environment(None),
+                errors="replace",
+            )
+            if ended.returncode:
+                raise self._failure(ended.returncode, ended.stderr[-300:])
+            output.seek(0)
+            yield from map(os.fsdecode, output)
 
     def hide(self, text: str) -> str:
         """Returns the text on one line, without the credentials that a store's answer may repeat."""

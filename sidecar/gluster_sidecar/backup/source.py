@@ -1,7 +1,7 @@
 """A backup as the source of a change. Methods raise Failed or OSError.
 
-restic's listing lacks extended attributes and the targets of links, and spoils names that are not UTF-8. So
-the plan is a forecast, and the loaded files decide.
+restic's listing lacks the contents, the extended attributes and the targets of links. So a file that looks
+unchanged is compared only once it is loaded.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar.changes.change import Portion
-from gluster_sidecar.changes.comparison import LOADED, NEW, READERS, Action, Comparison, Mode
-from gluster_sidecar.changes.entries import Entry, are_equal, as_unicode, is_within, names_of, scan
+from gluster_sidecar.changes.comparison import LOADED, NEW, READERS, Action, Comparison
+from gluster_sidecar.changes.entries import Entry, are_equal, names_of, scan
 from gluster_sidecar.changes.index import PAGE
 
 from . import portions
@@ -51,9 +51,20 @@ class BackupSource:
     def entries(self) -> Iterator[Entry]:
         below = names_of(self.path)
         only = ("--recursive", f"/{self.backup.top}/{self.path}") if below else ()
+        # JSON replaces the bytes of a name that are not UTF-8. The plain listing has them, in the same order.
+        plain, unread = self.repository.restic.raw_lines("ls", "--no-lock", self.backup.id, *only), 0
         for node in self.repository.entries(self.backup, *only):
-            if len(names := names_of(node["path"])[1:]) >= len(below) and node["type"] in _KINDS:
-                yield _entry((*below, *names[len(below) :]), node)
+            lines = (path := node["path"]).count("\n") + 1
+            if "\ufffd" in path:
+                path, unread = "".join(islice(plain, unread, unread + lines))[:-1], 0
+                if _as_unicode(path) != node["path"]:
+                    raise Failed(
+                        f"restic does not tell the name of {node['path']!r}: restore it with restic itself"
+                    )
+            else:
+                unread += lines
+            if len(names := names_of(path)[1:]) >= len(below) and node["type"] in _KINDS:
+                yield _entry(names, node)
 
     def equals(self, entry: Entry, present: Entry) -> bool | None:
         """A file that is too large to compare is judged as a backup judges it."""
@@ -65,7 +76,7 @@ class BackupSource:
         is_empty = not any(entry.names for entry in comparison.target.entries())
         rows = (
             Row(
-                "/".join(("", *as_unicode((self.backup.top, *entry.names)), "")),
+                _as_unicode("/".join(("", self.backup.top, *entry.names, ""))),
                 entry.size,
                 str(entry.inode),
                 comparison.source.tag_of(entry.names) in LOADED or (is_empty and not entry.names),
@@ -86,8 +97,7 @@ class BackupSource:
 
     def require_all_placed(self, comparison: Comparison) -> None:
         for entry in comparison.source.entries(*NEW):
-            if "\ufffd" not in entry.path:
-                raise Failed(f"/{entry.path} has not been loaded: repeat the command")
+            raise Failed(f"/{entry.path} has not been loaded: repeat the command")
 
     def _load(self, comparison: Comparison, part: Part, place: Path) -> Path:
         loader = Loader(self.repository, self.backup, self.title, place)
@@ -108,17 +118,16 @@ class BackupSource:
             shutil.rmtree(folder)
 
     def _is_needless(self, comparison: Comparison, loaded: Path, entry: Entry) -> bool:
-        scope, names = comparison.scope, entry.names
-        if is_within(names, scope.skipped) or names[: len(scope.below)] != scope.below[: len(names)]:
-            return True
-        action = comparison.source.tag_of(names) or Action.CHECK
-        if entry.is_folder or action in NEW:
-            return False
-        if action != Action.CHECK:
-            return True
-        if is_equal := scope.mode is not Mode.ADD and are_equal((loaded, names), (self.target, names)):
-            comparison.settle(names, Action.SAME)
-        return is_equal
+        action, names = comparison.source.tag_of(entry.names), entry.names
+        if entry.is_folder:
+            return action in ("", Action.SKIP) and names != comparison.scope.below[: len(names)]
+        if action == Action.CHECK and are_equal((loaded, names), (self.target, names)):
+            comparison.settle(names, action := Action.SAME)
+        return action not in LOADED
+
+
+def _as_unicode(path: str) -> str:
+    return re.sub("[\udc80-\udcff]", "\ufffd", path)
 
 
 def _entry(names: tuple[str, ...], node: Mapping[str, Any]) -> Entry:

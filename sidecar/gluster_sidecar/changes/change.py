@@ -18,7 +18,7 @@ from gluster_sidecar.contract.orders import Terms
 from . import merge
 from .aside import Aside
 from .comparison import NEW, Action, Comparison, Mode, Scope
-from .entries import Entry, are_equal, as_unicode, look, scan
+from .entries import Entry, are_equal, look, scan
 from .index import Index
 from .merge import Merge
 from .plan import Plan, demand, on_disk
@@ -122,7 +122,7 @@ class Change:
     def _relinked(self, loaded: Path, entry: Entry) -> Entry:
         """Makes a loaded file a hard link, if another of its names is in the PVC already."""
         source, target = self.comparison.source, self._site.target
-        listed = source.get(entry.names) or source.get(as_unicode(entry.names))
+        listed = source.get(entry.names)
         for action in (Action.PLACED, Action.SAME, Action.CHECK):
             other = listed and source.link_with(listed, action)
             if other and other != listed and are_equal((loaded, entry.names), (target, other.names)):

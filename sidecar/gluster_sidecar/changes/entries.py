@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import os
-import re
 import stat
 from collections.abc import Collection, Iterator
 from contextlib import suppress
@@ -54,11 +53,6 @@ class Entry(NamedTuple):
 
 def names_of(path: str) -> Names:
     return tuple(filter(None, path.split("/")))
-
-
-def as_unicode(names: Names) -> Names:
-    """Replaces the bytes that are not UTF-8, as restic's listings do."""
-    return tuple(re.sub("[\udc80-\udcff]", "\ufffd", name) for name in names)
 
 
 def is_within(names: Names, tops: Collection[Names]) -> bool:

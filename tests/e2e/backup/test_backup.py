@@ -77,7 +77,7 @@ def test_a_destroyed_storage_is_restored_into_one_of_another_shape(stack, tmp_pa
             give_secret(stack)
             assert "another storage cluster has backed up" in backup(stack, "now", code=1)
             team.apply(storage_class("with-acl", mountOptions=["acl"]))
-            assert "Restored 4 claims" in backup(stack, "restore", "--all")
+            assert "Restored 4 PVCs" in backup(stack, "restore", "--all")
             assert descriptions(team) == declared
             team.run("app", *NAMES, runAsUser=0, runAsGroup=0)
             for name, files in expected.items():

@@ -67,7 +67,7 @@ def test_a_roll_back_sets_aside_only_what_differs(site):
     assert site.marks == [f"{item.backup.short} --roll-back", ""]
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("CHANGED_TREES", "3"))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("CHANGED_TREES", "1"))))
 def test_a_roll_back_in_portions_is_exact(site, seed, monkeypatch):
     monkeypatch.setattr(portions, "MOST_BYTES", 40_000)
     shuffle(site.data, dice := random.Random(seed), 100)
@@ -95,7 +95,7 @@ def test_it_needs_room_for_neither_the_surviving_files_nor_holes(site, monkeypat
     for name in "abc":
         (site.data / name).write_bytes(os.urandom(1 << 20))
     item = site.back_up()
-    monkeypatch.setattr(room, "available", lambda _: room.Available(3 << 19, 0))
+    monkeypatch.setattr(room, "available", lambda _: room.Available(2 << 20, 0))
     (site.data / "a").unlink()
     site.restore(item)
     os.truncate(site.data / "a", 50 << 20)

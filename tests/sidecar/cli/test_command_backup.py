@@ -12,8 +12,8 @@ from tests.stack.recording import CRON_JOB, record
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ((), "name one claim, or give --all"),
-        (("files", "--all"), "name one claim, or give --all"),
+        ((), "name one PVC, or give --all"),
+        (("files", "--all"), "name one PVC, or give --all"),
         (("--all", "--as", "other"), "without --as and --path"),
         (("--all", "--from", "0a1b2c3d"), "--all takes a time"),
         (("files", "--from", "yesterday"), "--from='yesterday' must be an ID"),

@@ -5,11 +5,13 @@ from __future__ import annotations
 import argparse
 import json
 from collections.abc import Iterable, Iterator, Sequence
+from datetime import UTC, datetime
 from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.contract.amounts import first_few, size
+from gluster_sidecar.contract.changes import ASIDE_PREFIX
 from gluster_sidecar.contract.claims import (
     Entry,
     Report,
@@ -23,6 +25,9 @@ from gluster_sidecar.status.claims import Listed, listed, summary, without_sourc
 from gluster_sidecar.status.json_output import plain
 from gluster_sidecar.status.reader import Reader
 
+from . import change_runner
+from .claims_changes import ClaimChanges
+from .job_runner import exit_code
 from .lookup import table, wrong_namespace_error
 from .undelete import call_controller, restore
 
@@ -35,38 +40,52 @@ def register(commands: Subparsers) -> None:
     parser = commands.add_parser(
         "claims",
         parents=[common.connection_flags()],
-        help="list PVCs with their usage, or restore a deleted one",
+        help="list PVCs with their usage, restore a deleted one, or revert one",
     )
     parser.add_argument(
         "verb",
         nargs="?",
         default="list",
-        choices=["list", "trash", "orphans", "set-aside", "restore", "discard"],
+        choices=["list", "trash", "orphans", "set-aside", "restore", "discard", "revert", "undo"],
         help=(
             "`trash` lists deleted PVCs, `orphans` folders without a PersistentVolume, and `set-aside` the"
             " files that commands have replaced or deleted. `restore` makes a PVC of one of them, which is"
             " read-only for set-aside files."
-            " `discard` removes a PVC from the trash, or deletes an orphan"
+            " `discard` removes a PVC from the trash, or deletes an orphan or set-aside files."
+            " `revert` makes a PVC equal to a snapshot, and `undo` puts set-aside files back"
         ),
     )
     parser.add_argument(
-        "what", nargs="?", default="", metavar="NAMESPACE/NAME|ID", help="what to restore or discard"
+        "what",
+        nargs="?",
+        default="",
+        metavar="NAMESPACE/NAME|ID",
+        help="what to restore, discard, revert or undo",
+    )
+    parser.add_argument(
+        "snapshot", nargs="?", default="", metavar="SNAPSHOT", help="the VolumeSnapshot to revert to"
     )
     parser.add_argument(
         "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore under this name"
     )
     parser.add_argument("-o", "--output", choices=["json"], help="print a list as JSON, for programs")
-    common.add_yes_flag(parser)
+    change_runner.add_flags(parser)
 
 
 def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
-    if (options.verb in ("restore", "discard")) != bool(options.what):
-        raise UsageError("`restore` and `discard` take one PVC or ID, and the lists take none")
+    _check_arguments(options)
+    is_change = options.verb == "discard" and options.what.strip().startswith(ASIDE_PREFIX)
+    if is_change or options.verb in ("revert", "undo"):
+        return exit_code(getattr(ClaimChanges(reader, options), options.verb))
     if options.verb == "list":
         print_lines(*overview(reader, as_json=bool(options.output)))
         return 0
-    if (report := reader.report()) is None:
+    if (report := reader.report()) is None and options.verb == "set-aside":
+        report = Report(
+            datetime.min.replace(tzinfo=UTC), 0, 0, 0, set_aside=tuple(ClaimChanges(reader, options).listed())
+        )
+    if report is None:
         raise wrong_namespace_error(reader)
     if options.verb == "set-aside":
         print_lines(*format_set_aside(report, reader.source.namespace, as_json=bool(options.output)))
@@ -87,6 +106,17 @@ def execute(options: argparse.Namespace) -> int:
     else:
         return 1
     return 0
+
+
+def _check_arguments(options: argparse.Namespace) -> None:
+    if (options.verb == "revert") != bool(getattr(options, "snapshot", "")):
+        raise UsageError("`revert` takes a PVC and one of its snapshots, and no other verb takes a snapshot")
+    if (options.verb in ("restore", "discard", "revert", "undo")) != bool(options.what):
+        raise UsageError("`restore`, `discard` and `undo` take one PVC or ID, and the lists take none")
+    if change_runner.Consent.of(options).dry_run and options.verb not in ("revert", "undo"):
+        raise UsageError(
+            f"nothing was changed: `{options.verb}` has no --dry-run, only `revert` and `undo` have"
+        )
 
 
 def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
