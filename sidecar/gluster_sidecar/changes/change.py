@@ -19,6 +19,7 @@ from . import merge
 from .aside import Aside
 from .comparison import NEW, Action, Comparison, Mode, Scope
 from .entries import Entry, are_equal, look, scan
+from .errors import ChangeFailed
 from .index import Index
 from .merge import Merge
 from .plan import Plan, demand, on_disk
@@ -90,7 +91,10 @@ class Change:
             for portion in self._source.portions(self.comparison, limit):
                 self._site.make_room(portion.bytes)
                 (place := scratch / "portion").mkdir(0o700)
-                self._place(portion.load(place), mover)
+                made, loaded = place.stat(), portion.load(place)
+                if not os.path.samestat(made, place.stat()):  # the Job was cut off, and taken for dead
+                    raise ChangeFailed("the scratch folder was removed meanwhile: repeat the command")
+                self._place(loaded, mover)
                 shutil.rmtree(place)
             if aside:
                 set_aside(self._site.target, self.comparison.topmost(Action.DELETE), aside)

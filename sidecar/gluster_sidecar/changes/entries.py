@@ -94,12 +94,12 @@ def _stat(entry: os.DirEntry[str]) -> os.stat_result | None:
 
 
 def are_equal(first: tuple[Path, Names], second: tuple[Path, Names], *, reads: bool = True) -> bool:
-    """Compares all that a copy keeps, but the contents only if it `reads`. What cannot be read differs."""
+    """Compares all that a copy keeps, but the contents only if it `reads`. A damaged file differs."""
     try:
         pairs = zip_longest(_properties(*first, reads), _properties(*second, reads))
         return all(ours == theirs for ours, theirs in pairs)
     except OSError as error:
-        if error.errno not in (*tree.GONE, errno.EIO, errno.EACCES):
+        if error.errno not in (*tree.GONE, errno.EIO):
             raise
         return False
 

@@ -88,7 +88,10 @@ class FolderSource:
             raise ChangeFailed("the source has vanished: bring it back, and repeat the command")
 
     def equals(self, entry: Entry, present: Entry) -> bool:
-        return are_equal((self.top, entry.names), (self.target, present.names), reads=self.reads)
+        try:
+            return are_equal((self.top, entry.names), (self.target, present.names), reads=self.reads)
+        except PermissionError as error:
+            raise ChangeFailed(f"cannot read {entry.path!r} in the source: {_READ_ALL}") from error
 
     def portions(self, comparison: Comparison, most_bytes: int) -> Iterator[Portion]:
         """All names of a file are in one portion, so that it is copied once."""

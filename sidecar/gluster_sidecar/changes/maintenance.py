@@ -22,6 +22,7 @@ from .entries import look
 from .errors import ChangeFailed, Refused
 from .folder_source import FolderSource
 from .job import Gate
+from .merge import keeping_times
 from .progress import Progress
 from .site import VolumeSite
 from .undo import Undo
@@ -84,9 +85,8 @@ class Maintenance:
                     with tree.opened(inner.folder, (DATA,), os.O_RDONLY) as data:
                         aside.take((), data, os.listdir(data))
                     inner.data.rmdir()  # fails if a listing has omitted anything
-                before = site.target.stat()
-                shutil.rmtree(inner.folder)
-                os.utime(site.target, ns=(before.st_atime_ns, before.st_mtime_ns))
+                with keeping_times(site.target):
+                    shutil.rmtree(inner.folder)
             site.recount()
 
     def discard(self) -> None:

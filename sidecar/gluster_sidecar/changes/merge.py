@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import os
 import stat
-from collections.abc import Callable
-from contextlib import AbstractContextManager, suppress
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims import tree
@@ -100,6 +101,13 @@ class Merge:
 
 def opened(name: str | os.PathLike[str], above: int | None = None) -> AbstractContextManager[int]:
     return open_directory(name, (), os.O_RDONLY, dir_fd=above)
+
+
+@contextmanager
+def keeping_times(folder: Path) -> Iterator[None]:
+    before = folder.stat()
+    yield
+    os.utime(folder, ns=(before.st_atime_ns, before.st_mtime_ns))
 
 
 def set_attributes(folder: int, wanted: Attributes, xattrs: dict[str, bytes]) -> None:

@@ -104,6 +104,8 @@ class Plan:
         self.added, self.present = amount(source, Action.ADD), amount(target)
         self.overwritten, self.deleted = amount(target, Action.REPLACE), amount(target, Action.DELETE)
         self.adjusted, self.checked = amount(target, Action.ADJUST), amount(target, Action.CHECK)
+        if not self.is_empty:
+            needs.passing = max(needs.passing, NAME_BYTES - needs.lasting)  # even renames need the journal
         self.undone = amount(target, *_DISPLACED)
         """What holds work that was done on the PVC."""
         self.doubt = ""

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from gluster_sidecar.claims import room, tree
-from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.claims.meter import NAME_BYTES, Meter
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.changes import SetAside
@@ -44,6 +44,7 @@ class VolumeSite:
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:
+        self.make_room(NAME_BYTES)
         with (
             self.volume.opened(self.about.folder, make=not is_provisioned(self.about.folder)),
             self.volume.workplace(secrets.token_hex(8), self.say) as place,

@@ -10,7 +10,7 @@ from typing import Final
 
 from gluster_sidecar.errors import SidecarError
 
-from .arguments import COMMANDS, parser
+from .arguments import COMMANDS, parse
 from .common import UNKNOWN
 
 RUN: Final[Mapping[str, Callable[[argparse.Namespace], int]]] = {
@@ -19,7 +19,7 @@ RUN: Final[Mapping[str, Callable[[argparse.Namespace], int]]] = {
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    options = parser().parse_args(arguments)
+    options = parse(arguments)
     try:
         return RUN[options.command](options)
     except BrokenPipeError:  # such as `| head`

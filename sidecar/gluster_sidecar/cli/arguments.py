@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import argparse
+import sys
+from collections.abc import Sequence
 from typing import Final
 
 from gluster_sidecar import __version__
@@ -60,3 +62,13 @@ def parser() -> argparse.ArgumentParser:
     for module in COMMANDS.values():
         module.register(commands)
     return root
+
+
+def parse(arguments: Sequence[str] | None) -> argparse.Namespace:
+    """Before Python 3.12.7, argparse takes no optional word after a flag, as in `claims undo -n gluster
+    ID`."""
+    words = list(sys.argv[1:] if arguments is None else arguments)
+    if words[:1] != ["claims"]:
+        return parser().parse_args(words)
+    claims.register(commands := argparse.ArgumentParser(prog="kubectl gluster").add_subparsers())
+    return commands.choices["claims"].parse_intermixed_args(words[1:], argparse.Namespace(command="claims"))

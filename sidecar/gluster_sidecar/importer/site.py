@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from gluster_sidecar.changes.aside import JOURNAL, Aside
+from gluster_sidecar.changes.merge import keeping_times
 from gluster_sidecar.claims import records
 from gluster_sidecar.claims.room import Available
 from gluster_sidecar.contract.claims import DATA
@@ -47,7 +48,8 @@ class ImportSite:
     @contextmanager
     def scratch(self) -> Iterator[Path]:
         try:
-            self._aside.folder.mkdir(0o700, exist_ok=True)
+            with keeping_times(self.target):
+                self._aside.folder.mkdir(0o700, exist_ok=True)
             records.sync(self.target)
             (place := self._aside.folder / "scratch").mkdir(0o700)
             yield place
@@ -63,7 +65,9 @@ class ImportSite:
         folder = self._aside.folder
         with suppress(FileNotFoundError):
             shutil.rmtree(folder / "scratch")
-        if not self.needs_collection:
-            for remove in ((folder / DATA).rmdir, (folder / JOURNAL).unlink, folder.rmdir):
-                with suppress(FileNotFoundError):
-                    remove()
+        if folder.exists() and not self.needs_collection:
+            with suppress(FileNotFoundError):
+                (folder / DATA).rmdir()
+            (folder / JOURNAL).unlink(missing_ok=True)
+            with keeping_times(self.target):
+                folder.rmdir()

@@ -95,7 +95,7 @@ def test_it_needs_room_for_neither_the_surviving_files_nor_holes(site, monkeypat
     for name in "abc":
         (site.data / name).write_bytes(os.urandom(1 << 20))
     item = site.back_up()
-    monkeypatch.setattr(room, "available", lambda _: room.Available(2 << 20, 0))
+    monkeypatch.setattr(room, "available", lambda _: room.Available(5 << 19, 0))
     (site.data / "a").unlink()
     site.restore(item)
     os.truncate(site.data / "a", 50 << 20)
