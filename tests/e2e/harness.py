@@ -158,11 +158,11 @@ class Stack:
         with self.started(*words) as process:
             return process.communicate()[0]
 
-    def checked(self, *words: str, code: int = 0) -> str:
+    def checked(self, *words: str, code: int = 0, seconds: float = 900) -> str:
         """Prints and returns both outputs of `kubectl gluster`, which must end with that code."""
         with self.started(*words, stderr=subprocess.STDOUT) as process:
             try:
-                output = process.communicate(timeout=900)[0]
+                output = process.communicate(timeout=seconds)[0]
             finally:
                 process.kill()
         print(f"$ kubectl gluster {' '.join(words)}\n{output}")

@@ -42,7 +42,7 @@ def _kubectl(pool: Pool) -> str:
     return f"""#!/bin/sh
 if [ "$1" = exec ]; then
   pod=$3
-  shift 5
+  if [ "$5" = --stdin ]; then shift 6; else exec </dev/null; shift 5; fi
   case "$pod" in
 {machines}
   esac

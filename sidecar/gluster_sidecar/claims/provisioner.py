@@ -19,7 +19,7 @@ from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, OnDelete, State, view_name
 from gluster_sidecar.contract.refusal import Code, Refusal
 
-from . import drafts, records
+from . import drafts, folder_notes, records
 from .copies import Copies, Job
 from .locks import Locks
 from .meter import Meter
@@ -166,6 +166,7 @@ class Provisioner:
             return self._view(entry, title)
         with self.store.locked(identity) as record:
             if record is not None and record.state is State.TRASHED and not record.is_snapshot:
+                folder_notes.note_undeleted(self.store.folder(identity), record.trashed or self.clock())
                 record = self.store.move(record, State.READY)
             record = _ready(identity, record, is_snapshot=False)
             return record if record.title == title else self.store.write(replace(record, title=title))

@@ -26,7 +26,13 @@ A = TypeVar("A", bound=Answer)
 
 
 def run_tool(
-    source: Source, copy: Copy, kind: type[A], words: tuple[str, ...], seconds: float, *how: str
+    source: Source,
+    copy: Copy,
+    kind: type[A],
+    words: tuple[str, ...],
+    seconds: float,
+    *how: str,
+    stdin: str = "",
 ) -> A:
     """Runs a module of `gluster_sidecar` and decodes its JSON output. `words` holds the module's name and
     arguments. `how` is a command prefix, such as `nice`. Raises Unavailable."""
@@ -34,7 +40,8 @@ def run_tool(
         raise Unavailable("it has no pod")
     module, *arguments = words
     command = (*module_command(module, *how), *arguments)
-    said = source.execute(copy.pod, DATA_CONTAINER, command, seconds + MARGIN_SECONDS)
+    call = (copy.pod, DATA_CONTAINER, command, seconds + MARGIN_SECONDS)
+    said = source.execute(*call, stdin=stdin) if stdin else source.execute(*call)
     last = (said.strip().splitlines() or ["it says nothing"])[-1]
     try:
         answer = decode(kind, json.loads(last))

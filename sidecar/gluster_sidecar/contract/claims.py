@@ -208,3 +208,5 @@ class Restored:
     options: tuple[str, ...] = ()
     id: str = ""
     """The volume handle. Controllers before 0.4.0 leave it empty."""
+    mark: str = ""
+    """For the PVC, if the folder has lost files with a replica set."""

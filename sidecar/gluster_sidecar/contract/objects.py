@@ -68,6 +68,8 @@ NOT_STARTED_ANNOTATION: Final = f"{DOMAIN}/not-started"
 RECOVERY_ANNOTATION: Final = f"{DOMAIN}/recovery"
 """On the status object, written by `kubectl gluster recover`: the bricks that were given up, and how far the
 recovery is, as JSON. The leader repeats its phase on the clients' EndpointSlice."""
+RECOVERY_LOCK_ANNOTATION: Final = f"{DOMAIN}/recovery-lock"
+"""On the status object: the `kubectl gluster recover` that is running, as JSON. It expires by itself."""
 IMPORTED_ANNOTATION: Final = f"{DOMAIN}/imported-from"
 """On a claim that `kubectl gluster import` has created: its source, until the final run. Any other import
 needs a confirmation."""

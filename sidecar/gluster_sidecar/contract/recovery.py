@@ -11,7 +11,7 @@ from typing import Final
 
 from gluster_sidecar.codec import decode, encode
 
-from .claims import Parameters
+from .claims import Entry, Parameters
 
 LOST_BRICK_OPTION: Final = "user.lost-brick"
 """Names the brick that glusterd replaces without another copy (sidecar/patches/lost-sets.patch)."""
@@ -79,8 +79,10 @@ class Verb(StrEnum):
     SURVEY = "survey"
     FOLDERS = "folders"
     CLAIMS = "claims"
+    FINISH = "finish"
 
 
+FROM_STDIN: Final = "-"
 BUSY: Final = "an earlier run of the recovery still works on this node"
 
 
@@ -98,7 +100,31 @@ class DeclaredClaim:
     options: tuple[str, ...] = ()
     parameters: Parameters = field(default_factory=Parameters)
     starts_empty: bool = False
-    """Whether the files that are left go to the trash."""
+    """Whether all files that are left are set aside. Only the command of 0.3.0 asks for that."""
+    backed_up: float = 0.0
+    """The earliest instant that its backup may show, in seconds since the epoch."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reported:
+    """The controller's last report, by ID. It may be stale."""
+
+    at: datetime
+    entries: Mapping[str, Entry] = field(default_factory=dict)
+    deleted: Mapping[str, datetime] = field(default_factory=dict)
+    """When those in the trash got there."""
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    claims: tuple[DeclaredClaim, ...] = ()
+    """For FINISH, only those that are restored."""
+    term: int = 0
+    """That of the command's lock."""
+    reported: Reported | None = None
+    since: datetime | None = None
+    """When the recovery began; None until it restores files."""
+    mark: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +134,10 @@ class Survivors:
     files: int = 0
     changed: float = 0.0
     """The time of the latest change, in seconds since the epoch."""
+    bytes: int = 0
+    newer_files: int = 0
+    """Those that have changed since the backup."""
+    newer_bytes: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,3 +145,5 @@ class Answer:
     error: str = ""
     survivors: Mapping[str, Survivors] = field(default_factory=dict)
     """By title."""
+    later_term: int = 0
+    """Unless 0, nothing was done, because the volume has seen this term."""

@@ -42,7 +42,12 @@ class Source(Protocol):
         """Like `get`, for a response that is not JSON, such as a log. Raises Unavailable."""
 
     def execute(
-        self, pod: str, container: str, command: tuple[str, ...], seconds: float = ANSWER_SECONDS
+        self,
+        pod: str,
+        container: str,
+        command: tuple[str, ...],
+        seconds: float = ANSWER_SECONDS,
+        stdin: str = "",
     ) -> str:
         """Runs a program in a container for up to `seconds` and returns its output. Raises Unavailable."""
 
@@ -93,10 +98,15 @@ class Kubectl:
         return run_kubectl(self._command(path, query), self.answer_seconds or ANSWER_SECONDS, Unavailable)
 
     def execute(
-        self, pod: str, container: str, command: tuple[str, ...], seconds: float = ANSWER_SECONDS
+        self,
+        pod: str,
+        container: str,
+        command: tuple[str, ...],
+        seconds: float = ANSWER_SECONDS,
+        stdin: str = "",
     ) -> str:
-        where = ("exec", f"--namespace={self.namespace}", pod, f"--container={container}", "--")
-        return self._run((*where, *command), seconds)
+        where = ("exec", f"--namespace={self.namespace}", pod, f"--container={container}")
+        return self._run((*where, *(["--stdin"] if stdin else []), "--", *command), seconds, stdin or None)
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
         what = ("patch", f"--namespace={self.namespace}", kind, name, "--type=merge")
@@ -198,9 +208,14 @@ class InPod:
         raise Unavailable("a pod of the storage may not read logs: run this where kubectl is")
 
     def execute(
-        self, pod: str, container: str, command: tuple[str, ...], seconds: float = ANSWER_SECONDS
+        self,
+        pod: str,
+        container: str,
+        command: tuple[str, ...],
+        seconds: float = ANSWER_SECONDS,
+        stdin: str = "",
     ) -> str:
-        if not self.may_execute:
+        if stdin or not self.may_execute:
             raise Unavailable(
                 "a pod of the storage may not run anything in others: run this where kubectl is"
             )

@@ -43,16 +43,23 @@ def _changed(path: str) -> float:
     return volume_ctime(path) or os.lstat(path).st_ctime
 
 
-def count(brick: Path, folder: str) -> Survivors:
-    """Counts what the brick has of a claim."""
-    total, changed = 0, 0.0
+def count(brick: Path, folder: str, backed_up: float = 0.0, until: float | None = None) -> Survivors:
+    """Counts what the brick has of a PVC. Changes after `until` are the recovery's own."""
+    total = length = newer = newer_length = 0
+    latest = 0.0
     with tree.unless_gone(), tree.opened(brick, tuple(filter(None, folder.split("/")))):
         for listing in _walk(brick / folder, is_root=not folder, hidden=FOLDER):
-            total += len(listing.files) - len(_link_files(listing))
             for name in (*listing.files, *listing.folders):
                 with tree.unless_gone():
-                    changed = max(changed, _changed(f"{tree.path_of(listing.handle)}/{name}"))
-    return Survivors(total, changed)
+                    changed = _changed(f"{tree.path_of(listing.handle)}/{name}")
+                    if until is not None and changed > until:
+                        changed = 0.0
+                    latest = max(latest, changed)
+                    if (file := listing.files.get(name)) and not is_link_file(file):
+                        total, length = total + 1, length + file.st_size
+                        if changed > backed_up:
+                            newer, newer_length = newer + 1, newer_length + file.st_size
+    return Survivors(total, latest, length, newer, newer_length)
 
 
 def spread_folders(brick: Path, mount: Path) -> None:

@@ -16,6 +16,7 @@ from gluster_sidecar.errors import SidecarError
 from . import libc
 
 START_SECONDS: Final = 60.0
+STOP_SECONDS: Final = 10.0
 _DETACH: Final = 2
 
 
@@ -36,7 +37,7 @@ def mounted(server: str, volume: str, flags: Sequence[str] = ()) -> Iterator[Pat
             subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT)
         )
         undo.callback(client.terminate)
-        undo.callback(_unmount, top)
+        undo.callback(_unmount, top, client)
         deadline = time.monotonic() + START_SECONDS
         while not os.path.ismount(top):
             if client.poll() is not None or time.monotonic() > deadline:
@@ -51,9 +52,10 @@ def unreachable_bricks(top: Path) -> int:
     return sum("connected = 1" not in state.read_text() for state in states)
 
 
-def _unmount(top: Path) -> None:
-    with suppress(OSError):  # the client may have done it
+def _unmount(top: Path, client: subprocess.Popen[bytes]) -> None:
+    with suppress(OSError, subprocess.TimeoutExpired):  # the client may have done it
         libc.call("umount2", os.fsencode(top), _DETACH)
+        client.wait(STOP_SECONDS)  # a signal would leave its last files marked as being written
 
 
 def _cause(server: str, volume: str, log: str) -> str:

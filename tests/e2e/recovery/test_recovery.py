@@ -1,8 +1,15 @@
-"""The loss of one set of two and of the only set, recovered by what `status` prints."""
+"""The loss of one set of two and of the only set, recovered by what `status` prints.
+
+RECOVERED_FILES is the number of small files in all PVCs together. RECOVERED_PERCENT fills the volume that far
+before the first loss.
+"""
 
 import os
 import re
 import signal
+import subprocess
+from contextlib import suppress
+from pathlib import Path
 
 import pytest
 
@@ -24,7 +31,15 @@ from tests.e2e.harness import wait_for
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 APP = "deployment/app"
 NAMES = ("quiet", "busy", "database", "cache")
-FILES = int(os.environ.get("RECOVERED_FILES", "60"))
+DELETED = tuple(f"deleted-{number}" for number in range(8))
+"""So many that the lost replica set has the records of some."""
+FILES = int(os.environ.get("RECOVERED_FILES", "240")) // len(NAMES)
+PERCENT = int(os.environ.get("RECOVERED_PERCENT", "0"))
+QUOTA_MIB = 100 + FILES // 100
+SECONDS = 900 + FILES // 2
+FILES_PER_CALL = 2500
+BULK_FILES = 256 if PERCENT else 2
+"""Of 4 MiB each."""
 KEEPS_OPEN = "exec 3>>/busy/log; while sleep 1; do date >&3; done"
 
 
@@ -36,9 +51,10 @@ def team(stack, tmp_path_factory):
         stack.up()
         give_secret(stack)
         stack.kubectl("create", "namespace", team.namespace)
-        app = pod_spec(*NAMES, machine=free_machines(stack)[0], runAsUser=0, runAsGroup=0)
+        app = pod_spec(*NAMES, "bulk", machine=free_machines(stack)[0], runAsUser=0, runAsGroup=0)
         app["containers"][0]["command"] = ["sh", "-c", KEEPS_OPEN]
-        claims = (claim(name, "100Mi", storage_class="with-acl") for name in NAMES)
+        claims = [claim(name, f"{QUOTA_MIB}Mi", storage_class="with-acl") for name in NAMES]
+        claims.append(claim("bulk", "2Gi"))
         team.apply(
             storage_class("with-acl", mountOptions=["acl"]), *claims, workload("Deployment", "app", app)
         )
@@ -47,14 +63,78 @@ def team(stack, tmp_path_factory):
         yield team
 
 
+def for_each_file(team, name, statement):
+    """Returns the words that the statement prints."""
+    words = []
+    for first in range(0, FILES, FILES_PER_CALL):
+        program = (
+            f"import pathlib\nfor number in {range(FILES)[first : first + FILES_PER_CALL]}:\n"
+            f"  file = pathlib.Path(f'/{name}/d{{number // {max(10, FILES // 50)}}}/{{number}}')\n"
+            f"  {statement}"
+        )
+        words += team.kubectl("exec", APP, "--", "python3", "-c", program).split()
+    return words
+
+
 def write(team, name, text):
-    team.shell(
-        APP, f"for i in $(seq {FILES}); do d=/{name}/d$((i / 10)); mkdir -p $d; echo {text} >$d/$i; done"
-    )
+    for_each_file(team, name, f"file.parent.mkdir(exist_ok=True); file.write_text({text!r})")
 
 
 def texts(team, name):
-    return team.shell(APP, f"find /{name} -mindepth 2 -type f -exec cat {{}} +").split()
+    return for_each_file(team, name, "if file.exists(): print(file.read_text() or 'empty')")
+
+
+def fill_disks(stack):
+    """The smallest disk has 10 GiB, so a file beside each brick takes what the PVCs leave of PERCENT.
+    Returns the sizes of these files."""
+    sizes = {}
+    for node in (1, 2, 3, 4) if PERCENT else ():
+        disk = os.statvfs(stack.lab.disk_root(node))
+        sizes[node] = (disk.f_bavail - disk.f_blocks * (100 - PERCENT) // 100) * disk.f_frsize
+    put_fillers(stack, sizes)
+    return sizes
+
+
+def put_fillers(stack, sizes):
+    for node, size in sizes.items():
+        with Path(stack.lab.disk_root(node), "filler").open("wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, max(1, size))
+
+
+def deleted_entries(team):
+    entries = team.listed("trash").values()
+    return {each["title"]: (each["id"], each["note"]) for each in entries if "/deleted-" in each["title"]}
+
+
+def recorded(stack):
+    path = r"jsonpath={.metadata.annotations.gluster-stack\.dev/recovery}"
+    return stack.kubectl("get", "configmap", "gluster-status", "-o", path)
+
+
+def mark(team, name):
+    return team.field(f"pvc/{name}", r".metadata.annotations.gluster-stack\.dev/restoring")
+
+
+def await_line(process, pattern):
+    for line in process.stdout:
+        print(line, end="")
+        if re.search(pattern, line):
+            return
+    pytest.fail(f"the command has ended without a line like {pattern!r}")
+
+
+def kill_restore(stack):
+    """Sends SIGKILL to the processes of the restore Job's pod, which are also this host's."""
+    path = "jsonpath={.items[*].status.containerStatuses[*].containerID}"
+    running = ("-l", "name=gluster-backup", "--field-selector=status.phase=Running")
+    containers = re.findall(r"://(\w+)", stack.kubectl("get", "pods", *running, "-o", path))
+    killed = 0
+    for cgroup in Path("/proc").glob("[0-9]*/cgroup"):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            if any(container in cgroup.read_text() for container in containers):
+                os.kill(int(cgroup.parent.name), signal.SIGKILL)
+                killed += 1
+    assert killed, "the restore has ended too soon"
 
 
 def lose(stack, *nodes):
@@ -82,7 +162,7 @@ def mixed(output):
 def await_app(team):
     def is_back():
         try:
-            return team.size(APP, "quiet") == 100 << 20
+            return team.size(APP, "quiet") == QUOTA_MIB << 20
         except LabError:
             return False
 
@@ -100,24 +180,51 @@ def test_one_set_of_two(stack, team):
     in_pod(team, APP, "fill(Path('/quiet'))")
     for name in NAMES:
         write(team, name, "old")
-    team.apply(snapshot("before", "database"), claim("unwanted"))
+    team.shell(APP, f"for i in $(seq {BULK_FILES}); do yes $i | head -c 4M >/bulk/$i; done")
+    bulk = team.shell(APP, "cat /bulk/* | cksum")
+    team.apply(snapshot("before", "database"), *map(claim, ("unwanted", *DELETED)))
     team.await_snapshot("before")
+    for name in DELETED:
+        team.bound(name)
+    team.kubectl("delete", "pvc", *DELETED)
+    wait_for("the trash has them", lambda: len(deleted_entries(team)) == len(DELETED))
+    trash = deleted_entries(team)
     expected, volumes, unwanted = contents(team), [*map(team.bound, NAMES)], team.bound("unwanted")
-    backup(stack, "now")
+    stack.checked("backup", "now", seconds=SECONDS)
     for name in ("busy", "database"):
         write(team, name, "new")
-    left = int(stack.brick(f"find /data/brick/.gluster-claims/{volumes[3]}/data -type f -size +0 | wc -l", 3))
+    newer, left = (
+        int(stack.brick(f"find /data/brick/.gluster-claims/{volume}/data -type f -size +0 | wc -l", 3))
+        for volume in volumes[2:]
+    )
+    fillers = fill_disks(stack)
 
     lose(stack, 1, 2)
+    put_fillers(stack, fillers)
     command = advised_command(stack)
     team.kubectl("delete", "pvc/unwanted")
     assert mixed(stack.checked(*command, code=2)) == ["busy", "database"]
-    wait_for("the deleted claim has gone", lambda: not team.field(f"pv/{unwanted}", ".metadata.name"))
-    with stack.started(*command, "--yes", "--roll-back", "database") as interrupted:
-        assert any("restoring" in line for line in interrupted.stdout)
-        interrupted.send_signal(signal.SIGINT)
+    before, plan = recorded(stack), stack.checked(*command, "--dry-run", "--roll-back", "database")
+    assert re.search(f"Rolling back shop/database sets aside .* about {newer} files", plan.replace(",", ""))
+    assert "The room suffices" in plan
+    assert recorded(stack) == before
+    wait_for("the deleted PVC has gone", lambda: not team.field(f"pv/{unwanted}", ".metadata.name"))
+    with stack.started(*command, "--yes", "--roll-back", "database", stderr=subprocess.STDOUT) as first:
+        try:
+            await_line(first, "Making empty bricks")
+            with stack.started(*command, stderr=subprocess.STDOUT) as second:
+                await_line(first, r"^shop/\w+: restoring")
+                first.kill()
+                kill_restore(stack)
+                assert "another `recover`" in second.communicate()[0]
+            assert second.returncode == 2
+        finally:
+            first.kill()
     assert "no backup is made or removed now" in backup(stack, "now", code=1)
-    summary = stack.checked(*advised_command(stack))
+    before = recorded(stack)
+    assert "Rolling back shop/database" in stack.checked(*command, "--dry-run")
+    assert recorded(stack) == before
+    summary = stack.checked(*advised_command(stack), seconds=SECONDS)
     assert mixed(summary) == ["busy"]
     assert "cannot be restored: shop/before." in summary
 
@@ -127,10 +234,25 @@ def test_one_set_of_two(stack, team):
     assert texts(team, "database") == ["old"] * FILES
     assert (len(texts(team, "busy")), set(texts(team, "busy"))) == (FILES, {"old", "new"})
     assert texts(team, "cache") == ["old"] * left
-    team.apply(claim("half", "100Mi", dataSource=from_snapshot("before")))
+    team.apply(claim("half", f"{QUOTA_MIB}Mi", dataSource=from_snapshot("before")))
     team.await_event("there is no snapshot")
-    assert "shop/database" in stack.checked("claims", "trash")
-    team.kubectl("delete", "pvc/half", "volumesnapshot/before", "--timeout=300s")
+    assert team.shell(APP, "cat /bulk/* | cksum") == bulk
+    assert [mark(team, name) for name in NAMES] == [""] * len(NAMES)
+    assert stack.brick("find /data/brick/.gluster-claims -path '*/.restores/*/*' -size +0", 3).strip() == ""
+
+    wait_for("the controller reports again", lambda: unwanted in team.listed("trash"))
+    assert team.listed("trash")[unwanted]["title"] == "shop/unwanted"
+    assert deleted_entries(team) == trash
+    assert team.listed("orphans").keys().isdisjoint(identity for identity, _ in trash.values())
+    set_aside = {entry["title"]: identity for identity, entry in team.listed("set-aside").items()}
+    assert "shop/before" in set_aside
+    kept = f"grep -rl new /data/brick/.gluster-claims/{set_aside['shop/database']}/data | wc -l"
+    assert int(stack.brick(kept, 3)) == newer
+    stack.checked("claims", "restore", "shop/unwanted")
+    assert (team.bound("unwanted"), mark(team, "unwanted").split()[0]) == (unwanted, "recovery")
+    team.kubectl("delete", "pvc/half", "pvc/unwanted", "volumesnapshot/before", "--timeout=300s")
+    team.shell(APP, "rm /bulk/*")
+    put_fillers(stack, dict.fromkeys(fillers, 0))
 
 
 def test_the_only_set(stack, team):
@@ -140,11 +262,11 @@ def test_the_only_set(stack, team):
     expected = contents(team)
     backup(stack, "now")
     lose(stack, 1, 2)
-    stack.checked(*advised_command(stack), "--yes")
+    stack.checked(*advised_command(stack), "--yes", seconds=SECONDS)
     await_app(team)
     assert contents(team) == expected
     assert texts(team, "cache") == []
-    assert "quota exceeded" in team.refusal(APP, "fallocate -l 200M /cache/too-large")
+    assert "quota exceeded" in team.refusal(APP, f"fallocate -l {2 * QUOTA_MIB}M /cache/too-large")
     backup(stack, "now")
 
 

@@ -5,8 +5,14 @@ tests/e2e/recovery/test_recovery.py has those.
 
 import json
 import os
+from datetime import UTC, datetime
 
 import pytest
+from gluster_sidecar.claims import folder_notes, tree
+from gluster_sidecar.claims.meter import Meter
+from gluster_sidecar.claims.records import Record
+from gluster_sidecar.claims.store import Store
+from gluster_sidecar.contract.claims import DATA, FOLDER, State
 
 from tests import files
 from tests.integration.command import kubectl_gluster
@@ -17,6 +23,7 @@ from tests.integration.pool import running
 
 pytestmark = [pytest.mark.lab]
 FOLDERS = int(os.environ.get("LOST_FOLDERS", "20"))
+MONDAY = datetime(2026, 1, 5, tzinfo=UTC)
 ARBITER = "GLUSTER_SIDECAR_REPLICATION=3 GLUSTER_SIDECAR_ARBITER=true"
 
 
@@ -31,9 +38,30 @@ def pool(tmp_path, request):
         yield pool
 
 
-def mounted(pool, name):
-    pool.shell(1, f"mkdir /run/{name}; mount -t glusterfs -o acl {SERVER}:/data /run/{name}")
+def mounted(pool, name, options="acl"):
+    pool.shell(1, f"mkdir /run/{name}; mount -t glusterfs -o {options} {SERVER}:/data /run/{name}")
     return pool.files(1) / "run" / name
+
+
+def store_of(pool, name):
+    (root := mounted(pool, name, "acl,xlator-option=fuse.claims=managed") / FOLDER).mkdir(exist_ok=True)
+    return Store(root)
+
+
+def add_pvcs_and_a_snapshot(store):
+    for identity in ("pvc-a", "pvc-b", "pvc-c", "snapshot-a"):
+        store.write(Record(identity, 1 << 30, MONDAY, "", "snap" in identity, id=identity, state=State.READY))
+        Meter(folder := store.folder(identity)).set(limit=1 << 30)
+        (folder / DATA / "below").mkdir(parents=True)
+        folder_notes.note_undeleted(folder, MONDAY)
+
+
+def assert_records_are_rebuilt(store):
+    store.load()
+    assert sorted(bool(record.aside) for record in store.all()) == [False, False, False, True]
+    for folder in (store.folder(record.id) for record in store.all()):
+        assert folder_notes.is_undeleted(folder, MONDAY)
+        assert Meter(folder).used() == tree.usage(folder / DATA) > 0
 
 
 def switch_off(pool, *nodes):
@@ -56,9 +84,14 @@ def status(pool):
     return json.loads(kubectl_gluster(pool, "status", "-o", "json", status=None))
 
 
+def copies(pool):
+    return [copy for replica_set in status(pool)["sets"] for copy in replica_set["copies"]]
+
+
 def recover(pool):
     wait_for("the leader names the command", lambda: "kubectl gluster recover -n default" in trouble(pool))
     wait_for("status calls it lost", lambda: (view := status(pool))["lost"] and view["level"] == "outage")
+    wait_for("the plan knows each disk", lambda: all(copy["room"] for copy in copies(pool)))
     assert "LOST FOR GOOD" in kubectl_gluster(pool, "recover", status=2)  # it has no terminal to ask on
     assert "Recovered." in kubectl_gluster(pool, "recover", "--yes")
     all_well(pool)
@@ -85,6 +118,7 @@ def assert_old_disk_is_kept(pool, node):
 
 @pytest.mark.parametrize("pool", [4], indirect=True)
 def test_all_that_the_other_set_has_is_usable_again(pool):
+    add_pvcs_and_a_snapshot(store_of(pool, "controller"))
     top = mounted(pool, "before")
     for number in range(FOLDERS):
         (folder := top / f"a{number % 5}/b{number}").mkdir(parents=True)
@@ -107,6 +141,7 @@ def test_all_that_the_other_set_has_is_usable_again(pool):
 
     top = mounted(pool, "after")
     assert without_times(top) == expected
+    assert_records_are_rebuilt(store_of(pool, "next-controller"))
     for folder in top.glob("a*/b*"):
         for name in "cdef":
             (folder / name).write_text("again")

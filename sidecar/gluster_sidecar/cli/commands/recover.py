@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import product
@@ -11,7 +12,6 @@ from pathlib import PurePosixPath
 from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
-from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.recovery import Phase, Recovery
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.model import Cluster
@@ -19,7 +19,9 @@ from gluster_sidecar.planner.lost_sets import full_copies, lost_sets, nodes_with
 from gluster_sidecar.planner.queries import is_ready, said_lost, the_bricks, the_nodes
 
 from .job_runner import JobFailed, exit_code
-from .recover_claims import AffectedClaim, loss_table, room_needed
+from .recover_claims import AffectedClaim, loss_table
+from .recover_objects import old_client_nodes
+from .recover_plan import plan_lines
 from .recover_steps import RecoverySteps
 
 
@@ -31,36 +33,80 @@ def register(commands: Subparsers) -> None:
         "--roll-back",
         action="append",
         default=[],
-        metavar="[NAMESPACE/]CLAIM",
-        help="put this claim back to its backup as a whole; may be given several times",
+        metavar="[NAMESPACE/]PVC",
+        help="make this PVC equal to its backup, and set aside what differs; may be repeated",
     )
     parser.add_argument("--give-up", action="store_true", help="also give up disks that may still come back")
     parser.add_argument("--no-restore", action="store_true", help="only make the files that are left usable")
+    parser.add_argument(
+        "--foreign-backups",
+        action="store_true",
+        help="use another storage's backup for each PVC that has none by this storage",
+    )
+    parser.add_argument("--in-use", action="store_true", help="go on although old clients keep the volume")
+    parser.add_argument("--dry-run", action="store_true", help="only show the plan")
     common.add_yes_flag(parser)
 
 
 def execute(options: argparse.Namespace) -> int:
-    steps = RecoverySteps(common.connect(options), print_lines, restores=not options.no_restore)
+    steps = RecoverySteps(
+        common.connect(options), print_lines, not options.no_restore, options.foreign_backups
+    )
     return exit_code(lambda: _recover(steps, options))
 
 
 def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
     cluster = steps.observe()[0]
     last, wanted = cluster.notes.recovery, proposal(cluster, gives_up=options.give_up)
+    running = last if last and last.is_running else None
+    if running and running.foreign_backups:
+        steps = replace(steps, foreign_backups=True)
     if wanted is not None:
-        steps.run(steps.record(_agreed(steps, wanted, options)))
-    elif last is not None and last.is_running:
-        for name in options.roll_back:
-            title_of(name, last.rolled_back, "the recovery has begun without --roll-back")
-        print_lines(f"Going on with the recovery of {last.since:%Y-%m-%d %H:%M} UTC")
-        if options.no_restore and last.rolled_back:
-            print_lines(
-                f"{', '.join(last.rolled_back)} may stay empty: `kubectl gluster claims trash` has the files."
-            )
-            _ask(options, "Go on without the backups?")
-        replace(steps, restores=steps.restores and last.restores).run(last)
+        if running:
+            owes_files = running.owes_files or running.phase is Phase.FILES
+            wanted = replace(wanted, rolled_back=running.rolled_back, owes_files=owes_files)
+        planned = _planned(steps, wanted, options)
+        if _goes_on(steps, options):
+            _ask(options, "Give the lost disks up, and recover?")
+            with steps.lock.held(last):
+                steps.run(steps.record(planned))
+    elif running:
+        _resume(replace(steps, restores=steps.restores and running.restores), running, options)
     else:
         print_lines("No replica set is lost. `kubectl gluster status` shows what else may be wrong.")
+
+
+def _resume(steps: RecoverySteps, recovery: Recovery, options: argparse.Namespace) -> None:
+    for name in options.roll_back:
+        title_of(name, recovery.rolled_back, "the recovery has begun without --roll-back")
+    print_lines(f"The recovery of {recovery.since:%Y-%m-%d %H:%M} UTC has not finished")
+    if options.dry_run:
+        affected = _show_loss(steps, recovery)
+        steps.require_roll_backs(recovery)
+        for line in plan_lines(affected, replace(recovery, restores=steps.restores), steps.observe()[1]):
+            print_lines(line)
+    if abandoned := recovery.rolled_back if options.no_restore else ():
+        print_lines(
+            f"{', '.join(abandoned)} may stay half rolled back: `kubectl gluster claims set-aside` will list"
+            " the files that were taken out."
+        )
+    if _goes_on(steps, options):
+        if abandoned:
+            _ask(options, "Go on without the backups?")
+        steps.run(recovery)
+
+
+def _goes_on(steps: RecoverySteps, options: argparse.Namespace) -> bool:
+    if nodes := old_client_nodes(steps.reader):
+        danger = f"clients from before 0.3.0 let the pods on {', '.join(nodes)} write during the recovery"
+        if not options.in_use:
+            raise UsageError(f"nothing was changed: {danger}. Drain those nodes, or add --in-use")
+        print_lines(f"The {danger}. Restart those pods afterwards. All others lose the volume until then.")
+    else:
+        print_lines("All pods lose the volume until the recovery has ended.")
+    if options.dry_run:
+        print_lines("Nothing was changed, because of --dry-run.")
+    return not options.dry_run
 
 
 def proposal(cluster: Cluster, *, gives_up: bool) -> Recovery | None:
@@ -93,32 +139,46 @@ def proposal(cluster: Cluster, *, gives_up: bool) -> Recovery | None:
     return Recovery(cluster.at, Phase.BRICKS, bricks, tuple(sorted(sets)), earlier)
 
 
-def _agreed(steps: RecoverySteps, wanted: Recovery, options: argparse.Namespace) -> Recovery:
-    print_lines(f"Lost: {the_bricks(wanted.bricks)}. Looking at the backups, and at the files that are left")
-    affected = steps.survey(wanted)
+def _show_loss(steps: RecoverySteps, recovery: Recovery) -> list[AffectedClaim]:
+    print_lines(
+        f"Lost: {the_bricks(recovery.bricks)}. Looking at the backups, and at the files that are left"
+    )
+    affected = steps.survey(recovery)
+    print_lines("", *loss_table(affected, recovery.since), "")
+    if foreign := [claim.title for claim in affected if claim.foreign]:
+        print_lines(
+            f"This storage has no backup of its own of {', '.join(foreign)}, but another storage has. If this"
+            " one was restored from those backups, add --foreign-backups to use them."
+        )
+    return affected
+
+
+def _planned(steps: RecoverySteps, wanted: Recovery, options: argparse.Namespace) -> Recovery:
+    affected = _show_loss(steps, wanted)
     mixed = [claim.title for claim in affected if claim.is_mixed]
-    rolled_back = {_backed_up(name, affected) for name in options.roll_back}
-    print_lines("", *loss_table(affected, wanted.since), "")
-    print_lines("All snapshots are lost, and their remains go to the trash. Deleted claims lack files too.")
-    print_lines("All pods lose the volume until the recovery has ended.")
+    rolled_back = {*wanted.rolled_back, *(_backed_up(name, affected) for name in options.roll_back)}
+    print_lines("All snapshots are lost, and their remains are set aside.")
+    print_lines("Deleted PVCs and set-aside entries lack files too, so earlier changes cannot be undone.")
     if undecided := [title for title in mixed if title not in rolled_back]:
         print_lines(
-            f"These claims would mix files of two times, which breaks a database: {', '.join(undecided)}."
-            " --roll-back CLAIM puts one back to its backup as a whole, and its newer files into the trash."
+            f"These PVCs would mix files of two times, which breaks a database: {', '.join(undecided)}."
+            " --roll-back PVC makes one equal to its backup, and sets its newer files aside."
         )
-    _ask(options, "Give the lost disks up, and recover?")
     undecided += [claim.title for claim in affected if claim.has_namesake and claim.title not in rolled_back]
-    rolled_back |= {title for title in undecided if not options.yes and _wants_roll_back(title)}
+    if not (options.yes or options.dry_run) and sys.stdin.isatty():
+        rolled_back.update(filter(_wants_roll_back, undecided))
     _refuse_nested(affected, rolled_back)
-    view = steps.observe()[1]
-    if view.volume and (room := view.volume.room):
-        needed = room_needed(affected, len(wanted.sets) / len(view.sets), rolled_back)
-        if needed > room.free and len(wanted.sets) < len(view.sets):
-            print_lines(
-                f"The restore may need {size(needed)}, and {size(room.free)} are free: raise diskSizeGb now."
-            )
-    kept = tuple(title for title in mixed if title not in rolled_back)
-    return replace(wanted, rolled_back=tuple(sorted(rolled_back)), mixed=kept, restores=steps.restores)
+    planned = replace(
+        wanted,
+        rolled_back=tuple(sorted(rolled_back)),
+        mixed=tuple(title for title in mixed if title not in rolled_back),
+        restores=steps.restores,
+        foreign_backups=steps.foreign_backups,
+    )
+    steps.require_roll_backs(planned)
+    for line in plan_lines(affected, planned, steps.observe()[1]):
+        print_lines(line)
+    return planned
 
 
 def _ask(options: argparse.Namespace, question: str) -> None:
@@ -138,11 +198,12 @@ def _refuse_nested(affected: Sequence[AffectedClaim], rolled_back: set[str]) -> 
 
 
 def _backed_up(name: str, affected: Sequence[AffectedClaim]) -> str:
-    title = title_of(name, [claim.title for claim in affected], "--roll-back: the storage has no claim")
-    if not any(claim.backup for claim in affected if claim.title == title):
-        raise UsageError(f"--roll-back={name!r}: that claim has no backup to go back to")
+    title = title_of(name, [claim.title for claim in affected], "--roll-back: the storage has no PVC")
+    if not any(claim.backup or claim.foreign for claim in affected if claim.title == title):
+        raise UsageError(f"--roll-back={name!r}: that PVC has no backup to go back to")
     return title
 
 
 def _wants_roll_back(title: str) -> bool:
-    return input(f"Put {title} back to its backup as a whole? [y/N] ").strip().lower() in ("y", "yes")
+    question = f"Roll back PVC {title} to its backup? Newer files are set aside. [y/N] "
+    return input(question).strip().lower() in ("y", "yes")

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
 from gluster_sidecar.contract import BACKUP_ANNOTATION, driver_name
 from gluster_sidecar.contract.amounts import count
+from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, SNAPSHOTS_API, Parameters, parameters
 from gluster_sidecar.contract.recovery import DeclaredClaim, Survivors
 from gluster_sidecar.contract.refusal import Refusal
@@ -33,6 +34,11 @@ class AffectedClaim:
     """Whether that backup is older than its volume. It may be another claim's, so it is used only on
     request."""
     left: Survivors = field(default_factory=Survivors)
+    foreign: Backup | None = None
+    """Another storage's backup, which is not used."""
+
+    def is_restored(self, rolled_back: Collection[str]) -> bool:
+        return self.backup is not None and (not self.has_namesake or self.title in rolled_back)
 
     @property
     def title(self) -> str:
@@ -43,9 +49,12 @@ class AffectedClaim:
         """Whether it would have files of its backup's time beside newer ones."""
         if self.backup is None or self.has_namesake:
             return False
-        wish = {**self.backup.claim.labels, **self.backup.claim.annotations}.get(BACKUP_ANNOTATION, "")
-        shows = self.backup.at - SNAPSHOT_AGE * (wish.strip().lower() == "snapshot")
-        return self.left.changed > shows.timestamp()
+        return self.left.changed > _shown_instant(self.backup)
+
+
+def _shown_instant(backup: Backup) -> float:
+    wish = {**backup.claim.labels, **backup.claim.annotations}.get(BACKUP_ANNOTATION, "")
+    return (backup.at - SNAPSHOT_AGE * (wish.strip().lower() == "snapshot")).timestamp()
 
 
 def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[AffectedClaim]:
@@ -73,6 +82,8 @@ def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[A
             )
             backup, created = backups.get(declared.title), volume["metadata"]["creationTimestamp"]
             is_older = backup is not None and bool(claim.id) and backup.at < datetime.fromisoformat(created)
+            if backup:
+                declared = replace(declared, backed_up=_shown_instant(backup))
             yield AffectedClaim(declared, backup, is_older)
 
 
@@ -92,20 +103,37 @@ def snapshot_titles(source: Source) -> list[str]:
 
 def added_up(parts: Iterable[Survivors]) -> Survivors:
     parts = list(parts)
-    return Survivors(sum(part.files for part in parts), max((part.changed for part in parts), default=0.0))
+    return Survivors(
+        files=sum(part.files for part in parts),
+        changed=max((part.changed for part in parts), default=0.0),
+        bytes=sum(part.bytes for part in parts),
+        newer_files=sum(part.newer_files for part in parts),
+        newer_bytes=sum(part.newer_bytes for part in parts),
+    )
 
 
 def room_needed(affected: Sequence[AffectedClaim], lost_share: float, rolled_back: Collection[str]) -> int:
-    """Estimates the bytes. A restore loads a whole claim before it drops the files that are left."""
-    sizes = {claim.title: claim.backup.bytes for claim in affected if claim.backup}
-    twice = max((sizes[title] for title in sizes.keys() - rolled_back), default=0) + sum(
-        map(sizes.__getitem__, rolled_back)
-    )
-    return int(lost_share * sum(sizes.values()) + (1 - lost_share) * twice)
+    """Estimates the bytes that are missing or are replaced. What is set aside frees none."""
+    needed, static = 0, list[AffectedClaim]()
+    for claim in sorted(affected, key=lambda claim: claim.declared.folder):
+        if claim.backup is None:
+            continue
+        whole, left = claim.backup.bytes, claim.left
+        differing = max(0, whole - left.bytes + left.newer_bytes)
+        # A newer file may be one that the backup has, or an additional one.
+        missing = min(differing, max(whole - left.bytes, int(lost_share * whole)))
+        enclosing = [other.title for other in static if overlap(other.declared.folder, claim.declared.folder)]
+        if not enclosing:
+            needed += missing
+        if claim.title in rolled_back and not any(title in rolled_back for title in enclosing):
+            needed += differing - missing
+        if not claim.declared.id:
+            static.append(claim)
+    return needed
 
 
 def loss_table(affected: Sequence[AffectedClaim], now: datetime) -> Iterator[str]:
-    rows = [("CLAIM", "LEFT", "BACKUP", "LOST FOR GOOD")]
+    rows = [("PVC", "LEFT", "BACKUP", "LOST FOR GOOD")]
     for claim in affected:
         if claim.backup and not claim.has_namesake:
             age = f"{duration((now - claim.backup.at).total_seconds())} ago"
@@ -114,7 +142,9 @@ def loss_table(affected: Sequence[AffectedClaim], now: datetime) -> Iterator[str
                 lost += ", on the lost disks"
         else:
             age, lost = "none", "all other files" if claim.left.files else "all files"
+            if claim.foreign:
+                age = "another storage's"
             if claim.has_namesake:
-                lost += "; --roll-back takes a backup that is older than this claim"
+                lost += "; --roll-back takes a backup that is older than this PVC"
         rows.append((claim.title, count(claim.left.files, "file", "files"), age, lost))
     return table(rows)

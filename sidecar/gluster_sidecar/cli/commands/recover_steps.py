@@ -4,16 +4,25 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
 from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import RECOVERY_ANNOTATION, STATUS_NAME, backup
-from gluster_sidecar.contract.recovery import BUSY, Answer, DeclaredClaim, Phase, Recovery, Verb
+from gluster_sidecar.contract import marks
+from gluster_sidecar.contract.recovery import (
+    BUSY,
+    FROM_STDIN,
+    Answer,
+    Phase,
+    Recovery,
+    Reported,
+    Request,
+    Verb,
+)
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.lost_sets import returned_sets
@@ -23,12 +32,30 @@ from gluster_sidecar.status.snapshot import picture
 from gluster_sidecar.status.view import Copy, Set, View
 
 from .backup_jobs import Jobs
+from .change_runner import ChangeRunner, Consent
+from .change_writers import bound_claims
 from .job_runner import JobFailed
 from .recover_claims import AffectedClaim, added_up, affected_claims, snapshot_titles
+from .recover_lock import RecoveryLock, status_metadata
+from .recover_objects import last_report, mark_damaged, stop_restores
+from .recover_plan import summary_lines
 
 PAUSE_SECONDS: Final = 3.0
 TOOL_SECONDS: Final = 24 * 3600.0
 WITHOUT_BACKUPS: Final = "To go on without the backups, add --no-restore"
+_OLD_TOOL: Final = "Expecting value: line 1 column 1"
+"""How a storage node of 0.3.0 answers `FROM_STDIN`."""
+_OLD_JOB: Final = "it ended with status 2)"
+"""How a Job of 0.3.0 answers a flag that it does not know."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Backups:
+    newest: Mapping[str, Backup] = field(default_factory=dict)
+    """By title."""
+    storage: str = ""
+    """This storage's identity."""
+    has_old_job: bool = False
 
 
 @dataclass(frozen=True)
@@ -38,6 +65,11 @@ class RecoverySteps:
     reader: Reader
     tell: Callable[[str], None]
     restores: bool
+    foreign_backups: bool = False
+
+    @cached_property
+    def lock(self) -> RecoveryLock:
+        return RecoveryLock(self.reader.source, self.tell)
 
     def observe(self) -> tuple[Cluster, View]:
         view = status(objects := self.reader.read())
@@ -46,77 +78,139 @@ class RecoverySteps:
         return picture(objects).cluster, view
 
     def record(self, recovery: Recovery) -> Recovery:
-        self.reader.source.merge(
-            STATUS_NAME, {"metadata": {"annotations": {RECOVERY_ANNOTATION: recovery.text()}}}
-        )
+        with self.lock.held(self.lock.recorded()):
+            self.lock.record(recovery)
         return recovery
 
     def survey(self, recovery: Recovery) -> list[AffectedClaim]:
         """Changes nothing."""
         affected, view = self._claims(), self.observe()[1]
-        declared = [claim.declared for claim in affected]
-        answers = [
-            self._on(view, replica_set, Verb.SURVEY, declared) for replica_set in _surviving(view, recovery)
-        ]
+        request, sets = Request(tuple(claim.declared for claim in affected)), _surviving(view, recovery)
+        if recovery.phase is Phase.FILES:
+            request, sets = replace(request, since=recovery.since), list(view.sets)
+        answers = [self._on(view, replica_set, Verb.SURVEY, request) for replica_set in sets]
         return [
             replace(claim, left=added_up(answer.survivors[claim.title] for answer in answers))
             for claim in affected
         ]
 
-    def run(self, recovery: Recovery) -> None:
-        if recovery.phase is Phase.BRICKS:
-            self.tell("Making empty bricks")
-            view, recovery = self._await_bricks(recovery)
-            if not recovery.bricks:
-                self.record(replace(recovery, phase=Phase.DONE))
-                self.tell("A disk is back, so the recovery is called off. See `kubectl gluster status`.")
-                return
-            self._rebuild(view, recovery)
-            recovery = self.record(replace(recovery, phase=Phase.FILES))
-        claims = [
-            claim for claim in self._claims() if not claim.has_namesake or claim.title in recovery.rolled_back
-        ]
-        if items := [f"{claim.backup.id}={claim.title}" for claim in claims if claim.backup]:
-            try:
-                Jobs(self.reader.source, self.tell).run(backup.Verb.RESTORE, items, self._tell_restore)
-            except JobFailed as error:
-                raise JobFailed(f"{error}. {WITHOUT_BACKUPS}") from error
-        self.record(replace(recovery, phase=Phase.DONE))
-        self._sum_up(recovery, {item.partition("=")[2] for item in items})
-
-    def _sum_up(self, recovery: Recovery, restored: set[str]) -> None:
-        self.tell("Recovered. Pods get the volume again in a moment, and backups go on.")
-        if lacking := [claim.title for claim in self._claims() if claim.title not in restored]:
-            self.tell(f"Not restored, so they lack the files of the lost disks: {', '.join(lacking)}.")
-        if mixed := [title for title in recovery.mixed if title in restored]:
-            self.tell(
-                f"These claims mix files of two times: {', '.join(mixed)}. For a backup by itself, run"
-                f" `kubectl gluster backup restore CLAIM --as NAME --from"
-                f" {recovery.since:%Y-%m-%dT%H:%M:%S}`."
+    def require_roll_backs(self, recovery: Recovery) -> None:
+        """Refuses if a PVC would not be rolled back as agreed."""
+        if not (self.restores and recovery.rolled_back):
+            return
+        # In the next phase, the command of 0.3.0 has emptied the PVCs for its Job.
+        if self._backups.has_old_job and recovery.phase is Phase.BRICKS:
+            raise Unavailable(
+                "--roll-back: the backups' Jobs run an earlier release, which cannot set files aside: upgrade"
+                " the stack, or use the `kubectl gluster` of that release"
             )
-        if snapshots := snapshot_titles(self.reader.source):
-            self.tell(f"Delete these VolumeSnapshots, which cannot be restored: {', '.join(snapshots)}.")
+        for claim in self._claims():
+            if claim.title in recovery.rolled_back and claim.foreign:
+                raise Unavailable(
+                    f"{claim.title} is to be rolled back, but only another storage has backed it up: add"
+                    " --foreign-backups to use that backup"
+                )
+
+    def run(self, recovery: Recovery) -> None:
+        with self.lock.held(recovery):
+            self.require_roll_backs(recovery)
+            if recovery.phase is Phase.BRICKS:
+                self.tell("Making empty bricks")
+                reported = last_report(self.reader.source)  # before the controller can see them
+                view, recovery = self._await_bricks(recovery)
+                if not (recovery.bricks or recovery.owes_files):
+                    self.record(replace(recovery, phase=Phase.DONE))
+                    self.tell("A disk is back, so the recovery is called off. See `kubectl gluster status`.")
+                    return
+                self._rebuild(view, recovery, reported)
+            stop_restores(self.reader.source, self.lock, self.tell)
+            restored = [claim for claim in self._claims() if claim.is_restored(recovery.rolled_back)]
+            recovery = self.record(
+                replace(recovery, phase=Phase.FILES, is_closing=False, foreign_backups=self.foreign_backups)
+            )
+            titles = {claim.title for claim in restored}
+            targets = [claim for claim in bound_claims(self.reader.source) if claim.title in titles]
+            change = ChangeRunner(
+                self.reader.source, targets, self._tell_restore, Consent(in_use=True, yes=True)
+            )
+            with change.summing_up():
+                if restored:
+                    self._restore(change, recovery, restored)
+                self._finish(self.record(replace(recovery, is_closing=True)), restored)
+
+    def _restore(self, change: ChangeRunner, recovery: Recovery, claims: Sequence[AffectedClaim]) -> None:
+        words = [f"{claim.backup.id}={claim.title}" for claim in claims if claim.backup]
+        rolled_back = []
+        if not self._backups.has_old_job:
+            rolled_back = [claim.title for claim in claims if claim.title in recovery.rolled_back]
+            flags = (f"--roll-back={title}" for title in rolled_back)
+            words = [*flags, f"--recovery={recovery.since.isoformat()}", *words]
+        for title in rolled_back:  # the Job clears the mark, and an undo brings it back
+            mark_damaged(self.reader.source, self.lock, title, lambda mark: mark or recovery.mark)
+        try:
+            Jobs(self.reader.source, self.tell).restore(change, words, only_adds=not rolled_back)
+        except Unavailable as error:
+            self.lock.require()  # a successor may have stopped the Job
+            if "another command is changing" in str(error):
+                raise Unavailable(f"{error}. It may be waiting for the volume: delete that Job") from error
+            raise type(error)(f"{error}. {WITHOUT_BACKUPS}") from error
+
+    def _finish(self, recovery: Recovery, restored: Sequence[AffectedClaim]) -> None:
+        source, titles = self.reader.source, {claim.title for claim in restored}
+
+        def repairable(mark: str) -> str:
+            return mark.replace(marks.ROLL_BACK, marks.OVERWRITE) or recovery.mark
+
+        stop_restores(source, self.lock, self.tell)
+        view, marked = self.observe()[1], []
+        lacking = [claim for claim in self._claims() if claim.title not in titles]
+        for claim in lacking if view.backups else ():
+            may_have_backup = claim.backup or claim.foreign or not self.restores
+            if may_have_backup and mark_damaged(source, self.lock, claim.title, repairable):
+                marked.append(claim)
+        self.tell("Counting the usage of the PVCs")
+        declared, mark = tuple(claim.declared for claim in restored), recovery.mark if view.backups else ""
+        self._change(view, view.sets[0], Verb.FINISH, Request(declared, mark=mark))
+        self.record(replace(recovery, phase=Phase.DONE))
+        for line in summary_lines(recovery, lacking, marked, snapshot_titles(source), source.namespace):
+            self.tell(line)
 
     def _tell_restore(self, line: str) -> None:
         self.tell(line.removesuffix(": --overwrite replaces them"))
 
     @cached_property
-    def _backups(self) -> dict[str, Backup]:
+    def _backups(self) -> _Backups:
         if not self.restores or self.observe()[1].backups is None:
-            return {}
+            return _Backups()
+        return self._list_backups(has_old_job=False)
+
+    def _list_backups(self, *, has_old_job: bool) -> _Backups:
         try:
-            listed = Jobs(self.reader.source, self.tell).listed()
+            listed = Jobs(self.reader.source, self.tell).listed(*([] if has_old_job else ["--prefer-own"]))
         except JobFailed as error:
+            if _OLD_JOB in str(error) and not has_old_job:
+                self.tell("The backups' Jobs run an earlier release, so asking again without that flag")
+                return self._list_backups(has_old_job=True)
             raise JobFailed(f"{error}. {WITHOUT_BACKUPS}") from error
-        return {entry.backup.claim.title: entry.backup for entry in listed if entry.backup.is_complete}
+        newest = {entry.backup.claim.title: entry.backup for entry in listed if entry.backup.is_complete}
+        return _Backups(newest, status_metadata(self.reader.source)["uid"], has_old_job)
 
     def _claims(self) -> list[AffectedClaim]:
-        return sorted(affected_claims(self.reader.source, self._backups), key=lambda claim: claim.title)
+        claims = []
+        for claim in affected_claims(self.reader.source, self._backups.newest):
+            if claim.backup is None or claim.backup.storage == self._backups.storage:
+                claims.append(claim)
+            elif self.foreign_backups:  # a PVC that was restored from it is always younger
+                claims.append(replace(claim, has_namesake=False))
+            else:
+                claims.append(AffectedClaim(claim.declared, foreign=claim.backup))
+        return sorted(claims, key=lambda claim: claim.title)
 
     def _await_bricks(self, recovery: Recovery) -> tuple[View, Recovery]:
         """Also returns the recovery without the sets that have come back."""
         told = {""}
         while True:
+            self.lock.require()
             cluster, view = self.observe()
             if volume := cluster.volume:
                 if back := returned_sets(cluster, volume):
@@ -142,30 +236,52 @@ class RecoverySteps:
                     self.tell(f"Waiting: {wait}")
             time.sleep(PAUSE_SECONDS)
 
-    def _rebuild(self, view: View, recovery: Recovery) -> None:
+    def _rebuild(self, view: View, recovery: Recovery, reported: Reported | None) -> None:
         for surviving in _surviving(view, recovery):
-            self.tell(f"Copying the folders of set {surviving.number} to the empty bricks")
-            self._on(view, surviving, Verb.FOLDERS, ())
-        self.tell("Giving the claims their folders and limits")
-        declared = [
-            replace(claim.declared, starts_empty=bool(claim.backup) and claim.title in recovery.rolled_back)
-            for claim in self._claims()
-        ]
-        self._on(view, view.sets[0], Verb.CLAIMS, declared)
+            self.tell(f"Copying the folders of replica set {surviving.number} to the empty bricks")
+            self._change(view, surviving, Verb.FOLDERS, Request())
+        self.tell("Giving the PVCs their folders and quotas")
+        declared = tuple(claim.declared for claim in self._claims())
+        self._change(view, view.sets[0], Verb.CLAIMS, Request(declared, reported=reported))
 
-    def _on(self, view: View, replica_set: Set, verb: Verb, claims: Sequence[DeclaredClaim]) -> Answer:
-        assert view.volume
-        copy, declared = _good_copy(replica_set), (json.dumps(encode(claim)) for claim in claims)
-        words = ("recovery", verb, view.volume.name, path_on_disk(copy), *declared)
+    def _change(self, view: View, replica_set: Set, verb: Verb, request: Request) -> None:
+        least_term = 0
         while True:
-            try:
-                return run_tool(self.reader.source, copy, Answer, words, TOOL_SECONDS)
-            except Unavailable as error:
-                if str(error) != BUSY:
-                    raise Unavailable(
-                        f"node {copy.node}: {error}; the same command goes on from here"
-                    ) from error
-            time.sleep(PAUSE_SECONDS)
+            answer = self._on(view, replica_set, verb, replace(request, term=self.lock.renew(least_term)))
+            if answer.error == BUSY:
+                time.sleep(PAUSE_SECONDS)
+            elif answer.later_term:  # if the lock is still ours, its annotation has been reset
+                least_term = answer.later_term + 1
+            else:
+                return
+
+    def _on(self, view: View, replica_set: Set, verb: Verb, request: Request) -> Answer:
+        assert view.volume
+        copy = _good_copy(replica_set)
+        try:
+            return self._ask(copy, verb, view.volume.name, request)
+        except Unavailable as error:
+            if str(error) == BUSY:
+                return Answer(BUSY)
+            raise Unavailable(
+                f"storage node {copy.node}: {error}; the same command goes on from here"
+            ) from error
+
+    def _ask(self, copy: Copy, verb: Verb, volume: str, request: Request) -> Answer:
+        source, words = self.reader.source, ("recovery", verb, volume, path_on_disk(copy))
+        line = f"{json.dumps(encode(request))}\n"
+        try:
+            return run_tool(source, copy, Answer, (*words, FROM_STDIN), TOOL_SECONDS, stdin=line)
+        except Unavailable as error:
+            if not str(error).startswith(_OLD_TOOL):
+                raise
+        # Storage nodes are not upgraded while a replica set is lost.
+        if verb in (Verb.SURVEY, Verb.FINISH):
+            self.tell(f"Storage node {copy.node} runs 0.3.0, which protects less: see docs/how-to/recover.md")
+        if verb is Verb.FINISH:
+            return Answer()
+        declared = (json.dumps(encode(claim)) for claim in request.claims)
+        return run_tool(source, copy, Answer, (*words, *declared), TOOL_SECONDS)
 
 
 def _surviving(view: View, recovery: Recovery) -> list[Set]:

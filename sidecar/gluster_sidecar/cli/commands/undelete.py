@@ -5,8 +5,9 @@ from __future__ import annotations
 import json
 from typing import Any, Final
 
+from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.codec import decode
-from gluster_sidecar.contract import CONTROLLER, driver_name
+from gluster_sidecar.contract import CONTROLLER, RESTORING_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import (
     CONTAINER,
     OPERATOR_COMMAND,
@@ -58,13 +59,21 @@ def restore(source: Source, entry: Entry, name: str) -> str:
             "volumeName": identity,
             "resources": {"requests": {"storage": _quantity(restored.size)}},
         }
+        marks = {"annotations": {RESTORING_ANNOTATION: restored.mark}} if restored.mark else {}
         body = {
             "apiVersion": "v1",
             "kind": "PersistentVolumeClaim",
-            "metadata": {"name": claim},
+            "metadata": {"name": claim, **marks},
             "spec": spec,
         }
         source.create(claims, body)
+    if restored.mark:
+        origin = title if entry.title in ("", title) else f"{entry.title} --as {title}"
+        print_lines(
+            f"{title} may lack files since the {restored.mark}, so it gets no new backup. Repair it with"
+            f" `kubectl gluster backup restore {origin} -n {source.namespace}`, or accept the loss with"
+            f" `kubectl annotate pvc {claim} -n {namespace} {RESTORING_ANNOTATION}-`."
+        )
     return title
 
 

@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import housekeeping, recount, set_aside_watcher, space
+from gluster_sidecar.claims import folder_notes, housekeeping, recount, set_aside_watcher, space
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Damaged, Record
@@ -227,11 +227,11 @@ class Leader:
         record = self.provisioner.restore(identity, title)
         self.provisioner.asked[record.id] = time.monotonic()  # its objects follow
         modes = record.modes or ("ReadWriteMany",)
-        return encode(
-            Restored(
-                record.size, self._options.storage_class, attributes(record), modes, record.options, record.id
-            )
+        restored = Restored(
+            record.size, self._options.storage_class, attributes(record), modes, record.options
         )
+        mark = folder_notes.mark(self.provisioner.store.folder(record.id))
+        return encode(replace(restored, id=record.id, mark=mark))
 
     def _discard(self, identity: str) -> None:
         """Deletes an orphan as its class would, or ends a claim's time in the trash."""

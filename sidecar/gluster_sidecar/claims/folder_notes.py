@@ -1,0 +1,45 @@
+"""Notes on a PVC's folder. Every replica set has them, while only one has the record."""
+
+from __future__ import annotations
+
+import errno
+import os
+from contextlib import suppress
+from datetime import datetime
+from pathlib import Path
+from typing import Final
+
+_MARK: Final = "user.recovery.mark"
+_UNDELETED: Final = "user.recovery.undeleted"
+
+
+def set_mark(folder: Path, text: str) -> None:
+    if text:
+        os.setxattr(folder, _MARK, text.encode())
+    elif mark(folder):
+        os.removexattr(folder, _MARK)
+
+
+def mark(folder: Path) -> str:
+    """Returns the mark for a PVC that is made of this folder; empty unless it has lost files."""
+    return _read(folder, _MARK)
+
+
+def note_undeleted(folder: Path, deleted: datetime) -> None:
+    """Keeps a recovery from believing a report that still shows this deletion."""
+    with suppress(OSError):  # a full disk must keep nobody from their files
+        os.setxattr(folder, _UNDELETED, deleted.isoformat().encode())
+
+
+def is_undeleted(folder: Path, deleted: datetime) -> bool:
+    text = _read(folder, _UNDELETED)
+    return bool(text) and deleted <= datetime.fromisoformat(text)
+
+
+def _read(folder: Path, name: str) -> str:
+    try:
+        return os.getxattr(folder, name).decode()
+    except OSError as error:
+        if error.errno != errno.ENODATA:
+            raise
+        return ""
