@@ -1,33 +1,16 @@
 """A chart's pod keeps its mounts, and can move, while the storage's disks are full."""
 
 import json
-import os
-from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 
 from tests.e2e.claims.teams import claim, pod
 from tests.e2e.clients import free_machines
+from tests.e2e.disks import full_disks
 from tests.e2e.harness import wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 READ = "cat /mnt/app.conf /data/cache/file"
-
-
-@contextmanager
-def full_disks(lab):
-    """Leaves less than the bricks' reserve, as applications would."""
-    fillers = [Path(lab.disk_root(node), "filler") for node in (1, 2)]
-    try:
-        for filler in fillers:
-            with filler.open("wb") as file:
-                disk = os.fstatvfs(file.fileno())
-                os.posix_fallocate(file.fileno(), 0, (disk.f_bfree - disk.f_blocks // 200) * disk.f_frsize)
-        yield
-    finally:
-        for filler in fillers:
-            filler.unlink(missing_ok=True)
 
 
 def start(team, name, machine):

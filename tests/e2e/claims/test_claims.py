@@ -3,6 +3,7 @@
 import pytest
 
 from lab.errors import LabError
+from tests.e2e.changes.targets import Target, aside_of
 from tests.e2e.claims.teams import (
     claim,
     folders,
@@ -76,6 +77,28 @@ def test_snapshots_clones_and_the_trash_give_the_files_back(team):
         "it and the snapshot are removed",
         lambda: not [f for f in folders(team.stack) if f == identity or "snap" in f],
     )
+
+
+def test_a_late_final_import_is_undone_and_a_pvc_is_reverted(team):
+    target = Target(team)
+    team.apply(claim("old"), claim("files"))
+    team.run("app", "old", "files")
+    target.shell("echo old > /old/database")
+    target.run_import("--yes")
+    target.shell("echo work >> database; echo photo > upload")
+    team.apply(snapshot("monday", "files"))
+    assert "add --in-use" in target.run_import("--final", "--yes", code=2)
+    team.await_snapshot("monday")
+
+    identity = aside_of(target.run_import("--final", "--yes", "--in-use"))
+    assert target.shell("ls -A; cat database").split() == ["database", "old"]
+    target.undo(identity, "--in-use")
+    assert target.shell("cat *").split() == ["old", "work", "photo"]
+
+    target.shell("echo damaged > database; mv upload moved")
+    target.revert("monday", "--yes", "--in-use")
+    assert target.shell("ls -A; cat *").split() == ["database", "upload", "old", "work", "photo"]
+    assert target.mark() == ""
 
 
 def test_a_class_has_parameters_and_bad_ones_become_events(team):

@@ -51,13 +51,17 @@ def refusal(team, source, *more, code=1):
 def assert_imports(team, source, change, described):
     command = ("import", source, f"{team.namespace}/new")
     assert "Created claim" in team.stack.checked(*command)
-    team.run("new", "new", **ROOT)
+    team.run("new", "new", mount={"readOnly": True}, **ROOT)
     change()
     team.stack.checked(*command)
     assert team.shell("new", "cat /new/many/1") == "1"
     assert "equals the source" in team.stack.checked(*command, "--final")
     assert in_pod(team, "new", "described(Path('/new'))") == described()
-    assert "add --yes" in refusal(team, source, "--final", code=2)
+    team.run("app", "new", **ROOT)
+    team.shell("app", "echo work > /new/many/2")
+    assert "add --in-use" in refusal(team, source, code=2)
+    assert "add --yes" in refusal(team, source, "--final", "--in-use", code=2)
+    assert team.shell("app", "cat /new/many/2") == "work"
 
 
 def test_a_claim_of_another_class_that_is_in_use(team):
@@ -71,7 +75,7 @@ def test_a_claim_of_another_class_that_is_in_use(team):
     team.apply(claim("full", "64Mi"))
     team.run("full", "full")
     team.shell("full", "fallocate -l 63M /full/other")
-    assert "the claim is full" in team.stack.checked("import", f"{team.namespace}/old", "full", "-y", code=1)
+    assert "the PVC is full" in team.stack.checked("import", f"{team.namespace}/old", "full", "-y", code=2)
     assert "has no claim 'odl'" in refusal(team, "pvc/odl", code=2)
     assert_imports(
         team,

@@ -1,0 +1,93 @@
+"""Changes of PVCs that are empty, static or short of room."""
+
+import pytest
+
+from tests.e2e.backup.backups import in_pod, static_claim
+from tests.e2e.changes.targets import aside_of
+from tests.e2e.claims.teams import claim
+from tests.e2e.disks import full_disks
+from tests.e2e.harness import wait_for
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+
+def test_a_revert_to_an_empty_snapshot_asks_and_is_undone(team, target):
+    team.apply(claim("files"))
+    target.start_reader()
+    empty = target.described()
+    target.take_snapshot("empty")
+    with target.application():
+        target.shell("mkdir folder; echo kept > folder/file; ln folder/file link")
+    filled = target.described()
+
+    assert "which has empty" in target.revert("emtpy", code=2)
+    assert "add --yes" in target.revert("empty", code=2)
+    identity = aside_of(target.revert("empty", "--yes"))
+    assert target.described() == empty
+    target.discard(target.undo(identity))
+    assert target.described() == filled
+    target.assert_nothing_is_left()
+
+
+def test_an_import_into_a_static_pvc_is_undone(team, target, old):
+    old("echo old > database")
+    team.apply(*static_claim(team.namespace, "files", f"static/{team.namespace}"))
+    target.start_reader()
+    with target.application():
+        target.shell("echo work > database; echo photo > upload")
+    worked_on = target.described()
+
+    assert "is a static PVC" in target.revert("any", code=2)
+    assert "add --yes" in target.run_import("--final", code=2)
+    identity = aside_of(target.run_import("--final", "--yes"))
+    assert target.described() == in_pod(team, "old", "described(Path('/old'))")
+    target.discard(target.undo(identity))
+    assert target.described() == worked_on
+    target.assert_nothing_is_left()
+    team.kubectl("delete", "pod/reader", "pvc/files", f"pv/{team.namespace}-files")
+
+
+def test_a_final_import_follows_a_large_rename_with_a_quarter_to_spare(team, target, old):
+    old("mkdir before; head -c 64M /dev/urandom | split -b 4M - before/")
+    target.run_import("--size=80Mi")
+    target.start_reader()
+    imported = target.described()
+    old("mv before after")
+
+    identity = aside_of(target.run_import("--final", "--yes"))
+    assert target.described() == in_pod(team, "old", "described(Path('/old'))")
+    target.discard(target.undo(identity))
+    assert target.described() == imported
+    target.assert_nothing_is_left()
+
+
+def test_on_full_disks_a_discard_makes_room_for_a_revert(team, target, lab):
+    for identity in team.listed("trash"):  # it would give way
+        team.stack.command("claims", "discard", identity, "--yes")
+    wait_for("the trash is empty", lambda: not team.listed("trash"))
+    team.apply(claim("files", "2Gi"))
+    target.start_reader()
+    with target.application():
+        target.shell("head -c 8M /dev/urandom > database")
+        target.take_snapshot("monday")
+        monday = target.described()
+        target.shell("fallocate -l 1G ballast")
+        ballast = aside_of(target.revert("monday", "--yes", "--in-use"))
+        target.shell("echo damaged > database")
+    damaged = target.described()
+
+    assert can_write(team.stack)
+    with full_disks(lab):
+        wait_for("the bricks refuse writes", lambda: not can_write(team.stack))
+        assert "more than the volume has free" in target.revert("monday", "--yes", code=2)
+        assert (target.mark(), target.described()) == ("", damaged)
+        target.discard(ballast)
+        wait_for("the bricks take writes again", lambda: can_write(team.stack))
+        target.discard(aside_of(target.revert("monday", "--yes")))
+        assert target.described() == monday
+    target.assert_nothing_is_left()
+
+
+def can_write(stack):
+    probe = "/mnt/glusterfs/probe"
+    return "yes" in stack.app(f"dd if=/dev/zero of={probe} count=8 conv=fsync && echo yes; rm -f {probe}")
