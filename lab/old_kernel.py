@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Final
 
 from lab import stock
-from lab.tools import cache
 
 SUITE: Final = "bookworm"
 VERSION: Final = "6.1"
@@ -16,11 +15,7 @@ PACKAGES: Final = "busybox-static,linux-image-cloud-amd64,qemu-system-x86"
 
 def packages() -> Path:
     """Returns a folder with the files of `PACKAGES` and their dependencies. Raises LabError."""
-
-    def extract(draft: Path) -> None:
-        stock.install(draft, PACKAGES, SUITE, "--variant=extract")
-
-    return cache.hold(cache.obtain(cache.folder("old-kernel", SUITE, PACKAGES), extract))
+    return stock.extracted("old-kernel", PACKAGES, SUITE)
 
 
 def qemu() -> list[str]:

@@ -35,6 +35,15 @@ def rootfs(suite: str = debian.SUITE) -> Path:
     return cache.obtain(cache.folder("stock", *pins), lambda draft: _make(draft, suite))
 
 
+def extracted(name: str, packages: str, suite: str = debian.SUITE) -> Path:
+    """Returns a cached folder with the files of these packages and their dependencies. Raises LabError."""
+
+    def extract(draft: Path) -> None:
+        install(draft, packages, suite, "--variant=extract")
+
+    return cache.hold(cache.obtain(cache.folder(name, suite, packages), extract))
+
+
 def install(draft: Path, packages: str, suite: str, *more: str) -> None:
     """Fills the folder with that Debian release and these packages. `more` goes to mmdebstrap."""
     sources = [line.replace(f" {debian.SUITE}", f" {suite}") for line in debian.sources()]

@@ -34,10 +34,12 @@ def fill(top):
     os.setxattr(top / "a", "system.posix_acl_default", ACL)
 
 
-def described(top):
+def described(top, without=None):
     """By path, in values that JSON has. The names of one file share a number."""
     found, inodes = {}, {}
     for path in [top, *sorted(top.rglob("*"))]:
+        if without and path.is_relative_to(top / without):
+            continue
         its = path.lstat()
         is_file = stat.S_ISREG(its.st_mode)
         names = sorted(os.listxattr(path)) if is_file or stat.S_ISDIR(its.st_mode) else []

@@ -61,11 +61,12 @@ STORM = files("engine/test_storm.py")
 
 LIFE = files("e2e/life/test_life.py")
 ALERTS, BACKUP, CLAIMS = integration("alerts"), integration("backup"), integration("claims")
-CONTROLLER, OLD_KERNEL = integration("controller"), integration("old_kernel")
+CONTROLLER, OLD_KERNEL, NFS = integration("controller"), integration("old_kernel"), integration("imports")
+WITH_OWN_PART = ALERTS + BACKUP + CLAIMS + CONTROLLER + OLD_KERNEL + NFS
 NAMED_BY_PATCHES = " ".join(patch.field("Test") for patch in series.read())
 OF_GLUSTERFS = [
     *(file for file in CLAIMS + CONTROLLER if file in NAMED_BY_PATCHES),
-    *(file for file in integration("*") if file not in ALERTS + BACKUP + CLAIMS + CONTROLLER + OLD_KERNEL),
+    *(file for file in integration("*") if file not in WITH_OWN_PART),
 ]
 # Python cannot load a library with AddressSanitizer.
 SANITIZED = [file for file in OF_GLUSTERFS if "libgfapi" not in (ROOT / file).read_text()]
@@ -113,7 +114,9 @@ PARTS = {
     "provider-life": Part(LIFE, real_provider=True),
     "provider-third-copy": Part(e2e("third_copy"), ("-rP", "-k", "copies"), real_provider=True),
     "check": Part(e2e("check"), ("-rP",)),
-    "import": Part(e2e("imports"), ("-rP",)),
+    "import-cluster": Part(e2e("imports"), ("-rP",)),
+    "import-nfs": Part(NFS, ("-rP",)),
+    "changes": Part(e2e("changes"), ("-rP",)),
     "claims-suite": Part(STORAGE_SUITE, ("-s",)),
     "posix": Part(e2e("sharing")),
     "security": Part(e2e("security")),

@@ -48,9 +48,9 @@ exec tini -- python3 /guest_exec.py
 """
 
 
-def boot(pool, guests=GUESTS, more_modules=()):
-    """Returns once these guests take commands. They end with the pool."""
-    disk = _make_disk(pool, more_modules)
+def boot(pool, guests=GUESTS, more_modules=(), more_layers=()):
+    """Returns once these guests take commands. They end with the pool. The layers go below the image."""
+    disk = _make_disk(pool, more_modules, more_layers)
     for guest in guests:
         _power_on(pool, guest, disk)
     for guest in guests:
@@ -60,7 +60,7 @@ def boot(pool, guests=GUESTS, more_modules=()):
     disk.unlink()  # pytest would keep it
 
 
-def _make_disk(pool, more_modules):
+def _make_disk(pool, more_modules, more_layers):
     packages, additions, disk = old_kernel.packages(), pool.folder / "guest", pool.folder / "guest.img"
     for folder in ("etc", "usr"):
         (additions / folder).mkdir(parents=True, exist_ok=True)
@@ -70,9 +70,10 @@ def _make_disk(pool, more_modules):
     for program in (packages / "bin/busybox", guest_exec.__file__):
         shutil.copy(program, additions)
     modules = " ".join(f"lib/modules/*/kernel/{name}*" for name in (*MODULES, *more_modules))
+    layers = ":".join(map(str, (additions, pool.rootfs, *more_layers)))
     script = f"""
         cd {packages}; cp -r --parents {modules} {additions}/usr
-        mount -t overlay overlay -o lowerdir={additions}:{pool.rootfs} {additions}
+        mount -t overlay overlay -o lowerdir={layers} {additions}
         mkfs.ext4 -q -d {additions} {disk} 4G
     """
     run(*OWN_MOUNTS, "sh", "-ec", script)

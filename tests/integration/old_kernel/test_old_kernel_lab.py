@@ -9,7 +9,6 @@ import pytest
 from lab import images, rootfs, stock, supply
 from lab.paths import CHECKOUT
 from lab.run import run
-from lab.tools import cache, debian
 from tests.integration.machines import Machines
 from tests.integration.old_kernel import guests
 
@@ -26,13 +25,6 @@ mkdir user.slice; echo $$ >user.slice/cgroup.procs
 """
 
 
-def runtime():
-    def extract(draft):
-        stock.install(draft, PACKAGES, debian.SUITE, "--variant=extract")
-
-    return cache.hold(cache.obtain(cache.folder("guest-runtime", debian.SUITE, PACKAGES), extract))
-
-
 def copy_lab(target):
     ready = supply.ensure(print)
     shutil.copytree(CHECKOUT / "lab", target / "lab")
@@ -44,7 +36,8 @@ def copy_lab(target):
 
 def test_a_machine_runs_a_pod_with_limits_before_and_after_a_reboot(tmp_path):
     copy_lab(tmp_path / "layer/opt")
-    pool = Machines(tmp_path, Path(f"{tmp_path}/layer:{rootfs.image()}:{runtime()}"))
+    runtime = stock.extracted("guest-runtime", PACKAGES)
+    pool = Machines(tmp_path, Path(f"{tmp_path}/layer:{rootfs.image()}:{runtime}"))
     script = f"{AS_UNDER_SYSTEMD} python3 /opt/guest_lab.py 2>&1 || tail -n 30 /opt/state/logs/*"
     try:
         pool.start_network()
