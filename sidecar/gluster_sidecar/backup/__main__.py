@@ -25,6 +25,7 @@ from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import MOUNT_POINT, SECRET_FOLDER, Report, Verb
+from gluster_sidecar.contract.marks import backup_to_resume
 from gluster_sidecar.contract.orders import Terms
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.kube.client import Api
@@ -131,7 +132,7 @@ class Job:
             if identity not in backups:
                 raise Failed(f"backup {identity[:8]} has been removed meanwhile: repeat the command")
             claim = run.named(claims, title)
-            begun = claim.restoring.partition(" ")[0] if options.resume else ""
+            begun = backup_to_resume(claim.restoring, options.path) if options.resume else ""
             items.append(Item(catalog.resumed(backups[identity], begun, backups.values()), claim))
         given: dict[str, Any] = {"roll_back": (), "gate": Gate(), "recovery": None} | vars(options)
 

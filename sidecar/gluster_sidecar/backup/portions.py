@@ -1,7 +1,7 @@
 """Divides what a restore must load into portions that fit the room.
 
 restic compares each name with each pattern, so a portion is a short list of path prefixes. They may cover
-small files that are not wanted, which costs less than to name all others.
+files that are not wanted, which costs less than to name all others.
 """
 
 from __future__ import annotations
@@ -25,7 +25,11 @@ MOST_PREFIXES: Final = 2000
 LARGE_BYTES: Final = 4 << 30
 LARGE_PORTIONS: Final = 20
 """A portion of large files has `LARGE_BYTES` or this part of all, which is what an interruption wastes."""
+MATCH_BYTES: Final = 16
+"""To compare one name with one pattern takes restic about as long as to download this much."""
 EVERYTHING: Final = ""
+ITSELF: Final = "/"
+"""After the path of a folder, it stands for that folder without its entries."""
 
 _GROUPS: Final = f"""
     select prefix, min(first), max(last), sum(names), sum(size) + {NAME_BYTES} * sum(names), sum(wanted),
@@ -97,12 +101,15 @@ def divide(rows: Iterable[Row], most_bytes: int) -> list[Part]:
 
 def _cover(index: Database, limits: dict[bool, int]) -> Iterator[_Group]:
     stems = [EVERYTHING]
+    pattern_bytes = max(MOST_MEAN_BYTES, MATCH_BYTES * index.value("select count(*) from entries"))
     while stems:
         stem = stems.pop()
         for group in map(_Group._make, index.run(_GROUPS, stem, stem, stem)):
             shared = os.path.commonprefix([group.first, group.last])  # noqa: RUF071
-            is_thrifty = group.unwanted_bytes <= group.wanted * MOST_MEAN_BYTES
+            is_thrifty = group.unwanted_bytes <= group.wanted * pattern_bytes
             if group.first == group.last or (is_thrifty and group.bytes <= limits[group.is_small]):
                 yield group._replace(prefix=shared)
+            elif group.wanted == index.value("select sum(is_wanted) from entries where path = ?", shared):
+                yield _Group(shared + ITSELF, shared, shared, 1, NAME_BYTES, 1, 0, 1, 0)
             else:
                 stems.append(shared)

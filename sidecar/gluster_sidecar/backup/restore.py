@@ -13,7 +13,7 @@ from typing import Final
 
 from gluster_sidecar.changes.change import Change
 from gluster_sidecar.changes.comparison import Action, Comparison, Mode, Scope
-from gluster_sidecar.changes.entries import names_of
+from gluster_sidecar.changes.entries import look, names_of
 from gluster_sidecar.changes.errors import ChangeFailed, NeedsConsent, Refused, describe
 from gluster_sidecar.changes.job import Gate
 from gluster_sidecar.changes.plan import Amount, Plan
@@ -128,7 +128,12 @@ class Restore:
         with suppress(FileNotFoundError), self.volume.opened(claim.folder):
             pass  # fails if a link is on the way
         about = SetAside(marks.RESTORE_OF + own, claim.folder, marks.before(claim.restoring, own))
-        site = VolumeSite(self.volume, claim.title, about, say)
+        site = VolumeSite(self.volume, claim.title, about, say, resumes=bool(claim.restoring))
+        for depth in range(1, len(names := names_of(self.path))):
+            if (above := look(site.target, names[:depth])) and not above.is_folder:
+                raise Refused(
+                    f"/{above.path} in {claim.title} is no folder any more: rename it, or restore with --as"
+                )
         source = BackupSource(
             self.repository, item.backup, claim.title, site.target, self.path, site.room().free // 4
         )
@@ -138,7 +143,7 @@ class Restore:
                 raise Failed(f"backup {item.backup.short} has no /{self.path}")
             plan = change.plan()
             plan.room = replace(plan.room, free=plan.room.free - taken)
-            plan.holes = source.possible_holes() if plan.shortage else 0
+            plan.holes = source.possible_holes() if plan.needs.peak > plan.room.free else 0
             yield site, source, change, plan
 
     def _mode(self, item: Item) -> Mode:

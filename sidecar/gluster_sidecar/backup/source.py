@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar.changes.change import Portion
-from gluster_sidecar.changes.comparison import LOADED, NEW, READERS, Action, Comparison
+from gluster_sidecar.changes.comparison import LOADED, READERS, Action, Comparison
 from gluster_sidecar.changes.entries import Entry, are_equal, names_of, scan
 from gluster_sidecar.changes.index import PAGE
 
@@ -96,7 +96,7 @@ class BackupSource:
         return self.backup.bytes
 
     def require_all_placed(self, comparison: Comparison) -> None:
-        for entry in comparison.source.entries(*NEW):
+        for entry in comparison.source.entries(*LOADED):
             raise Failed(f"/{entry.path} has not been loaded: repeat the command")
 
     def _load(self, comparison: Comparison, part: Part, place: Path) -> Path:

@@ -7,7 +7,7 @@ import errno
 import os
 import shutil
 import tempfile
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
@@ -43,7 +43,7 @@ class Loader:
     def load(self, part: Part | None = None, prune: Callable[[Path], None] = lambda folder: None) -> None:
         """Returns once the part, or all, is on the disks. `prune` gets the folder that restic has filled."""
         self.target.mkdir(0o700, exist_ok=True)
-        filters = [f"--include={_pattern(prefix)}" for prefix in part.prefixes] if part else []
+        filters = [f"--include={text}" for text in _patterns(part.prefixes)] if part else []
 
         def restore(folder: Path) -> None:
             paths = [self.path] if self.path else []
@@ -80,10 +80,14 @@ class Loader:
         raise Failed("bricks keep stopping or starting: repeat it when `kubectl gluster status` is healthy")
 
 
-def _pattern(prefix: str) -> str:
-    """A byte that is not UTF-8 is known only as the character that replaces it."""
-    literal = pattern(prefix).replace("\ufffd", "?")
-    return literal[:-1] if prefix.endswith("/") else f"{literal}*"
+def _patterns(prefixes: Sequence[str]) -> Iterator[str]:
+    """A negation cancels the patterns before it, so those come first."""
+    only_folder = f"/{portions.ITSELF}"
+    for prefix in sorted(prefixes, key=lambda prefix: (not prefix.endswith(only_folder), len(prefix))):
+        literal = pattern(prefix).replace("\ufffd", "?").rstrip("/")  # for a byte that is not UTF-8
+        yield literal if prefix.endswith("/") else f"{literal}*"
+        if prefix.endswith(only_folder):
+            yield f"!{literal}/*"
 
 
 def _sync_each(top: Path) -> None:

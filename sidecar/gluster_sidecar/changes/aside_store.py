@@ -46,11 +46,13 @@ class AsideStore:
         assert record.aside
         return Aside(self.volume.hidden / record.id, self.volume.root / record.aside.folder)
 
-    def begin(self, title: str, about: SetAside, scratch: Path) -> Record:
+    def begin(self, title: str, about: SetAside, scratch: Path, *, resumes: bool) -> Record:
         """Goes on with the entry of an interrupted attempt, so that one undo reverses all attempts."""
         for record in self.all():
             if record.aside and replace(record.aside, former_mark=about.former_mark) == about:
-                return record
+                if resumes:
+                    return record
+                self.update(record, is_finished=True)
         identity, now = ASIDE_PREFIX + secrets.token_hex(4), datetime.now(UTC).replace(microsecond=0)  # noqa: TID251
         record = Record(identity, LEAST_SIZE, now, title, id=identity, state=State.READY, aside=about)
         ((draft := scratch / identity) / DATA).mkdir(parents=True)

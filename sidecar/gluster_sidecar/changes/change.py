@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import shutil
 from collections.abc import Callable, Iterable, Iterator
@@ -14,11 +15,12 @@ from typing import Protocol
 from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.room import Available
 from gluster_sidecar.contract.orders import Terms
+from gluster_sidecar.errors import SidecarError
 
 from . import merge
 from .aside import Aside
 from .comparison import NEW, Action, Comparison, Mode, Scope
-from .entries import Entry, are_equal, look, scan
+from .entries import Entry, are_equal, link, look, scan
 from .errors import ChangeFailed
 from .index import Index
 from .merge import Merge
@@ -56,7 +58,8 @@ class Site(Protocol):
     def scratch(self) -> AbstractContextManager[Path]:
         """Yields a folder that is removed afterwards."""
 
-    def aside(self) -> AbstractContextManager[Aside]: ...
+    def aside(self, *, is_needed: bool) -> AbstractContextManager[Aside]:
+        """If the plan needs it, its journal outlasts a failure that comes before the first file."""
 
 
 class Change:
@@ -82,19 +85,17 @@ class Change:
     def apply(self, plan: Plan, terms: Terms, most_bytes: int | None = None) -> None:
         """Deletes last, so that a source which fails midway deletes nothing."""
         mode = Mode.ADD if plan.title in terms.writers and not terms.in_use else self._scope.mode
+        sets_aside = not all(
+            map(self.is_expendable, self.comparison.target.entries(Action.REPLACE, Action.DELETE))
+        )
         with ExitStack() as stack:
             scratch = stack.enter_context(self._site.scratch())
-            aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside())
+            aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside(is_needed=sets_aside))
             mover = Merge(mode is not Mode.ADD, len(self._scope.below), aside=aside)
             mover.replaces_folders, mover.is_expendable = mode is Mode.MIRROR, self.is_expendable
             limit = min(plan.portion_bytes, plan.portion_bytes if most_bytes is None else most_bytes)
             for portion in self._source.portions(self.comparison, limit):
-                self._site.make_room(portion.bytes)
-                (place := scratch / "portion").mkdir(0o700)
-                made, loaded = place.stat(), portion.load(place)
-                if not os.path.samestat(made, place.stat()):  # the Job was cut off, and taken for dead
-                    raise ChangeFailed("the scratch folder was removed meanwhile: repeat the command")
-                self._place(loaded, mover)
+                self._place(self._load(portion, place := scratch / "portion", plan.holes), mover)
                 shutil.rmtree(place)
             if aside:
                 set_aside(self._site.target, self.comparison.topmost(Action.DELETE), aside)
@@ -114,6 +115,21 @@ class Change:
         is_known = self.placed.get(entry.names) or self.comparison.target.get(entry.names) == present
         return bool(entry.is_folder or (before == entry and is_known)) or self._source.equals(entry, present)
 
+    def _load(self, portion: Portion, place: Path, holes: int) -> Path:
+        """The trash gives way to what may be holes only once it has turned out not to fit."""
+        self._site.make_room(max(0, portion.bytes - holes))
+        place.mkdir(0o700)
+        try:
+            made, loaded = place.stat(), portion.load(place)
+        except (SidecarError, OSError) as error:
+            if not (holes and os.strerror(errno.ENOSPC).lower() in str(error).lower()):
+                raise
+            shutil.rmtree(place)
+            return self._load(portion, place, 0)
+        if not os.path.samestat(made, place.stat()):  # the Job was cut off, and taken for dead
+            raise ChangeFailed("the scratch folder was removed meanwhile: repeat the command")
+        return loaded
+
     def _place(self, loaded: Path, mover: Merge) -> None:
         with closing(Index()) as arrived:
             arrived.add(entry if entry.is_folder else self._relinked(loaded, entry) for entry in scan(loaded))
@@ -129,11 +145,14 @@ class Change:
         listed = source.get(entry.names)
         for action in (Action.PLACED, Action.SAME, Action.CHECK):
             other = listed and source.link_with(listed, action)
-            if other and other != listed and are_equal((loaded, entry.names), (target, other.names)):
-                (path := loaded.joinpath(*entry.names)).unlink()
-                with tree.opened(target, other.names[:-1]) as folder:
-                    os.link(other.names[-1], path, src_dir_fd=folder, follow_symlinks=False)
-                return Entry.of(entry.names, path.lstat())
+            if not other or other == listed:
+                continue
+            if (present := look(target, other.names)) and present.inode == entry.inode:
+                break
+            if are_equal((loaded, entry.names), (target, other.names)):
+                (loaded / entry.path).unlink()
+                link((target, other.names), (loaded, entry.names))
+                return Entry.of(entry.names, (loaded / entry.path).lstat())
         return entry
 
     def _set_folder_times(self, mode: Mode) -> None:

@@ -29,13 +29,16 @@ class Entry(NamedTuple):
     allocated: int
     """The size without holes."""
     device: int = 0
+    links: int = 1
 
     @classmethod
     def of(cls, names: Names, file: os.stat_result) -> Entry:
         size = file.st_size if stat.S_ISREG(file.st_mode) else 0
         owners, times = (file.st_uid, file.st_gid), (file.st_mtime_ns, file.st_ctime_ns)
         allocated = min(size, file.st_blocks * 512)
-        return cls(names, file.st_mode, *owners, size, *times, file.st_ino, allocated, file.st_dev)
+        return cls(
+            names, file.st_mode, *owners, size, *times, file.st_ino, allocated, file.st_dev, file.st_nlink
+        )
 
     @property
     def path(self) -> str:
@@ -91,6 +94,12 @@ def _stat(entry: os.DirEntry[str]) -> os.stat_result | None:
     with tree.unless_gone():
         return entry.stat(follow_symlinks=False)
     return None
+
+
+def link(present: tuple[Path, Names], new: tuple[Path, Names]) -> None:
+    (top, names), (new_top, new_names) = present, new
+    with tree.opened(top, names[:-1]) as source, tree.opened(new_top, new_names[:-1]) as target:
+        os.link(names[-1], new_names[-1], src_dir_fd=source, dst_dir_fd=target, follow_symlinks=False)
 
 
 def are_equal(first: tuple[Path, Names], second: tuple[Path, Names], *, reads: bool = True) -> bool:

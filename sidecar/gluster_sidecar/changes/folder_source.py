@@ -7,19 +7,20 @@ import os
 import re
 import subprocess
 import tempfile
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.meter import NAME_BYTES
 from gluster_sidecar.claims.tree import Names
 from gluster_sidecar.contract.amounts import count, size
 
 from .change import Portion
-from .comparison import LOADED, Comparison
-from .entries import Entry, are_equal, look, scan
+from .comparison import LOADED, Action, Comparison
+from .entries import Entry, are_equal, link, look, scan
 from .errors import FULL, ChangeFailed
 from .plan import on_disk
 from .progress import Progress
@@ -34,7 +35,8 @@ _FLAGS: Final = (
     *("--no-human-readable", "--out-format=changed %i %n", "--info=progress2", "--outbuf=L"),
 )
 _PROGRESS: Final = re.compile(r"\s*(\d+) +\d+% ")
-_VANISHED: Final = 24
+_REPLACED_FOLDER: Final = re.compile(r"rsync: \[sender\] .*: Not a directory \(20\)")
+_PARTIAL, _VANISHED = 23, 24
 _NO_SPACE, _NO_QUOTA = "No space left on device", "Disk quota exceeded"
 _READ_ALL: Final = "let root read all (NFS: no_root_squash)"
 
@@ -52,6 +54,7 @@ class Pass:
     error: str = ""
     """The one that tells the most."""
     status: int = 0
+    vanished: int = 0
 
     def note(self, line: str) -> None:
         if progress := _PROGRESS.match(line):
@@ -61,6 +64,8 @@ class Pass:
             self.first = self.first or name.lstrip() or name
             self.deleted += how == "*deleting"
             self.changed += how != "*deleting" and name != "./"
+        elif _REPLACED_FOLDER.fullmatch(line):
+            self.vanished += 1
         elif line.startswith("rsync: "):
             self.errors += 1
             if not self.error or _NO_SPACE in line or _NO_QUOTA in line:
@@ -95,21 +100,32 @@ class FolderSource:
 
     def portions(self, comparison: Comparison, most_bytes: int) -> Iterator[Portion]:
         """All names of a file are in one portion, so that it is copied once."""
-        paths, total, allocated = list[str](), 0, 0
-        for entry in comparison.source.entries(*LOADED):
-            if comparison.source.link_with(entry, *LOADED) != entry:
+        source, wanted, total, allocated = comparison.source, dict[Names, Entry | None](), 0, 0
+        for entry in source.entries(*LOADED):
+            if source.link_with(entry, *LOADED) != entry:
                 continue
-            links = comparison.source.links(entry, *LOADED)
-            needed = entry.size + NAME_BYTES * len(links)
-            if paths and (total + needed > min(most_bytes, MOST_BYTES) or len(paths) >= MOST_ENTRIES):
-                yield Portion(allocated, partial(self._load, paths))
-                paths, total, allocated = [], 0, 0
-            paths += (link.path for link in links)
-            total, allocated = total + needed, allocated + on_disk(entry)
-        if paths:
-            yield Portion(allocated, partial(self._load, paths))
+            links, present = source.links(entry, *LOADED), source.link_with(entry, Action.SAME)
+            needed = (0 if present else entry.size) + NAME_BYTES * len(links)
+            if wanted and (total + needed > min(most_bytes, MOST_BYTES) or len(wanted) >= MOST_ENTRIES):
+                yield Portion(allocated, partial(self._load, wanted))
+                wanted, total, allocated = {}, 0, 0
+            wanted |= {name.names: present for name in links}
+            total, allocated = total + needed, allocated + (0 if present else on_disk(entry))
+        if wanted:
+            yield Portion(allocated, partial(self._load, wanted))
 
-    def _load(self, paths: Sequence[str], place: Path) -> Path:
+    def _load(self, wanted: Mapping[Names, Entry | None], place: Path) -> Path:
+        """`wanted` has, for each path, another name of that file which the PVC has already."""
+        loaded = self._copy(
+            ["/".join(names[:-1] if present else names) for names, present in wanted.items()], place
+        )
+        for names, present in wanted.items():
+            if present:
+                with tree.unless_gone():  # the source is in use
+                    link((self.target, present.names), (loaded, names))
+        return loaded
+
+    def _copy(self, paths: Sequence[str], place: Path) -> Path:
         # The list is relative to the top's parent, because rsync takes `.` for all entries of the top.
         listed, result = (f"./{self.top.name}/{path}".removesuffix("/") for path in paths), Pass()
         command = ["rsync", *_FLAGS, "--", str(self.top.parent), str(place)]
@@ -133,7 +149,8 @@ class FolderSource:
                 result.note(line.rstrip("\n"))
         result.status = rsync.returncode
         self.require_whole()
-        if result.status not in (0, _VANISHED):
+        has_only_vanished = result.status == _PARTIAL and result.vanished and not result.errors
+        if result.status not in (0, _VANISHED) and not has_only_vanished:
             raise ChangeFailed(self._cause(result, place / self.top.name))
         return place / self.top.name
 

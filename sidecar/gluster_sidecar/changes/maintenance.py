@@ -108,7 +108,9 @@ class Maintenance:
     @contextmanager
     def _site(self) -> Iterator[VolumeSite]:
         about = SetAside(self.order.purpose, self.order.folder, self.order.former_mark)
-        site = VolumeSite(self.volume, self.order.title, about, self.say, keeps_journal=True)
+        site = VolumeSite(
+            self.volume, self.order.title, about, self.say, self.order.resumes, keeps_journal=True
+        )
         try:
             yield site
         finally:

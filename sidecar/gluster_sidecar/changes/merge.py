@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import stat
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass, field
@@ -83,7 +82,7 @@ class Merge:
                 self.fill(loaded, present, names)
         elif not self.overwrite or (theirs.is_folder and not self.replaces_folders):
             self._keep(ours, theirs)
-        elif self.aside and not (stat.S_ISREG(ours.mode) and self.is_expendable(theirs)):
+        elif self.aside and (ours.is_folder or not self.is_expendable(theirs)):
             self.aside.take(names[:-1], target, [name])
             return False
         else:

@@ -19,6 +19,8 @@ from .index import Index
 MOST_NAMED: Final = 5
 MOST_DELETED: Final = 0.1
 """The share of a PVC's files or bytes that is deleted without a question."""
+LEAST_PORTION: Final = 64 << 20
+"""Smaller ones would take so long that the trash had better give way."""
 MOST_PORTIONS: Final = 100
 """On a volume that the change fills up, a portion has this part of the new bytes."""
 _DISPLACED: Final = (Action.REPLACE, Action.DELETE)
@@ -46,6 +48,9 @@ class Amount:
     @property
     def named(self) -> str:
         return ", ".join(self.examples) + (", ..." if self.files + self.folders > MOST_NAMED else "")
+
+    def is_much_of(self, whole: Amount) -> bool:
+        return self.files > MOST_DELETED * whole.files or self.bytes > MOST_DELETED * whole.bytes
 
     def add(self, entry: Entry, *, is_link: bool = False) -> None:
         self.files += not entry.is_folder
@@ -82,7 +87,9 @@ def demand(
     result, source = Demand(), comparison.source
     for entry in source.entries(*NEW):
         needed = weight(
-            entry if source.link_with(entry, *NEW) == entry else entry._replace(size=0, allocated=0)
+            entry
+            if source.link_with(entry, Action.SAME, *NEW) == entry
+            else entry._replace(size=0, allocated=0)
         )
         present = comparison.target.get(entry.names)
         freed = min(needed, weight(present)) if present and is_expendable(present) else 0
@@ -128,9 +135,9 @@ class Plan:
     @property
     def portion_bytes(self) -> int:
         """How much may be loaded at once, of which any part may turn out to be needless."""
-        return max(
-            (self.room.free - self.needs.lasting) // 2, self.needs.lasting // MOST_PORTIONS, NAME_BYTES
-        )
+        spare = self.room.free - self.needs.lasting
+        least = min(LEAST_PORTION, (spare + self.room.trash + self.holes) // 2)
+        return max(spare // 2, least, self.needs.lasting // MOST_PORTIONS, NAME_BYTES)
 
     def lines(self) -> Iterator[str]:
         if self.is_empty:
@@ -176,7 +183,7 @@ class Plan:
         deleted, present = self.deleted, self.present
         if self.undone:
             return f"this undoes work that was done on {self.title}: {self.undone.named}"
-        if deleted.files > MOST_DELETED * present.files or deleted.bytes > MOST_DELETED * present.bytes:
+        if deleted.is_much_of(present):
             return (
                 f"this deletes {deleted} from {self.title}, which has {count(present.files, 'file', 'files')}"
             )

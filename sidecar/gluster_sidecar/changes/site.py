@@ -27,6 +27,8 @@ class VolumeSite:
     title: str
     about: SetAside
     say: Callable[[str], None]
+    resumes: bool = False
+    """Whether the PVC is still marked, so that this may be the repetition of a change."""
     keeps_journal: bool = False
     """Whether a change can be undone that has only added files."""
     aside_id: str = ""
@@ -52,10 +54,11 @@ class VolumeSite:
             yield place
 
     @contextmanager
-    def aside(self, *, is_last: bool = True) -> Iterator[Aside]:
+    def aside(self, *, is_needed: bool = True, is_last: bool = True) -> Iterator[Aside]:
+        self.keeps_journal |= is_needed
         store = AsideStore(self.volume)
         with self.scratch() as place:
-            record = store.begin(self.title, self.about, place)
+            record = store.begin(self.title, self.about, place, resumes=self.resumes)
         self.aside_id = record.id
         try:
             yield store.opened(record)

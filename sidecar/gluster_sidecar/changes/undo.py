@@ -56,6 +56,13 @@ class Undo:
         if later:
             plan.doubt = f"{later} changed later and will stay, so the PVC will mix two times: {later.named}"
             self._progress.say(plan.doubt)
+        if look(self._former.data, (LATER,)):
+            plan.doubt = (
+                "some files were written again between two attempts of that change, and come back as"
+                " they were"
+                f" before the first; the later versions stay set aside, below /{LATER}"
+            )
+            self._progress.say(plan.doubt)
         return plan
 
     def apply(self) -> None:

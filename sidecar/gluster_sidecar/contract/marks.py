@@ -12,11 +12,20 @@ OVERWRITE: Final = " --overwrite"
 ROLL_BACK: Final = " --roll-back"
 RESTORE_OF: Final = "restore of "
 """Makes the mark of a restore the purpose of what it sets aside. For other changes, the two are the same."""
-_RESTORE: Final = re.compile(f"recovery.*|[0-9a-f]{{8}}(?P<how>{OVERWRITE})?(?P<path> --path=.*)?")
+_PATH: Final = " --path="
+_RESTORE: Final = re.compile(f"recovery.*|[0-9a-f]{{8}}(?P<how>{OVERWRITE})?(?P<path>{_PATH}.*)?")
 
 
 def of_restore(backup: str, how: str, path: str) -> str:
-    return backup + how + (f" --path={path!a}" if path else "")
+    return backup + how + (f"{_PATH}{path!a}" if path else "")
+
+
+def backup_to_resume(found: str, path: str) -> str:
+    """
+    >>> [backup_to_resume(of_restore("0a1b2c3d", OVERWRITE, "file"), path) for path in ("file", "")]
+    ['0a1b2c3d', '']
+    """
+    return found.partition(" ")[0] if _PATH not in found or found.endswith(f"{_PATH}{path!a}") else ""
 
 
 def before(found: str, own: str) -> str:

@@ -47,6 +47,8 @@ class Order:
     former_mark: str = ""
     is_last: bool = True
     """False if the import whose files are collected has not finished."""
+    resumes: bool = False
+    """Whether the PVC is still marked."""
 
 
 @dataclass(slots=True)

@@ -7,12 +7,17 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Iterable
+import stat
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
+from gluster_sidecar.changes.comparison import Action, Comparison
 from gluster_sidecar.changes.entries import Entry
+from gluster_sidecar.changes.index import Index
+from gluster_sidecar.changes.plan import Amount, amount
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.contract.imports import Target
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +38,72 @@ class Baseline:
 
     def text(self) -> str:
         return json.dumps(encode(self))
+
+
+class EarlierCopies:
+    def __init__(self, comparison: Comparison, about: Target, *, has_writers: bool) -> None:
+        self._source, self._target, self._about = comparison.source, comparison.target, about
+        self._baseline, self._has_writers = Baseline.parse(about.baseline, about.source), has_writers
+        self._is_intact = self._baseline.digest == digest(self._target.entries())
+        self._has_source_shrunk = self._lost_by_source().is_much_of(amount(self._target))
+
+    @property
+    def was_used(self) -> bool:
+        """Whether the PVC is known to have been changed by anything else since its first import."""
+        is_explained = self._is_intact or self._about.was_interrupted or not self._baseline.digest
+        return self._baseline.was_used or not is_explained
+
+    def is_copy(self, entry: Entry) -> bool:
+        if self._has_writers or not self._is_intact or entry.is_folder:
+            return False
+        listed = self._target.get(entry.names)
+        return (
+            listed is not None
+            and stamp(listed) == stamp(entry)
+            and entry.changed > self._baseline.foreign_until
+        )
+
+    def is_expendable(self, entry: Entry) -> bool:
+        """A source that has shrunk or gone back in time may have lost its disk, which makes this the last
+        copy. A file with several names changes its stamp when the first of them is replaced."""
+        if self._has_source_shrunk or entry.links > 1 or (newer := self._source.get(entry.names)) is None:
+            return False
+        is_same_kind = stat.S_IFMT(newer.mode) == stat.S_IFMT(entry.mode)
+        return is_same_kind and newer.modified >= entry.modified and self.is_copy(entry)
+
+    def work(self) -> Amount:
+        """Returns the displaced files that no import can have put there: those that are newer than the
+        source, or were written in place. This only decides whether to ask, not what is set aside."""
+        work, newest = Amount(), max(entry.modified for entry in self._source.entries())
+        for entry in self._target.entries(Action.REPLACE, Action.DELETE):
+            original = self._source.get(entry.names)
+            is_newer = entry.modified > (original.modified if original else newest)
+            if not (entry.is_folder or self.is_copy(entry)) and (is_newer or entry.modified == entry.changed):
+                work.add(entry)
+        return work
+
+    def next_baseline(self, present: Iterable[Entry], placed: Index) -> Baseline:
+        foreign_until, was_used = 0, self.was_used
+
+        def noting() -> Iterator[Entry]:
+            nonlocal foreign_until, was_used
+            for entry in present:
+                known = (new := placed.get(entry.names)) or self._target.get(entry.names)
+                is_as_known = known and (known.outline, known.inode) == (entry.outline, entry.inode)
+                if not (
+                    entry.is_folder or (new and is_as_known and not self._has_writers) or self.is_copy(entry)
+                ):
+                    foreign_until, was_used = max(foreign_until, entry.changed), was_used or not is_as_known
+                yield entry
+
+        total = digest(noting())
+        return Baseline(self._about.source, total, foreign_until, was_used)
+
+    def _lost_by_source(self) -> Amount:
+        lost = amount(self._target, "", Action.DELETE)
+        for entry in self._target.entries(Action.REPLACE):
+            lost.bytes += max(0, entry.size - (self._source.get(entry.names) or entry).size)
+        return lost
 
 
 def stamp(entry: Entry) -> tuple[object, ...]:

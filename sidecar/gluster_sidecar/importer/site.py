@@ -13,7 +13,6 @@ from gluster_sidecar.changes.aside import JOURNAL, Aside
 from gluster_sidecar.changes.merge import keeping_times
 from gluster_sidecar.claims import records
 from gluster_sidecar.claims.room import Available
-from gluster_sidecar.contract.claims import DATA
 from gluster_sidecar.contract.imports import Target
 from gluster_sidecar.contract.orders import IMPORT_FOLDER
 
@@ -31,7 +30,7 @@ class ImportSite:
 
     @property
     def needs_collection(self) -> bool:
-        return self._aside.has_files or (self.about.keeps_journal and (self._aside.folder / JOURNAL).exists())
+        return self._aside.data.exists()
 
     def quota_left(self) -> int | None:
         state = os.statvfs(self.target)
@@ -57,7 +56,9 @@ class ImportSite:
             self.tidy()
 
     @contextmanager
-    def aside(self) -> Iterator[Aside]:
+    def aside(self, *, is_needed: bool) -> Iterator[Aside]:
+        if is_needed or self.about.keeps_journal:
+            self._aside.data.mkdir(0o700, exist_ok=True)
         yield self._aside
 
     def tidy(self) -> None:
@@ -66,8 +67,6 @@ class ImportSite:
         with suppress(FileNotFoundError):
             shutil.rmtree(folder / "scratch")
         if folder.exists() and not self.needs_collection:
-            with suppress(FileNotFoundError):
-                (folder / DATA).rmdir()
             (folder / JOURNAL).unlink(missing_ok=True)
             with keeping_times(self.target):
                 folder.rmdir()

@@ -81,14 +81,16 @@ def test_a_roll_back_in_portions_is_exact(site, seed, monkeypatch):
 
 
 def test_a_folder_with_its_own_backup_is_left_out_of_the_enclosing_one(site):
-    put(site.data / "inner/night")
+    put(site.data / "apps/inner/night", "x" * 10**6)
+    os.setxattr(site.data / "apps", "user.colour", b"blue")
     put(site.data / "other")
     outer = site.back_up()
-    (site.data / "inner/night").rename(site.data / "inner/noon")
-    inner = site.back_up("team/inner")
+    (site.data / "apps/inner/night").rename(site.data / "apps/inner/noon")
+    inner = site.back_up("team/apps/inner")
     shutil.rmtree(site.data)
     site.restore(inner, outer)
-    assert texts(site.data).keys() == {"other", "inner/noon"}
+    assert texts(site.data).keys() == {"other", "apps/inner/noon"}
+    assert os.getxattr(site.data / "apps", "user.colour") == b"blue"
 
 
 def test_it_needs_room_for_neither_the_surviving_files_nor_holes(site, monkeypatch):
@@ -118,3 +120,7 @@ def test_one_file_is_restored_beside_a_writer_and_leaves_the_mark(site):
         site.restore(item, terms=terms, overwrite=True)
     site.restore(item, terms=terms, overwrite=True, path="a/lost")
     assert (texts(site.data).keys(), site.marks[-1]) == ({"a/lost", "a/db"}, "recovery")
+    (site.data / "a").rename(site.data / "b")
+    (site.data / "a").symlink_to("b")
+    with pytest.raises(Refused, match="/a in shop/team is no folder"):
+        site.restore(item, path="a/lost")

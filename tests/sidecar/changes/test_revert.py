@@ -36,8 +36,8 @@ class Claim:
         subprocess.run(["cp", "-a", self.data, self.snapshot], check=True)
         self.snapshot.with_name(".record.ready").touch()
 
-    def run(self, verb, identity="snapshot-1", **terms):
-        order = Order(verb, identity, "shop/db", directory("pvc-1"), f"{verb} of {identity}")
+    def run(self, verb, identity="snapshot-1", resumes=True, **terms):
+        order = Order(verb, identity, "shop/db", directory("pvc-1"), f"{verb} of {identity}", resumes=resumes)
         getattr(Maintenance(self.volume, order, gate := Gate(Terms(**terms)), self.said.append), verb)()
         return "".join(gate.outcome.asides)
 
@@ -130,14 +130,26 @@ def test_a_late_undo_keeps_what_was_written_since(changed):
     assert texts(changed.data)["db"] == "tuesday"
 
 
-def test_both_versions_are_kept_of_a_file_that_is_written_between_two_attempts(changed, monkeypatch):
+@pytest.fixture
+def written_after_a_failure(changed, monkeypatch):
     with monkeypatch.context() as failing, pytest.raises(TypeError):  # noqa: PT012
         failing.setattr("gluster_sidecar.changes.change.set_aside", None)
         changed.run(Verb.REVERT)
     put(changed.data / "db", "wednesday")
+
+
+def test_a_revert_whose_failure_was_accepted_is_not_part_of_a_later_one(changed, written_after_a_failure):
+    changed.run(Verb.UNDO, changed.run(Verb.REVERT, resumes=False))
+    assert texts(changed.data)["db"] == "wednesday"
+
+
+def test_both_versions_are_kept_of_a_file_that_is_written_between_two_attempts(
+    changed, written_after_a_failure
+):
     kept = changed.volume.root / directory(changed.run(Verb.UNDO, changed.run(Verb.REVERT)))
     assert texts(changed.data)["db"] == "tuesday"
     assert sorted(texts(kept).values()) == ["monday", "wednesday"]
+    assert "the later versions stay set aside" in str(changed.said)
 
 
 def test_a_snapshot_that_is_being_removed_is_no_source(changed):

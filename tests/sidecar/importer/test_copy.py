@@ -53,7 +53,7 @@ def test_only_the_final_run_deletes_and_finds_a_change_that_keeps_size_and_time(
     copy.finish()
     assert [path.read_text() for path in copy.target.glob("folder/*")] == ["NEW"]
     assert not (copy.target / "extra").exists()
-    assert "Copied 1 file or folder (3 B), and deleted 1\n" in capsys.readouterr().out
+    assert "Copied 1 file (3 B), and deleted 1\n" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("make", [put, lambda path: put(path / "file")], ids=["file", "folder"])

@@ -1,5 +1,6 @@
 """Imports that come late, twice, or from a source that has lost its disk."""
 
+import os
 import shutil
 from dataclasses import replace
 
@@ -85,6 +86,25 @@ def test_a_source_whose_disk_is_not_mounted_gets_a_question(imported):
     (imported.old / "data").mkdir()
     with pytest.raises(NeedsConsent, match=r"deletes 20 files .* which has 21 files"):
         imported.run(final=True)
+
+
+@pytest.mark.parametrize(
+    "harm", [lambda top: os.utime(top / "db", (1, 1)), lambda top: shutil.rmtree(top / "data")]
+)
+def test_its_own_copy_is_kept_if_the_source_has_shrunk_or_gone_back_in_time(imported, harm):
+    put(imported.old / "db", "a new, empty database")
+    harm(imported.old)
+    imported.run()
+    assert texts(imported.aside) == {"db": "monday"}
+
+
+def test_a_new_name_of_an_imported_file_needs_no_room_for_a_copy(imported, monkeypatch):
+    put(imported.old / "large", "x" * 10**6)
+    imported.run()
+    monkeypatch.setattr(ImportSite, "quota_left", lambda _: 10**5)
+    os.link(imported.old / "large", imported.old / "data/link")
+    imported.run(final=True)
+    assert (imported.new / "large").samefile(imported.new / "data/link")
 
 
 def test_only_the_final_run_replaces_a_folder(imported, capsys):

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from gluster_sidecar.contract import CHANGED_BY_ANNOTATION, RESTORING_ANNOTATION, marks
+from gluster_sidecar.contract.orders import Order, Verb
 from gluster_sidecar.kube.access import Changed, Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
 
@@ -21,6 +22,8 @@ class Marker:
     purpose: str
     remaining: Callable[[str], str] = lambda found: ""
     """Returns the mark that a PVC has after the change, if it had that one before."""
+    takes_over: bool = False
+    """Whether a mark that the change will clear becomes its own meanwhile."""
     annotations: Mapping[str, str] = field(default_factory=dict)
     """As they were before the last Job."""
     _job: str = ""
@@ -33,11 +36,17 @@ class Marker:
     def former(self) -> str:
         return marks.before(self.found, self.purpose)
 
+    def order(self, verb: Verb, identity: str = "") -> Order:
+        folder = self.claim.folder.strip("/")
+        return Order(
+            verb, identity, self.claim.title, folder, self.purpose, self.former, resumes=bool(self.found)
+        )
+
     def read(self) -> None:
         self.annotations, self._job = self._current()[0], ""
 
     def begin(self, job: str) -> None:
-        mark = self.remaining(self.found) or self.found or self.purpose
+        mark = self.remaining(self.found) or ("" if self.takes_over else self.found) or self.purpose
         change = {RESTORING_ANNOTATION: mark, CHANGED_BY_ANNOTATION: job}
         if not self._write(self.annotations.get(CHANGED_BY_ANNOTATION, ""), change):
             raise Unavailable(f"another command has just changed {self.claim.title}: repeat this one")

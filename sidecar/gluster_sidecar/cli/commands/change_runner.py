@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.codec import decode
+from gluster_sidecar.contract import RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.orders import Outcome, Terms, in_use
 from gluster_sidecar.kube import Object
@@ -88,6 +89,14 @@ class ChangeRunner:
         except JobNotStarted:
             self.outcome = Outcome()
             raise
+        except KeyboardInterrupt:
+            if marker and self.outcome.has_begun:
+                self.tell(
+                    f"{marker.claim.title} may be half changed. It is not backed up until you finish the"
+                    " command,"
+                    f" or remove its annotation {RESTORING_ANNOTATION}."
+                )
+            raise
         finally:
             if lock and marker and not self.outcome.has_begun:
                 marker.cancel()
@@ -108,6 +117,10 @@ class ChangeRunner:
         """However the block ends, the last line says how to get back what was set aside."""
         try:
             yield
+        except KeyboardInterrupt:
+            if self.asides:
+                self.tell(self._way_back())
+            raise
         except Unavailable as error:
             if self.asides:
                 raise type(error)(f"{error}. {self._way_back()}") from error

@@ -58,7 +58,9 @@ class ClaimChanges:
         remaining = partial(marks.after_undo, own=purpose, purpose=about.purpose, former=about.former_mark)
         if about.purpose == purpose:  # its Job has finished, and only the mark may be left
             remaining = partial(marks.before, own=purpose)
-        marker = Marker(common.connect_to(self.options, claim.namespace), claim, purpose, remaining)
+        marker = Marker(
+            common.connect_to(self.options, claim.namespace), claim, purpose, remaining, takes_over=True
+        )
         self._change(
             jobs, Verb.UNDO, self._identity, marker, f"{claim.title} has the files of {self._identity} again"
         )
@@ -103,8 +105,7 @@ class ClaimChanges:
 
         def job(terms: Terms) -> Object:
             change.refuse_writers()
-            order = Order(verb, identity, claim.title, claim.folder.strip("/"), marker.purpose, marker.former)
-            return jobs.job(order, terms)
+            return jobs.job(marker.order(verb, identity), terms)
 
         with change.summing_up():
             change.run(self._runner, job, marker)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from gluster_sidecar.contract import IMPORTED_ANNOTATION, IMPORTED_FILES_ANNOTATION, marks, orders
+from gluster_sidecar.contract.claims import SetAside
 from gluster_sidecar.contract.imports import Target, Verb
-from gluster_sidecar.contract.orders import IMPORT_FOLDER, Order, Terms
+from gluster_sidecar.contract.orders import IMPORT_FOLDER, Terms
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.status.reader import Reader
@@ -61,7 +63,7 @@ class ImportRun:
                     with suppress(Unavailable):  # the repetition does it
                         self._collect(is_last=False)
                 raise
-            if (outcome := change.outcome).needs_collection or (change.asides and not outcome.continues):
+            if (outcome := change.outcome).needs_collection:
                 self._collect(is_last=not outcome.continues)
             if not outcome.continues:
                 return outcome.baseline
@@ -72,9 +74,13 @@ class ImportRun:
     def _job(self, terms: Terms) -> Object:
         if self._is_final:
             self._change.refuse_writers()
-        annotations, trash = self._marker.annotations, 0
+        annotations, report = self._marker.annotations, None
         with suppress(Unavailable):
-            trash = report.trashed if (report := Reader(self._change.storage).report()) else 0
+            report = Reader(self._change.storage).report()
+        unfinished = SetAside(self._marker.purpose, self._claim.folder.strip("/"), self._marker.former)
+        for entry in report.set_aside if report and self._marker.found else ():
+            if entry.aside == unfinished and not terms.dry_run:
+                self._change.asides[entry.id] = None
         target = Target(
             self._claim.title,
             self._jobs.source,
@@ -82,23 +88,14 @@ class ImportRun:
             baseline=annotations.get(IMPORTED_FILES_ANNOTATION, ""),
             was_interrupted=self._marker.found == self._marker.purpose,
             quota=self._claim.capacity or 0 if self._claim.id else 0,
-            trash=trash,
+            trash=report.trashed if report else 0,
             is_collected=True,
             keeps_journal=bool(self._change.asides),
         )
         return self._jobs.job(Verb.FINAL if self._is_final else Verb.COPY, argument(target), argument(terms))
 
     def _collect(self, *, is_last: bool) -> None:
-        claim, marker, change = self._claim, self._marker, self._change
-        order = Order(
-            orders.Verb.COLLECT,
-            "",
-            claim.title,
-            claim.folder.strip("/"),
-            marker.purpose,
-            marker.former,
-            is_last,
-        )
+        change, order = self._change, replace(self._marker.order(orders.Verb.COLLECT), is_last=is_last)
         try:
             change.execute(
                 TidyJobRunner(change.storage, change.tell, START_SECONDS),

@@ -54,21 +54,31 @@ class JobRunner:
     ) -> None:
         """Calls `take` with each line of the log but the failure. `start` creates the job in its own way.
         Ctrl-C stops the job. Raises JobFailed."""
-        name = body["metadata"]["name"]
+        name, container = body["metadata"]["name"], body["spec"]["template"]["spec"]["containers"][0]["name"]
         if start:
             start()
         else:
             self.source.create(self._path("jobs"), body)
         try:
-            self._follow(name, body["spec"]["template"]["spec"]["containers"][0]["name"], take)
+            self._follow(name, container, take)
         except KeyboardInterrupt:
-            self._stop(name)
+            self._interrupt(name, container, take)
             raise
         except JobFailed:
             raise
         except Unavailable as error:
             log = f"kubectl logs -n {self.source.namespace} --follow job/{name}"
             raise Unavailable(f"{error}; the job may go on: {log}") from error
+
+    def _interrupt(self, name: str, container: str, take: Callable[[str], None]) -> None:
+        """A job that is stopped still tells, as JSON, how far it has come."""
+        self._stop(name)
+        with contextlib.suppress(Unavailable):
+            if (pod := self._pod(name)) and pod["status"].get("phase", "Pending") != "Pending":
+                log = f"/api/v1/namespaces/{self.source.namespace}/pods/{pod['metadata']['name']}/log"
+                for raw in self.source.watch(log, {"container": container, "follow": "true"}):
+                    if isinstance(raw, bytes) and raw.startswith(b"{") and raw.endswith(b"\n"):
+                        take(raw.decode(errors="replace").rstrip())
 
     def _stop(self, name: str) -> None:
         self.source.merge(name, {"spec": {"activeDeadlineSeconds": 1}}, "jobs")
