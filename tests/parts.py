@@ -62,7 +62,8 @@ STORM = files("engine/test_storm.py")
 LIFE = files("e2e/life/test_life.py")
 ALERTS, BACKUP, CLAIMS = integration("alerts"), integration("backup"), integration("claims")
 CONTROLLER, OLD_KERNEL, NFS = integration("controller"), integration("old_kernel"), integration("imports")
-WITH_OWN_PART = ALERTS + BACKUP + CLAIMS + CONTROLLER + OLD_KERNEL + NFS
+OPERATOR = integration("operator")
+WITH_OWN_PART = ALERTS + BACKUP + CLAIMS + CONTROLLER + OLD_KERNEL + NFS + OPERATOR
 NAMED_BY_PATCHES = " ".join(patch.field("Test") for patch in series.read())
 OF_GLUSTERFS = [
     *(file for file in CLAIMS + CONTROLLER if file in NAMED_BY_PATCHES),
@@ -91,6 +92,7 @@ PARTS = {
     "differential": Part(
         files("integration/sharing/test_differential.py"), ("-n", "2", "-rP"), {"DIFFERENTIAL_MINUTES": "30"}
     ),
+    "operator": Part(OPERATOR, ("-n", "2", "-rP"), {"OPERATOR_MINUTES": "30"}),
     "old-kernel": Part(OLD_KERNEL),
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
     "controller": Part(CONTROLLER, SIDE_BY_SIDE),
