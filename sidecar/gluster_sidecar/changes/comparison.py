@@ -98,7 +98,7 @@ class Comparison:
             for page in self.source.pages():
                 yield from zip(page, pool.map(lambda entry: self._action(entry, equals), page), strict=True)
         finally:
-            pool.shutdown(cancel_futures=True)
+            pool.shutdown(wait=False, cancel_futures=True)
 
     def _action(self, entry: Entry, equals: Equals) -> Action:
         if is_within(entry.names, self.scope.skipped):

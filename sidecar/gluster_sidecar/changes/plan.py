@@ -161,9 +161,7 @@ class Plan:
         if self.shortage:
             return f"{line}, which is enough only if the files are sparse"
         return (
-            f"{line}, so deleted PVCs will leave the trash early"
-            if self.needs.peak > self.room.free
-            else line
+            f"{line}, so deleted PVCs may leave the trash early" if self.needs.peak > self.room.free else line
         )
 
     def require_allowed(self, terms: Terms) -> None:

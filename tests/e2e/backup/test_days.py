@@ -148,7 +148,9 @@ def test_one_path_comes_back_from_an_older_backup(stack, team):
         "changed",
     ]
     assert "(/small2): --overwrite replaces them" in backup(stack, "restore", "files", "--from", older["at"])
-    backup(stack, "restore", "files", "--from", older["at"], "--path", "small2", "--overwrite")
+    overwrite = ("restore", "files", "--from", older["at"], "--path", "small2", "--overwrite")
+    assert "add --in-use" in backup(stack, *overwrite, code=2)
+    assert "claims undo pvc-aside-" in backup(stack, *overwrite, "--in-use")
     wait_for(
         "it is as it was", lambda: team.shell("app", "cat /files/small1 /files/small2").split() == ["1", "2"]
     )

@@ -1,7 +1,14 @@
 """Changes of PVCs that are empty, static or short of room."""
 
-import pytest
+import os
+import signal
+import subprocess
+from contextlib import ExitStack
 
+import pytest
+from gluster_sidecar.contract.changes import COMMAND
+
+from lab.settings import NAMESPACE
 from tests.e2e.backup.backups import in_pod, static_claim
 from tests.e2e.changes.targets import aside_of
 from tests.e2e.claims.teams import claim
@@ -26,6 +33,33 @@ def test_a_revert_to_an_empty_snapshot_asks_and_is_undone(team, target):
     assert target.described() == empty
     target.discard(target.undo(identity))
     assert target.described() == filled
+    target.assert_nothing_is_left()
+
+
+def test_of_three_reverts_at_once_one_runs_and_ctrl_c_during_its_plan_leaves_no_mark(team, target):
+    team.apply(claim("files", "2Gi"))
+    with target.application():
+        target.shell("truncate -s 2000M slow-to-compare")
+        target.take_snapshot("monday")
+        target.shell("echo new > order")
+    words = ("claims", "revert", "-n", NAMESPACE, target.title, "vs/monday")
+
+    def is_planning():
+        command = ["pgrep", "--full", f"^{' '.join(COMMAND)} .*{target.title}"]
+        processes = subprocess.run(command, capture_output=True, text=True).stdout.split()
+        return any(len(os.listdir(f"/proc/{process}/task")) > 1 for process in processes)
+
+    with ExitStack() as stack:
+        commands = [
+            stack.enter_context(team.stack.started(*words, stderr=subprocess.STDOUT)) for _ in range(3)
+        ]
+        wait_for("two are refused", lambda: [command.poll() for command in commands].count(2) == 2, 120)
+        wait_for("the third compares", is_planning, 120)
+        for command in commands:
+            command.send_signal(signal.SIGINT)
+        outputs = [command.communicate(timeout=300)[0] for command in commands]
+    assert sum("another command" in output for output in outputs) == 2, outputs
+    assert sorted(command.returncode for command in commands) == [2, 2, 130]
     target.assert_nothing_is_left()
 
 
@@ -91,3 +125,13 @@ def test_on_full_disks_a_discard_makes_room_for_a_revert(team, target, lab):
 def can_write(stack):
     probe = "/mnt/glusterfs/probe"
     return "yes" in stack.app(f"dd if=/dev/zero of={probe} count=8 conv=fsync && echo yes; rm -f {probe}")
+
+
+def test_an_import_knows_its_copies_after_a_rebalance(team, target, old):
+    old("mkdir many; for i in $(seq 50); do echo 1 > many/$i; done")
+    target.run_import()
+    team.stack.set(nodeCount=4)
+    team.stack.up()
+    wait_for("the files have moved", lambda: team.stack.status()["level"] == "healthy")
+    old("for file in many/*; do echo 2 > $file; done")
+    assert target.run_import("--final").endswith("equals the source")

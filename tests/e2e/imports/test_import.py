@@ -50,10 +50,10 @@ def refusal(team, source, *more, code=1):
 
 def assert_imports(team, source, change, described):
     command = ("import", source, f"{team.namespace}/new")
-    assert "Created claim" in team.stack.checked(*command)
+    assert "Created PVC" in team.stack.checked(*command)
     team.run("new", "new", mount={"readOnly": True}, **ROOT)
     change()
-    team.stack.checked(*command)
+    assert "set aside" not in team.stack.checked(*command)
     assert team.shell("new", "cat /new/many/1") == "1"
     assert "equals the source" in team.stack.checked(*command, "--final")
     assert in_pod(team, "new", "described(Path('/new'))") == described()
@@ -76,7 +76,7 @@ def test_a_claim_of_another_class_that_is_in_use(team):
     team.run("full", "full")
     team.shell("full", "fallocate -l 63M /full/other")
     assert "the PVC is full" in team.stack.checked("import", f"{team.namespace}/old", "full", "-y", code=2)
-    assert "has no claim 'odl'" in refusal(team, "pvc/odl", code=2)
+    assert "has no PVC 'odl'" in refusal(team, "pvc/odl", code=2)
     assert_imports(
         team,
         "pvc/old",

@@ -107,6 +107,15 @@ def test_a_new_name_of_an_imported_file_needs_no_room_for_a_copy(imported, monke
     assert (imported.new / "large").samefile(imported.new / "data/link")
 
 
+def test_the_journal_outlasts_a_failure_that_comes_before_the_first_deletion(imported, monkeypatch):
+    (imported.old / "db").rename(imported.old / "added")
+    monkeypatch.setattr("gluster_sidecar.changes.change.set_aside", None)
+    with pytest.raises(TypeError):
+        imported.run(final=True, asks=False)
+    assert imported.run(final=True).needs_collection
+    assert '"added": ["added"]' in imported.aside.with_name("journal").read_text()
+
+
 def test_only_the_final_run_replaces_a_folder(imported, capsys):
     shutil.rmtree(imported.old / "data")
     (imported.old / "data").symlink_to("nowhere")
