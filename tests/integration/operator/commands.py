@@ -38,6 +38,7 @@ class Operation(Move):
         flags = [flag for flag in self.flags.split() if flag not in unknown]
         before, promised = _trees(site), self.promise(site)
         command = site.run(Command([*words, *flags], self.answer, self.mishap))
+        _set_aside(site)
         outcome = self.mishap.kind if command.interrupted_at else f"exit {command.code}"
         site.campaign.counts[f"{type(self).__name__}: {outcome}"] += 1
         site.campaign.counts["commands beside another"] += not is_alone
@@ -58,6 +59,7 @@ class Operation(Move):
                 site.require(after[pvc] == tree, "wrong-result", f"{pvc} has {after[pvc]}, not {tree}")
             self.after_success(site, command, before, after)
         else:
+            site.half_done = before, after, command.words
             for pvc, tree in promised.items():
                 if after[pvc] != tree and before[pvc].items() - after[pvc].items():
                     site.require(site.mark(pvc), "missing-mark", f"{pvc} is half changed: {after[pvc]}")
@@ -76,13 +78,15 @@ class Operation(Move):
                 site.require(not displaced, "change-without-consent", f"a pod was using {displaced} in {pvc}")
 
     def after_success(self, site, command, before, after):
-        changed = [pvc for pvc in TARGETS if before[pvc] != after[pvc]]
-        if changed and (entry := re.search(r"claims undo (\S+).*\n\Z", command.output)):
-            is_resumed = any(
-                earlier.code != 0 for earlier in site.commands if earlier.words[:3] == command.words[:3]
-            )
-            if not is_resumed:
-                site.undoable[entry[1]] = changed[-1], before[changed[-1]], after[changed[-1]]
+        """Notes what an undo must bring back. One undo reverses all attempts."""
+        first = site.half_done[0] if site.half_done[1:] == (before, command.words) else before
+        changed = [pvc for pvc in TARGETS if first[pvc] != after[pvc]]
+        attempts = [
+            other for other in site.commands if other.interrupted_at and other.words[:3] == command.words[:3]
+        ]
+        entry = re.search(r"claims undo (\S+).*\n\Z", command.output)
+        if changed and entry and len(attempts) <= (first is not before):
+            site.undoable[entry[1]] = changed[-1], first[changed[-1]], after[changed[-1]]
 
 
 @move
@@ -204,14 +208,18 @@ class Undo(Operation):
     oldest: bool = False
 
     def is_possible(self, site):
-        return super().is_possible(site) and _set_aside()
+        return super().is_possible(site) and _set_aside(site)
 
     def words(self, site):
-        return ["claims", "undo", _set_aside()[0 if self.oldest else -1]]
+        if isinstance(site.moves[-1], Repeat):
+            return site.commands[-1].words[:3]
+        return ["claims", "undo", _set_aside(site)[0 if self.oldest else -1]]
 
     def promise(self, site):
         pvc, before, after = site.undoable.get(self.words(site)[-1], (None, None, None))
-        return {pvc: before} if pvc and site.tree(pvc) == after else {}
+        trees, words = _trees(site), [*self.words(site), *self.flags.split()]
+        first = site.half_done[0] if site.half_done[1:] == (trees, words) else trees
+        return {pvc: before} if pvc and first[pvc] == after else {}
 
 
 @move
@@ -219,10 +227,10 @@ class Discard(Operation):
     """Takes the newest set-aside entry, or else a PVC in the trash."""
 
     def is_possible(self, site):
-        return super().is_possible(site) and (_set_aside() or _trash())
+        return super().is_possible(site) and (_set_aside(site) or _trash())
 
     def words(self, site):
-        return ["claims", "discard", (_set_aside() or _trash())[-1]]
+        return ["claims", "discard", (_set_aside(site) or _trash())[-1]]
 
     def play(self, site):
         if "--yes" in self.flags or self.answer == "yes":
@@ -251,10 +259,11 @@ def _trees(site):
     return {pvc: site.tree(pvc) for pvc in TARGETS}
 
 
-def _set_aside():
-    return [
-        entry.name for entry in sorted(CLAIMS.glob("pvc-aside-*"), key=lambda entry: entry.stat().st_mtime)
-    ]
+def _set_aside(site):
+    """Returns the IDs, the oldest first."""
+    present = sorted(entry.name for entry in CLAIMS.glob("pvc-aside-*"))
+    site.set_aside = [identity for identity in dict.fromkeys(site.set_aside + present) if identity in present]
+    return site.set_aside
 
 
 def _trash():

@@ -75,8 +75,11 @@ class Site:
         self.trashed, self.discarded = set(), set()
         """The IDs of deleted PVCs, and of the entries that the operator has agreed to lose."""
         self.in_lost_snapshots = set()
+        self.set_aside = []
         self.undoable = {}
         """A PVC with its files before and after a change, by the ID of what that has set aside."""
+        self.half_done = ()
+        """The PVCs' files before and after the last command that has failed, and its words."""
         self.unfinished = set()
         """The interrupted commands that have not been repeated. They may have scratch files."""
         storage.mount()
