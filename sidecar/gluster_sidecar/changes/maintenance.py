@@ -63,6 +63,9 @@ class Maintenance:
         if done and self.order.id not in purposes:
             self.say(f"{self.order.id} has been undone before, so there is nothing to change")
             self.gate.outcome.has_begun, self.gate.outcome.asides = True, done
+            for record in () if self.gate.terms.dry_run else store.all():
+                if record.id in done and record.aside and not record.aside.is_finished:
+                    store.update(record, is_finished=True)
             return
         record, about = store.get(self.order.id)
         if about.is_damaged:

@@ -79,11 +79,12 @@ class Undo:
                 Merge(True, math.inf, aside=aside, replaces_folders=True).move(ours, theirs)
             self._reset_folders(aside)
             self._site.recount()
-        if any(not entry.is_folder for entry in scan(former.data)):
-            raise ChangeFailed(
-                "a listing has omitted files that move between replica sets: repeat the command"
-            )
-        self._store.remove(self._record)
+            if any(not entry.is_folder for entry in scan(former.data)):
+                raise ChangeFailed(
+                    "a listing has omitted files that move between replica sets: repeat the command"
+                )
+            # Once the new entry is finished, a repetition would begin another.
+            self._store.remove(self._record)
 
     def _added(self) -> set[Names]:
         notes = () if (self._former.folder / _EMPTIED).exists() else self._former.notes()

@@ -84,6 +84,19 @@ def test_a_revert_and_its_undoing_are_exact_however_often_they_are_killed(claim,
         assert without_folder_times(described(claim.data)) == without_folder_times(expected)
 
 
+@pytest.mark.parametrize("last_step", ["remove", "update"])
+def test_an_undo_that_fails_at_its_end_leaves_one_finished_entry(changed, monkeypatch, last_step):
+    aside = changed.run(Verb.REVERT)
+    with monkeypatch.context() as patch:
+        patch.setattr(AsideStore, last_step, None)
+        with pytest.raises(TypeError):
+            changed.run(Verb.UNDO, aside)
+    named = changed.run(Verb.UNDO, aside)
+    assert [(entry.id, entry.aside.is_finished) for entry in AsideStore(changed.volume).all()] == [
+        (named, True)
+    ]
+
+
 @pytest.mark.parametrize(
     ("terms", "error", "words"),
     [

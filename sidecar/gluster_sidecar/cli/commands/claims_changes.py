@@ -47,6 +47,11 @@ class ClaimChanges:
     def undo(self) -> None:
         jobs, purpose = MaintenanceJobs(self.reader.source), f"undo of {self._identity}"
         entry, about = self._entry(purpose)
+        if about.is_damaged:  # it may not even know its PVC
+            raise Unavailable(
+                f"{entry.id} has lost files with a replica set: `kubectl gluster claims restore {entry.id}"
+                " --as NAME` shows the others"
+            )
         sharing = [
             claim for claim in bound_claims(self.reader.source) if claim.folder.strip("/") == about.folder
         ]
