@@ -67,10 +67,14 @@ class Change:
         self._source, self._site, self._scope, self._progress = source, site, scope, progress
         self.comparison, self.placed = Comparison(scope, progress), Index()
         self.is_expendable: Callable[[Entry], bool] = lambda _: False
+        self.renamed: Index | None = None
+        """See `Merge.renamed`."""
 
     def close(self) -> None:
         self.comparison.close()
         self.placed.close()
+        if self.renamed:
+            self.renamed.close()
 
     def present(self) -> Iterator[Entry]:
         return scan(self._site.target, self._scope.below, self._scope.skipped)
@@ -91,7 +95,7 @@ class Change:
         with ExitStack() as stack:
             scratch = stack.enter_context(self._site.scratch())
             aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside(is_needed=sets_aside))
-            mover = Merge(mode is not Mode.ADD, len(self._scope.below), aside=aside)
+            mover = Merge(mode is not Mode.ADD, len(self._scope.below), aside=aside, renamed=self.renamed)
             mover.replaces_folders, mover.is_expendable = mode is Mode.MIRROR, self.is_expendable
             limit = min(plan.portion_bytes, plan.portion_bytes if most_bytes is None else most_bytes)
             for portion in self._source.portions(self.comparison, limit):

@@ -16,6 +16,7 @@ from gluster_sidecar.system.nofollow import open_directory
 
 from .aside import Aside, rename_unless_there
 from .entries import Entry
+from .index import Index
 
 MOST_NAMED: Final = 5
 
@@ -38,6 +39,8 @@ class Merge:
     replaces_folders: bool = False
     is_expendable: Callable[[Entry], bool] = lambda _: False
     """Whether a file need not be kept when it is replaced."""
+    renamed: Index | None = None
+    """Gets the entries as they are after their renames, which give them new times of change."""
 
     def adopts(self, target: int, depth: int) -> bool:
         """Whether a folder that exists gets the attributes of the loaded one."""
@@ -68,6 +71,9 @@ class Merge:
             for name in listed:
                 while not self._place(source, target, (*names, name)):
                     pass
+                if self.renamed:
+                    with tree.unless_gone():
+                        self.renamed.add([Entry.of((*names, name), os.lstat(name, dir_fd=target))])
         os.fsync(target)
 
     def _place(self, source: int, target: int, names: Names) -> bool:

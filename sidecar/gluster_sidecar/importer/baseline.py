@@ -82,7 +82,7 @@ class EarlierCopies:
                 work.add(entry)
         return work
 
-    def next_baseline(self, present: Iterable[Entry], placed: Index) -> Baseline:
+    def next_baseline(self, present: Iterable[Entry], placed: Index, renamed: Index) -> Baseline:
         foreign_until, was_used = 0, self.was_used
 
         def noting() -> Iterator[Entry]:
@@ -90,9 +90,12 @@ class EarlierCopies:
             for entry in present:
                 known = (new := placed.get(entry.names)) or self._target.get(entry.names)
                 is_as_known = known and (known.outline, known.inode) == (entry.outline, entry.inode)
-                if not (
-                    entry.is_folder or (new and is_as_known and not self._has_writers) or self.is_copy(entry)
-                ):
+                # A rewrite can keep the outline. A file with several names is never expendable anyway.
+                is_untouched = new and (
+                    entry.links > 1 or (renamed.get(entry.names) or new).changed == entry.changed
+                )
+                is_new_copy = is_as_known and is_untouched and not self._has_writers
+                if not (entry.is_folder or is_new_copy or self.is_copy(entry)):
                     foreign_until, was_used = max(foreign_until, entry.changed), was_used or not is_as_known
                 yield entry
 

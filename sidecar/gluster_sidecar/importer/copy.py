@@ -14,6 +14,7 @@ from gluster_sidecar.changes.comparison import NEW, Action, Comparison, Mode, Sc
 from gluster_sidecar.changes.entries import Entry
 from gluster_sidecar.changes.errors import ChangeFailed, Refused
 from gluster_sidecar.changes.folder_source import FolderSource
+from gluster_sidecar.changes.index import Index
 from gluster_sidecar.changes.job import Gate
 from gluster_sidecar.changes.plan import Plan, amount, demand
 from gluster_sidecar.changes.progress import Progress
@@ -81,7 +82,7 @@ class Copy:
         change.compare()
         comparison = change.comparison
         copies = EarlierCopies(comparison, self.about, has_writers=bool(self.gate.terms.writers))
-        change.is_expendable = copies.is_expendable
+        change.is_expendable, change.renamed = copies.is_expendable, Index()
         plan, is_final = change.plan(), comparison.scope.mode is Mode.MIRROR
         plan.undone = copies.work()
         plan.doubt = self._doubt(plan, was_used=copies.was_used, is_final=is_final)
@@ -103,7 +104,9 @@ class Copy:
         if kept := amount(comparison.target, Action.KEEP):
             progress.say(f"only --final replaces a folder by a file, so these stay: {kept.named}")
         if not is_final:
-            self.gate.outcome.baseline = copies.next_baseline(change.present(), change.placed).text()
+            self.gate.outcome.baseline = copies.next_baseline(
+                change.present(), change.placed, change.renamed
+            ).text()
         copied = amount(change.placed)
         deleted = f", and deleted {plan.deleted.files + plan.deleted.folders}" if is_final else ""
         self.say(f"Copied {count(copied.files, 'file', 'files')} ({size(copied.bytes)}){deleted}")

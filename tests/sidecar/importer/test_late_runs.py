@@ -5,6 +5,7 @@ import shutil
 from dataclasses import replace
 
 import pytest
+from gluster_sidecar.changes.change import Change
 from gluster_sidecar.changes.errors import NeedsConsent, Refused
 from gluster_sidecar.changes.job import Gate
 from gluster_sidecar.claims import tree
@@ -69,6 +70,21 @@ def test_a_late_final_run_asks_and_sets_the_work_aside(imported, work, kept, bet
     assert texts(imported.new) == before
     imported.run(final=True, asks=False)
     assert texts(imported.aside) == kept
+
+
+def test_a_copy_that_is_rewritten_before_its_run_has_ended_is_kept(imported, monkeypatch):
+    def apply(change, *arguments, real=Change.apply):
+        real(change, *arguments)
+        placed = (file := imported.new / "db").stat().st_ctime_ns
+        while file.stat().st_ctime_ns == placed:
+            rewrite_unseen(file, "TUESDAY")
+
+    put(imported.old / "db", "tuesday")
+    with monkeypatch.context() as patch:
+        patch.setattr(Change, "apply", apply)
+        imported.run()
+    imported.run(final=True, asks=False)
+    assert texts(imported.aside) == {"db": "TUESDAY"}
 
 
 def test_without_a_baseline_it_asks_only_about_files_that_are_newer_than_the_source(imported):
