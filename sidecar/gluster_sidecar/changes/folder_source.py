@@ -87,7 +87,9 @@ class FolderSource:
         try:
             yield from scan(self.top, skipped=self.skipped)
         except PermissionError as error:
-            raise ChangeFailed(f"cannot read {error.filename!r} in the source: {_READ_ALL}") from error
+            raise ChangeFailed(
+                f"cannot read an entry named {error.filename!r} in the source: {_READ_ALL}"
+            ) from error
         self.require_whole()
         if look(self.top, ()) is None:
             raise ChangeFailed("the source has vanished: bring it back, and repeat the command")
@@ -139,7 +141,8 @@ class FolderSource:
                     for line in rsync.stdout or ():
                         result.note(line.rstrip("\n"))
                         self.progress.now_and_then(
-                            f"copied {result.changed} entries ({size(result.bytes)}) of a portion"
+                            f"copied {count(result.changed, 'entry', 'entries')} ({size(result.bytes)})"
+                            " of a portion"
                         )
                 except BaseException:
                     rsync.terminate()

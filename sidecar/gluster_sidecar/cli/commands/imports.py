@@ -11,6 +11,7 @@ from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CLIENT, IMPORTED_ANNOTATION, mount_options
 from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.imports import FORMS, Kind, Measured, Share, Verb, parse_share
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.kube import Object
@@ -161,6 +162,8 @@ class Import:
         for volume in self.storage.get(VOLUMES, {})["items"]:
             for claim in claims([volume], self.storage.namespace):
                 if claim.title == self.title and volume["status"].get("phase") == "Bound":
+                    if claim.id and claim.folder != directory(claim.id):
+                        raise Unavailable(f"PVC {self.title} is a read-only view: name another PVC")
                     return volume, claim
         raise Unavailable(f"PVC {self.title} is not bound to this storage: wait for that, or name a new PVC")
 
