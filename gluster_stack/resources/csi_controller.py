@@ -34,7 +34,12 @@ _SHARED_FLAGS: Final = (
     *("--kube-api-qps=50", "--kube-api-burst=100"),
 )
 _FLAGS: Final[Mapping[str, tuple[str, ...]]] = {
-    "csi-provisioner": ("--extra-create-metadata", "--worker-threads=12"),
+    # Only its sweep releases the snapshot of a PVC that was deleted while pending, by default every 5 minutes.
+    "csi-provisioner": (
+        "--extra-create-metadata",
+        "--worker-threads=12",
+        "--snapshot-orphan-sweep-interval=30s",
+    ),
     "csi-resizer": ("--handle-volume-inuse-error=false",),  # it would watch all pods
     "csi-snapshotter": ("--extra-create-metadata",),
 }
