@@ -21,7 +21,7 @@ def set_mark(folder: Path, text: str) -> None:
 
 
 def mark(folder: Path) -> str:
-    """Returns the mark for a PVC that is made of this folder; empty unless it has lost files."""
+    """Returns the mark for a PVC that is made of this folder; empty unless it is half changed or damaged."""
     return _read(folder, _MARK)
 
 

@@ -209,4 +209,4 @@ class Restored:
     id: str = ""
     """The volume handle. Controllers before 0.4.0 leave it empty."""
     mark: str = ""
-    """For the PVC, if the folder has lost files with a replica set."""
+    """For the PVC, if the folder is half changed, or has lost files with a replica set."""

@@ -51,6 +51,17 @@ def after_restore(found: str, own: str) -> str:
     return "" if covers else found
 
 
+def after_loss(found: str, own: str) -> str:
+    """For a PVC that a recovery has not restored. Only a change of all its files may clear the result.
+
+    >>> [after_loss(found, "recovery") for found in ("", "0a1b2c3d --roll-back", "import of a")]
+    ['recovery', '0a1b2c3d --overwrite', 'import of a, and recovery']
+    """
+    mark = found.replace(ROLL_BACK, OVERWRITE) or own
+    is_whole = (restore := _RESTORE.fullmatch(mark)) and not restore["path"]
+    return mark if is_whole or mark.endswith(own) else f"{mark}, and {own}"
+
+
 def after_undo(found: str, own: str, purpose: str, former: str) -> str:
     """
     >>> after_undo("revert to a", "undo", "revert to a", ""), after_undo("", "undo", "revert to a", "lost")

@@ -15,6 +15,7 @@ from gluster_sidecar.claims import folder_notes, meter, records, room, tree
 from gluster_sidecar.claims.records import Damaged, Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.claims.volume import NO_LIMIT, Volume
+from gluster_sidecar.contract import marks
 from gluster_sidecar.contract.changes import ASIDE_PREFIX, SetAside
 from gluster_sidecar.contract.claims import DATA, FOLDER, State, directory
 from gluster_sidecar.contract.recovery import DeclaredClaim, Reported
@@ -57,7 +58,8 @@ class ClaimFolders:
             if _is_old_remains(record):
                 self._set_aside(record, "recovery")
             elif not record.aside:
-                folder_notes.set_mark(folder, "" if identity in whole else mark)
+                damage = mark and marks.after_loss(folder_notes.mark(folder), mark)
+                folder_notes.set_mark(folder, "" if identity in whole else damage)
                 if record.state is State.READY:  # the controller would take its own correction for growth
                     quota = meter.Meter(folder)
                     quota.set(base=self._usage(identity) - quota.counters().net)

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 from gluster_sidecar.backup.snapshots import require_intact
-from gluster_sidecar.claims import records
+from gluster_sidecar.claims import folder_notes, records
 from gluster_sidecar.claims.housekeeping import remove_expired
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.claims.recount import Recount
@@ -217,6 +217,21 @@ def test_status_has_the_marks_of_our_pvcs_among_others_of_the_same_name(kubernet
     wait_for("the PVCs are listed", lambda: cluster.marks() == {"web/files": "revert to monday"})
     whole = replace(reported(kubernetes.provisioner), marks=cluster.marks())
     assert "not backed up: PVC web/files." in " ".join(summary(provisioned(whole, now())))
+
+
+@pytest.mark.parametrize(("noted", "mark"), [("", "revert to monday"), ("recovery of 2026-03-01", "")])
+def test_a_pvc_returns_from_the_trash_with_its_last_mark(kubernetes, run, noted, mark):
+    leader, claim = kubernetes.leader, created(kubernetes.provisioner, wanted(MIB, title="web/files"))
+    folder_notes.set_mark(kubernetes.provisioner.store.folder(claim.id), noted)
+    kubernetes.volumes[0]["spec"]["csi"]["volumeHandle"] = claim.id
+    kubernetes.claims = [marked("web", mark), marked("foreign", "other")]
+    for item in kubernetes.claims:
+        item["spec"]["volumeName"] = "static"
+    wait_for("the PVCs are listed", leader._cluster.marks_by_handle)
+    leader._note_marks()
+    kubernetes.provisioner.delete(claim.id, is_snapshot=False)
+    run("restore", claim.id, "--as", "again")
+    assert kubernetes.claims[-1]["metadata"].get("annotations", {}).get(RESTORING_ANNOTATION, "") == mark
 
 
 def test_the_report_stays_small_and_counts_what_it_leaves_out(kubernetes):

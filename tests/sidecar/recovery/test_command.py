@@ -5,6 +5,7 @@ import time
 from copy import deepcopy
 
 import pytest
+from gluster_sidecar.backup.catalog import RUNS, Backup, Description
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.cli.commands.job_runner import JobFailed
@@ -103,6 +104,30 @@ def test_the_advised_repair_clears_the_mark_of_half_a_roll_back(site, data):
     assert "restore shop/db --overwrite" in site.recover("--no-restore", "--yes")
     repairs = (marks.of_restore("0a1b2c3d", how, "") for how in ("", marks.OVERWRITE))
     assert [bool(marks.after_restore(site.mark("db"), repair)) for repair in repairs] == [True, False]
+
+
+@pytest.mark.parametrize("begun", ["import of pvc/old", marks.of_restore("0a1b2c3d", marks.OVERWRITE, "a")])
+def test_finishing_a_partial_change_leaves_the_mark_of_the_loss(site, data, begun):
+    site.objects["persistentvolumeclaims"]["db"]["metadata"]["annotations"][RESTORING_ANNOTATION] = begun
+    site.recover("--no-restore", "--yes")
+    assert marks.before(site.mark("db"), begun)
+    assert marks.after_restore(site.mark("db"), begun)
+
+
+@pytest.mark.parametrize(
+    ("had_backups", "flags"), [(True, ()), (False, ()), (False, ("--roll-back=team", "--roll-back=whole"))]
+)
+def test_a_folder_that_runs_leave_out_comes_from_the_enclosing_backup(site, had_backups, flags):
+    site.declare("whole", {"directory": ""})
+    site.declare("team", {"directory": "team"})
+    if had_backups:
+        site.back_up("team", "aaaa")
+    site.backups.append(Backup("run", now(), Description(RUNS), True, "ours"))
+    site.back_up("whole", "bbbb")
+    site.recover("--dry-run", "--roll-back=team", code=0 if had_backups else 2)
+    output = site.recover("--yes", *flags)
+    assert [word for word in site.restores[0] if not word.startswith("--")] == ["bbbb=shop/whole"]
+    assert ("Not restored" in output, site.mark("team")) == (False, "")
 
 
 def test_a_pvc_that_surely_has_no_backup_gets_its_first(site):

@@ -190,7 +190,16 @@ def _refuse_nested(affected: Sequence[AffectedClaim], rolled_back: set[str]) -> 
     folders = {
         claim.title: PurePosixPath("/", claim.declared.folder) for claim in affected if not claim.declared.id
     }
-    for outer, inner in product(folders.keys() & rolled_back, folders.keys() - rolled_back):
+    pairs = [*product(folders.keys() & rolled_back, folders.keys() - rolled_back)]
+    for claim in affected:
+        if (
+            claim.within
+            and not claim.backup
+            and claim.title in rolled_back
+            and claim.within not in rolled_back
+        ):
+            pairs.append((claim.within, claim.title))
+    for outer, inner in pairs:
         if folders[inner].is_relative_to(folders[outer]):
             raise UsageError(
                 f"nothing was changed: {inner} lies within {outer}, so roll back both or neither"
@@ -199,7 +208,7 @@ def _refuse_nested(affected: Sequence[AffectedClaim], rolled_back: set[str]) -> 
 
 def _backed_up(name: str, affected: Sequence[AffectedClaim]) -> str:
     title = title_of(name, [claim.title for claim in affected], "--roll-back: the storage has no PVC")
-    if not any(claim.backup or claim.foreign for claim in affected if claim.title == title):
+    if not any(claim.backup or claim.foreign or claim.within for claim in affected if claim.title == title):
         raise UsageError(f"--roll-back={name!r}: that PVC has no backup to go back to")
     return title
 

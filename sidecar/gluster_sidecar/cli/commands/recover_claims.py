@@ -6,13 +6,20 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
+from pathlib import PurePosixPath
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
 from gluster_sidecar.contract import BACKUP_ANNOTATION, driver_name
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.changes import overlap
-from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, SNAPSHOTS_API, Parameters, parameters
+from gluster_sidecar.contract.claims import (
+    READ_ONLY_ATTRIBUTE,
+    SNAPSHOTS_API,
+    Parameters,
+    is_provisioned,
+    parameters,
+)
 from gluster_sidecar.contract.recovery import DeclaredClaim, Survivors
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -36,9 +43,13 @@ class AffectedClaim:
     left: Survivors = field(default_factory=Survivors)
     foreign: Backup | None = None
     """Another storage's backup, which is not used."""
+    within: str = ""
+    """The static PVC whose backup brings its files back. A backup of its own is then used only on request."""
 
     def is_restored(self, rolled_back: Collection[str]) -> bool:
-        return self.backup is not None and (not self.has_namesake or self.title in rolled_back)
+        return self.backup is not None and (
+            not (self.has_namesake or self.within) or self.title in rolled_back
+        )
 
     @property
     def title(self) -> str:
@@ -47,7 +58,7 @@ class AffectedClaim:
     @property
     def is_mixed(self) -> bool:
         """Whether it would have files of its backup's time beside newer ones."""
-        if self.backup is None or self.has_namesake:
+        if self.backup is None or self.has_namesake or self.within:
             return False
         return self.left.changed > _shown_instant(self.backup)
 
@@ -85,6 +96,19 @@ def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[A
             if backup:
                 declared = replace(declared, backed_up=_shown_instant(backup))
             yield AffectedClaim(declared, backup, is_older)
+
+
+def with_enclosing(affected: Sequence[AffectedClaim], left_out: Collection[str]) -> Iterator[AffectedClaim]:
+    """Sets `within`. The backups of the PVCs that runs have `left_out` may be months old."""
+    static = [claim for claim in affected if not claim.declared.id]
+    current = [claim for claim in static if claim.backup and claim.title not in left_out]
+    titles = {PurePosixPath(claim.declared.folder): claim.title for claim in current}
+    for claim in affected:
+        folder = PurePosixPath(claim.declared.folder)
+        if claim in current or claim.foreign or is_provisioned(claim.declared.folder):
+            yield claim
+        else:
+            yield replace(claim, within=next(filter(None, map(titles.get, (folder, *folder.parents))), ""))
 
 
 def snapshot_titles(source: Source) -> list[str]:
@@ -135,7 +159,11 @@ def room_needed(affected: Sequence[AffectedClaim], lost_share: float, rolled_bac
 def loss_table(affected: Sequence[AffectedClaim], now: datetime) -> Iterator[str]:
     rows = [("PVC", "LEFT", "BACKUP", "LOST FOR GOOD")]
     for claim in affected:
-        if claim.backup and not claim.has_namesake:
+        if claim.within:
+            age, lost = f"that of {claim.within}", "changes since that backup"
+            if claim.backup:
+                lost += f"; --roll-back takes its own of {claim.backup.time} UTC"
+        elif claim.backup and not claim.has_namesake:
             age = f"{duration((now - claim.backup.at).total_seconds())} ago"
             lost = f"changes since {claim.backup.time} UTC"
             if claim.left.files:

@@ -6,7 +6,7 @@ import json
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
@@ -35,7 +35,7 @@ from .backup_jobs import Jobs
 from .change_runner import ChangeRunner, Consent
 from .change_writers import bound_claims
 from .job_runner import JobFailed
-from .recover_claims import AffectedClaim, added_up, affected_claims, snapshot_titles
+from .recover_claims import AffectedClaim, added_up, affected_claims, snapshot_titles, with_enclosing
 from .recover_lock import RecoveryLock, status_metadata
 from .recover_objects import last_report, mark_damaged, stop_restores
 from .recover_plan import summary_lines
@@ -56,6 +56,8 @@ class _Backups:
     storage: str = ""
     """This storage's identity."""
     has_old_job: bool = False
+    left_out: frozenset[str] = frozenset()
+    """The PVCs that the last complete run has not backed up."""
 
 
 @dataclass(frozen=True)
@@ -157,13 +159,10 @@ class RecoverySteps:
 
     def _finish(self, recovery: Recovery, restored: Sequence[AffectedClaim]) -> None:
         source, titles = self.reader.source, {claim.title for claim in restored}
-
-        def repairable(mark: str) -> str:
-            return mark.replace(marks.ROLL_BACK, marks.OVERWRITE) or recovery.mark
-
+        repairable = partial(marks.after_loss, own=recovery.mark)
         stop_restores(source, self.lock, self.tell)
         view, marked = self.observe()[1], []
-        lacking = [claim for claim in self._claims() if claim.title not in titles]
+        lacking = [claim for claim in self._claims() if titles.isdisjoint((claim.title, claim.within))]
         for claim in lacking if view.backups else ():
             may_have_backup = claim.backup or claim.foreign or not self.restores
             if may_have_backup and mark_damaged(source, self.lock, claim.title, repairable):
@@ -193,7 +192,8 @@ class RecoverySteps:
                 return self._list_backups(has_old_job=True)
             raise JobFailed(f"{error}. {WITHOUT_BACKUPS}") from error
         newest = {entry.backup.claim.title: entry.backup for entry in listed if entry.backup.is_complete}
-        return _Backups(newest, status_metadata(self.reader.source)["uid"], has_old_job)
+        left_out = frozenset(entry.backup.claim.title for entry in listed if not entry.is_current)
+        return _Backups(newest, status_metadata(self.reader.source)["uid"], has_old_job, left_out)
 
     def _claims(self) -> list[AffectedClaim]:
         claims = []
@@ -204,7 +204,7 @@ class RecoverySteps:
                 claims.append(replace(claim, has_namesake=False))
             else:
                 claims.append(AffectedClaim(claim.declared, foreign=claim.backup))
-        return sorted(claims, key=lambda claim: claim.title)
+        return sorted(with_enclosing(claims, self._backups.left_out), key=lambda claim: claim.title)
 
     def _await_bricks(self, recovery: Recovery) -> tuple[View, Recovery]:
         """Also returns the recovery without the sets that have come back."""

@@ -67,7 +67,13 @@ def restore(source: Source, entry: Entry, name: str) -> str:
             "spec": spec,
         }
         source.create(claims, body)
-    if restored.mark:
+    if restored.mark and not restored.mark.startswith("recovery"):
+        print_lines(
+            f"{title} was half changed ({restored.mark}), so it gets no new backup. Finish or undo that"
+            " command, or accept the files with"
+            f" `kubectl annotate pvc {claim} -n {namespace} {RESTORING_ANNOTATION}-`."
+        )
+    elif restored.mark:
         origin = title if entry.title in ("", title) else f"{entry.title} --as {title}"
         print_lines(
             f"{title} may lack files since the {restored.mark}, so it gets no new backup. Repair it with"

@@ -63,6 +63,15 @@ class Cluster:
         marked = (pair for claim in self._claims.known() or () for pair in claim["marks"].items())
         return {title: mark for title, mark in sorted(marked) if title in ours}
 
+    def marks_by_handle(self) -> dict[str, str]:
+        """Has each volume whose PVC is known, with an empty text if that is not marked."""
+        bound = {(claim["title"], claim["volume"]): claim["marks"] for claim in self._claims.known() or ()}
+        return {
+            volume["handle"]: bound[key].get(volume["title"], "")
+            for volume in self._volumes.known() or ()
+            if (key := (volume["title"], volume["metadata"]["name"])) in bound
+        }
+
     def deleted(self) -> dict[str, str]:
         """Returns the handles of the objects that `is_deleted`, by their paths in the API."""
         return {
@@ -170,7 +179,12 @@ def _users(mirror: Informer) -> dict[str, User] | None:
 
 
 def _claim(item: Object) -> Object:
-    return {"metadata": {"name": item["metadata"]["name"]}, "marks": marks([item])}
+    return {
+        "metadata": {"name": item["metadata"]["name"]},
+        "title": "{namespace}/{name}".format_map(item["metadata"]),
+        "volume": item["spec"].get("volumeName"),
+        "marks": marks([item]),
+    }
 
 
 def _client(pod: Object) -> Object:

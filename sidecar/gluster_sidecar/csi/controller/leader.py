@@ -65,6 +65,8 @@ class Leader:
         self._term, self._loaded_term, self._loaded_at = 0, -1, 0.0
         """A term ends when the lease lapses. Another leader may have changed the records since."""
         self._offered_term = -1
+        self._noted_marks: dict[tuple[int, str], str] = {}
+        """By term and ID."""
         store = Store(root)
         copies = Copies(store, options.copy_rate * 1e6, _now, self.is_ready)
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
@@ -104,6 +106,7 @@ class Leader:
         self._every(stop, "attachments", 2.0, self._detach, always=True)
         self._every(stop, "deferred deletions", 10.0, self._replay_deletions)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
+        self._every(stop, "marks", 1.0, self._note_marks)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
@@ -147,6 +150,17 @@ class Leader:
     def _sources(self) -> report.Sources:
         users = self._cluster.volumes(), self._cluster.snapshots()
         return report.Sources(self.provisioner, self._recount.used, self._options.trash_days, *users)
+
+    def _note_marks(self) -> None:
+        """Copies each PVC's mark to its folder, from which it returns after a time in the trash."""
+        marks, store = self._cluster.marks_by_handle(), self.provisioner.store
+        earlier, self._noted_marks = self._noted_marks, {}
+        for identity in marks.keys() & {record.id for record in store.all()}:
+            key, mark = (self._term, identity), marks[identity][: report.MARK_LENGTH]
+            with suppress(OSError):  # the next round tries again, as on a full disk
+                if earlier.get(key) != mark:
+                    folder_notes.set_mark(store.folder(identity), mark)
+                self._noted_marks[key] = mark
 
     def _offer_snapshots(self) -> None:
         if self._offered_term != self._term and self._cluster.snapshots() is not None:
