@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.claims import tree
+from gluster_sidecar.claims.bricks import Bricks
 from gluster_sidecar.claims.copy_engine import bulk, files, ranges
 from gluster_sidecar.claims.copy_engine.writer import BricksChangedError, Writer
 from gluster_sidecar.claims.tree import Attributes
@@ -28,6 +29,8 @@ from .restic import Failed, Unusable
 THREADS: Final = 8
 SYNCERS: Final = 16
 ATTEMPTS: Final = 3
+MIN_FREE_DISK: Final = 0.10
+"""The default of GlusterFS's `cluster.min-free-disk`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,8 +56,16 @@ class Loader:
         if not Writer(self.target).is_fast:
             restore(self.target)
             _sync_each(self.target)
-        elif not (part and part.is_small and part.names >= portions.LEAST_FILES and self._stage(restore)):
+        elif not (part and self._suits_batches(part) and self._stage(restore)):
             self._synced(lambda _: restore(self.target))
+
+    def _suits_batches(self, part: Part) -> bool:
+        """GlusterFS leads only single files away from a replica set that fills up."""
+        rooms = Bricks(self.target).rooms()
+        has_room = len(rooms) == 1 or all(
+            room.free - part.bytes > MIN_FREE_DISK * room.size for room in rooms
+        )
+        return has_room and part.is_small and part.names >= portions.LEAST_FILES
 
     def _stage(self, restore: Callable[[Path], None]) -> bool:
         """Returns False if the Job's disk does not take the files."""

@@ -127,13 +127,13 @@ class Purger:
     def _serve_jobs(self, rooms: Sequence[Room]) -> None:
         needs = []
         with _logging_errors("Jobs"):
-            needs = [("a restore", needed) for needed in room_requests.pending(self._scratch)]
+            needs = [("a restore", needed, False) for needed in room_requests.pending(self._scratch)]
         # What a copy has left includes holes, so it counts only once room is low.
         if any(room.free < LOW * room.size for room in rooms):
-            needs.append(("a snapshot or clone", self._provisioner.copies.bytes_left()))
-        for who, needed in needs:
-            if needed > trash.writable(rooms):
-                goal = trash.room_for_files(rooms, needed)
+            needs.append(("a snapshot or clone", self._provisioner.copies.bytes_left(), True))
+        for who, needed, in_batches in needs:
+            if needed > trash.writable(rooms, in_batches=in_batches):
+                goal = trash.room_for_files(rooms, needed, in_batches=in_batches)
                 self._relieve(Shortage(f"{who} needs its space", (goal,)), rooms)
 
     def _relieve(self, shortage: Shortage | None, rooms: Sequence[Room]) -> bool:

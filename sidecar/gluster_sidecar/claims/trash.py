@@ -40,21 +40,24 @@ def spare(room: Room) -> int:
     return max(0, room.free - int(RESERVE * room.size))
 
 
-def writable(rooms: Sequence[Room], freed: Amounts | None = None) -> int:
-    """Returns how many bytes of new files fit. Batches spread over the replica sets by their sizes, and a set
-    that is quite full refuses its share of all new directory entries.
+def writable(rooms: Sequence[Room], freed: Amounts | None = None, *, in_batches: bool = False) -> int:
+    """Returns how many bytes of new files fit. GlusterFS leads single files away from a replica set that
+    fills up, but batches spread by the sets' sizes. A set that is quite full refuses its share of both.
 
     >>> [writable([Room(100 << 20, mib << 20), Room(100 << 20, 60 << 20)]) >> 20 for mib in (60, 11, 0)]
-    [114, 20, 0]
+    [114, 65, 0]
+    >>> writable([Room(100 << 20, 11 << 20), Room(100 << 20, 60 << 20)], in_batches=True) >> 20
+    20
     """
     rooms = [Room(room.size, room.free + (freed[index] if freed else 0)) for index, room in enumerate(rooms)]
     total = sum(room.size for room in rooms)
-    shares = (max(spare(room), room.free - _LAST_BYTES) * total // max(room.size, 1) for room in rooms)
-    return min(sum(map(spare, rooms)), *shares)
+    limiting = (room for room in rooms if in_batches or not spare(room))
+    shares = (max(spare(room), room.free - _LAST_BYTES) * total // max(room.size, 1) for room in limiting)
+    return min([sum(map(spare, rooms)), *shares])
 
 
-def room_for_files(rooms: Sequence[Room], needed: int) -> Goal:
-    return lambda freed: writable(rooms, freed) >= needed
+def room_for_files(rooms: Sequence[Room], needed: int, *, in_batches: bool = False) -> Goal:
+    return lambda freed: writable(rooms, freed, in_batches=in_batches) >= needed
 
 
 def expendable(records: Collection[Record], keeps_trash: bool) -> list[Record]:

@@ -166,6 +166,14 @@ def test_a_restore_or_a_copy_takes_just_enough(storage, needed, purged, is_copy)
     assert storage.purged == purged
 
 
+def test_the_empty_set_of_a_recovery_takes_what_the_other_cannot(storage):
+    old = storage.delete("old", 15)
+    storage.leave_free(25, 100)
+    room.delegate_to_jobs(storage.volume)
+    room.make_room(storage.volume, 75 * MIB, print)
+    assert (old.exists(), room.available(storage.volume).free // MIB) == (True, 119)
+
+
 def test_a_request_ends_with_its_job_and_hides_no_other(storage):
     storage.delete("old", 5)
     storage.leave_free(3)
@@ -219,7 +227,7 @@ def test_a_job_gets_the_trash_of_the_one_full_set(storage, monkeypatch):
     assert room.available(storage.volume).free == 0
     monkeypatch.setattr(room.time, "sleep", lambda _: storage.run(1))
     room.make_room(storage.volume, 8 * MIB, print)
-    assert (storage.purged, room.available(storage.volume).free) == (["old"], 8 * MIB)
+    assert (storage.purged, room.available(storage.volume).free) == (["old"], 19 * MIB)
 
 
 def test_a_job_stops_waiting_for_a_silent_controller(storage, monkeypatch):
