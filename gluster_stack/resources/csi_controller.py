@@ -34,7 +34,7 @@ _SHARED_FLAGS: Final = (
     *("--kube-api-qps=50", "--kube-api-burst=100"),
 )
 _FLAGS: Final[Mapping[str, tuple[str, ...]]] = {
-    # Only its sweep releases the snapshot of a PVC that was deleted while pending, by default every 5 minutes.
+    # Only its sweep releases the snapshot of a deleted pending PVC, by default every five minutes.
     "csi-provisioner": (
         "--extra-create-metadata",
         "--worker-threads=12",
