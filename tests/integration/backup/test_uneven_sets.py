@@ -1,6 +1,5 @@
 """A restore beside one nearly full replica set, as after the loss of the other."""
 
-
 import pytest
 from gluster_sidecar.backup import catalog
 from gluster_sidecar.claims.bricks import Bricks
@@ -13,9 +12,10 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 def test_a_restore_uses_the_room_of_the_empty_set(tmp_path):
-    contents = {str(number): b"%02d" % number * (MIB if number < 50 else 1) for number in range(80)}
+    contents = {f"{n % 16}/{n}": b"%02d" % n * (3 * MIB if n < 16 else 1) for n in range(48)}
     (original := tmp_path / "data").mkdir()
     for name, content in contents.items():
+        (original / name).parent.mkdir(exist_ok=True)
         (original / name).write_bytes(content)
     with site_on(tmp_path, "2x2", disk_size="600M") as site:
         backups, bricks = site.backups(), Bricks(site.claims.provisioner.store.root)
