@@ -12,13 +12,25 @@ from tests.sidecar.status import states
 
 from .rig import sandbox, storage
 
+_END_WITH_PARENT = ("setpriv", "--pdeathsig=KILL")
+
 
 def launch(checkout, *flags):
     """Runs it on that checkout's product, and returns its exit code."""
     environment = {**os.environ, "PYTHONPATH": f"{CHECKOUT}:{checkout}/sidecar", "PYTHONHASHSEED": "0"}
     reports = json.dumps({"healthy": _reports(lost=set()), "lost": _reports(lost={3, 4})})
     with tempfile.TemporaryDirectory() as root:
-        command = [*sandbox.UNSHARE, sys.executable, "-u", "-m", __package__, root, rootfs.image(), *flags]
+        command = [
+            *_END_WITH_PARENT,
+            *sandbox.UNSHARE,
+            sys.executable,
+            "-u",
+            "-m",
+            __package__,
+            root,
+            rootfs.image(),
+            *flags,
+        ]
         return subprocess.run(command, input=reports, text=True, cwd=CHECKOUT, env=environment).returncode
 
 

@@ -1,15 +1,16 @@
 """The storage and its users during one history. It applies the rule after each turn of any process."""
 
 import copy
-import importlib.util
 import shutil
 import subprocess
 from collections import Counter
 from contextlib import closing
 from dataclasses import dataclass, field
 from datetime import timedelta
+from pathlib import Path
 from typing import NamedTuple
 
+import gluster_sidecar
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 
 from . import files
@@ -24,7 +25,7 @@ from .rig.jobs import OTHER_STORAGE, folder_of, volume_of
 from .rig.manifests import PVCS, SHOP
 from .rig.sandbox import STATE
 
-SETS_ASIDE = importlib.util.find_spec("gluster_sidecar.changes") is not None
+SETS_ASIDE = Path(gluster_sidecar.__file__).with_name("changes").is_dir()
 """False for 0.3.0, which also lacks revert, undo, --dry-run and --in-use."""
 SOURCE_PVC = "old"
 PATIENCE_SECONDS = 200
@@ -101,7 +102,8 @@ class Site:
         for pvc in ("db", "team", "all", SOURCE_PVC):
             self.edit(pvc, [Edit("write", path) for path in ("a", "b", "d/a", "d/b")])
         self.edit("media", [Edit("write-large", f"film-{number}") for number in range(self.media_mib)])
-        self.take_snapshot("db")
+        if SETS_ASIDE:  # for the reverts
+            self.take_snapshot("db")
         backup = self.run(Command(["backup", "now"]))
         assert backup.code == 0, backup.output
 
