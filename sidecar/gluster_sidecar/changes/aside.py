@@ -24,11 +24,12 @@ from gluster_sidecar.contract.claims import DATA
 from gluster_sidecar.system import libc
 from gluster_sidecar.system.nofollow import open_directory
 
-from .entries import look
+from .entries import Entry, look
 
 JOURNAL: Final = "journal"
 LATER: Final = ".gluster-later-versions"
 """In `data`. It takes a second entry of the same path, which a pod has written between two attempts."""
+_HELD: Final = "held"
 _NOREPLACE: Final = 1
 
 
@@ -100,6 +101,30 @@ class Aside:
                     if os.path.lexists(f"{tree.path_of(folder)}/{name}"):
                         raise
             os.fsync(keeper)
+
+    @contextmanager
+    def dropping(self, expected: Entry, folder: int) -> Iterator[None]:
+        """Frees the name of a file that need not be kept, and removes the file after the block. A pod may
+        have
+        written to it since it was checked, so it is checked again where no pod finds it."""
+        (held := self.folder / _HELD).mkdir(0o700, exist_ok=True)
+        with tree.opened(held, (), os.O_RDONLY) as holder:
+            os.rename(name := expected.names[-1], name, src_dir_fd=folder, dst_dir_fd=holder)
+            yield
+            with files.opened(name, os.O_PATH | os.O_NOFOLLOW, holder) as handle:
+                file = Entry.of(expected.names, tree.fresh_stat(handle))
+            if (file.outline, file.inode) == (expected.outline, expected.inode):
+                os.unlink(name, dir_fd=holder)
+            else:
+                self.take(expected.names[:-1], holder, [name])
+
+    def end_dropping(self) -> None:
+        """Keeps a file that an interruption has left unchecked."""
+        if (held := self.folder / _HELD).exists():
+            with tree.opened(held, (), os.O_RDONLY) as holder:
+                if names := os.listdir(holder):
+                    self.take(self._later, holder, names)
+            held.rmdir()
 
     def _take_second(self, names: Names, folder: int, name: str) -> None:
         first = look(self.data, path := (*names, name))

@@ -83,6 +83,7 @@ class Maintenance:
         with self._site() as site, site.aside(is_last=self.order.is_last) as aside:
             if (entry := look(site.target, (IMPORT_FOLDER,))) and entry.is_folder:
                 inner = Aside(site.target / IMPORT_FOLDER, site.target)
+                inner.end_dropping()
                 aside.append(inner.notes())
                 if look(inner.folder, (DATA,)):
                     with tree.opened(inner.folder, (DATA,), os.O_RDONLY) as data:

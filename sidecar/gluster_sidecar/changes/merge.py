@@ -91,6 +91,9 @@ class Merge:
         elif self.aside and (ours.is_folder or not self.is_expendable(theirs)):
             self.aside.take(names[:-1], target, [name])
             return False
+        elif self.aside:
+            with self.aside.dropping(theirs, target):
+                return self._place(source, target, names)
         else:
             if ours.is_folder:
                 os.unlink(name, dir_fd=target)

@@ -66,6 +66,7 @@ class ImportSite:
         folder = self._aside.folder
         with suppress(FileNotFoundError):
             shutil.rmtree(folder / "scratch")
+        self._aside.end_dropping()
         if folder.exists() and not self.needs_collection:
             (folder / JOURNAL).unlink(missing_ok=True)
             with keeping_times(self.target):

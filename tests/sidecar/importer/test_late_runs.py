@@ -132,6 +132,19 @@ def test_the_journal_outlasts_a_failure_that_comes_before_the_first_deletion(imp
     assert '"added": ["added"]' in imported.aside.with_name("journal").read_text()
 
 
+def test_a_copy_is_kept_that_a_pod_writes_just_before_it_is_replaced(imported, monkeypatch):
+    put(imported.old / "db", "tuesday")
+    rename = os.rename
+
+    def write_first(*names, **folders):
+        put(imported.new / "db", "work")
+        rename(*names, **folders)
+
+    monkeypatch.setattr(os, "rename", write_first)
+    assert imported.run().needs_collection
+    assert texts(imported.aside) == {"db": "work"}
+
+
 def test_only_the_final_run_replaces_a_folder(imported, capsys):
     shutil.rmtree(imported.old / "data")
     (imported.old / "data").symlink_to("nowhere")
