@@ -197,5 +197,5 @@ def require_path(repository: Repository, backup: Backup, path: str, of_claim: Se
     if other := next((one for one in others if repository.has(one, path)), None):
         way = f"the newest that has it is of {other.time} UTC, so add --from {other.short}"
     else:
-        way = "nor has any other. A path begins at the claim's top, and has no wildcards"
+        way = "nor has any other. A path begins at the PVC's top, and has no wildcards"
     raise Failed(f"backup {backup.short} of {backup.claim.title} has no /{path}; {way}")

@@ -99,7 +99,8 @@ def parse(text):
 
 def _finish(site):
     """Some losses show only when the trash has expired."""
-    site.play(events.Resume())
+    while site.cluster.paused:  # a command that has waited for another may reach its own pause only now
+        site.play(events.Resume())
     if SETS_ASIDE:
         site.play(commands.Recover(flags="--yes", restores=False))
         site.require(site.cluster.storage.admits(), "dead-end", "the recovery cannot be ended")

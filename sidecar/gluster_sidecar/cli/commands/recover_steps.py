@@ -245,10 +245,13 @@ class RecoverySteps:
         self._change(view, view.sets[0], Verb.CLAIMS, Request(declared, reported=reported))
 
     def _change(self, view: View, replica_set: Set, verb: Verb, request: Request) -> None:
-        least_term = 0
+        least_term, has_told = 0, False
         while True:
             answer = self._on(view, replica_set, verb, replace(request, term=self.lock.renew(least_term)))
             if answer.error == BUSY:
+                if not has_told:
+                    self.tell(f"Waiting for replica set {replica_set.number}: {BUSY}")
+                    has_told = True
                 time.sleep(PAUSE_SECONDS)
             elif answer.later_term:  # if the lock is still ours, its annotation has been reset
                 least_term = answer.later_term + 1
