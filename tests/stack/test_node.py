@@ -44,7 +44,7 @@ def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
     for kind in (NODE, DISK, CONTROLLER):
         assert len(four.of(kind)) == 4, kind
     for kind in (VOLUME, CLAIM):
-        assert len(four.of(kind)) == 4 + 2, "the others are the pods' and the controller's"
+        assert len(four.of(kind)) == 4 + 3, "the others are for the pods, the controller and maintenance"
     assert {r.object["metadata"]["name"] for r in four.of(CONTROLLER)} == {f"gluster-{n}" for n in NODES}
     assert {r.object["name"] for r in four.of(DISK)} == {
         f"gluster-persistent-storage-node-{n}-disk" for n in NODES
