@@ -150,7 +150,7 @@ def test_a_restore_in_place_overwrites_only_when_told_and_follows_no_link(backup
     assert [backups.repository.has(backup, path) for path in paths] == [True] * 4 + [False] * 4
 
     backups.restore(backup, claim)
-    assert "2 of them unlike the backup (/a/b, /holes): --overwrite replaces them" in backups.said[-1]
+    assert "2 of them unlike the backup (/holes, /a/b): --overwrite replaces them" in backups.said[-1]
     assert (files / "holes").read_text() == "newer"
     assert all((files / name).read_bytes() == os.fsencode(name) for name in ODD_NAMES)
 
