@@ -24,5 +24,6 @@ class Progress:
 
     def counting(self, template: str, items: Iterable[T]) -> Iterator[T]:
         for number, item in enumerate(items):
-            self.now_and_then(template.format(number))
+            if number > 1:
+                self.now_and_then(template.format(number))
             yield item

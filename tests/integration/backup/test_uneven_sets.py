@@ -5,8 +5,7 @@ from gluster_sidecar.backup import catalog
 from gluster_sidecar.claims.bricks import Bricks
 
 from tests.integration.backup.backups import site_on
-from tests.integration.claims.provisioned import MIB
-from tests.integration.claims.test_space import fill_set
+from tests.integration.claims.provisioned import MIB, fill_set
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -130,3 +130,13 @@ def claims_on(folder, layout, options=None, **disks):
         for client in CLIENTS:
             made.mount(client)
         yield made
+
+
+def fill_set(folder, index, size):
+    """Creates a file on that replica set."""
+    for number in itertools.count():
+        (path := folder / f"{index}-{number}").touch()
+        if f"-replicate-{index}>".encode() in os.getxattr(path, "trusted.glusterfs.pathinfo"):
+            with path.open("wb") as file:
+                os.posix_fallocate(file.fileno(), 0, size)
+            return path

@@ -12,7 +12,7 @@ from gluster_sidecar.claims.recount import Recount
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.claims import State
 
-from tests.integration.claims.provisioned import MIB, B, claims_on
+from tests.integration.claims.provisioned import MIB, B, claims_on, fill_set
 from tests.integration.commands import wait_for
 
 pytestmark = pytest.mark.lab
@@ -70,16 +70,6 @@ def test_the_trash_gives_way_to_a_claim_within_its_limit(claims):
     assert [record.id for record in claims.provisioner.store.all() if record.state is State.TRASHED] == [
         trash[1].id
     ]
-
-
-def fill_set(folder, index, size):
-    """Creates a file on that replica set."""
-    for number in itertools.count():
-        (path := folder / f"{index}-{number}").touch()
-        if f"-replicate-{index}>".encode() in os.getxattr(path, "trusted.glusterfs.pathinfo"):
-            with path.open("wb") as file:
-                os.posix_fallocate(file.fileno(), 0, size)
-            return path
 
 
 def append(path, mib):
