@@ -134,4 +134,4 @@ def test_an_import_knows_its_copies_after_a_rebalance(team, target, old):
     team.stack.up()
     wait_for("the files have moved", lambda: team.stack.status()["level"] == "healthy")
     old("for file in many/*; do echo 2 > $file; done")
-    assert target.run_import("--final").endswith("equals the source")
+    assert target.run_import("--final").endswith("equals the source\n")
