@@ -19,7 +19,7 @@ from gluster_sidecar.errors import SidecarError
 
 from . import merge
 from .aside import Aside
-from .comparison import NEW, Action, Comparison, Mode, Scope
+from .comparison import DISPLACED, NEW, Action, Comparison, Mode, Scope
 from .entries import Entry, are_equal, link, look, scan
 from .errors import ChangeFailed
 from .index import Index
@@ -89,9 +89,7 @@ class Change:
     def apply(self, plan: Plan, terms: Terms, most_bytes: int | None = None) -> None:
         """Deletes last, so that a source which fails midway deletes nothing."""
         mode = Mode.ADD if plan.title in terms.writers and not terms.in_use else self._scope.mode
-        sets_aside = not all(
-            map(self.is_expendable, self.comparison.target.entries(Action.REPLACE, Action.DELETE))
-        )
+        sets_aside = not all(map(self.is_expendable, self.comparison.target.entries(*DISPLACED)))
         with ExitStack() as stack:
             scratch = stack.enter_context(self._site.scratch())
             aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside(is_needed=sets_aside))

@@ -42,6 +42,7 @@ class Action(StrEnum):
 
 
 NEW: Final = (Action.ADD, Action.REPLACE)
+DISPLACED: Final = (Action.REPLACE, Action.DELETE)
 LOADED: Final = (*NEW, Action.ADJUST, Action.CHECK)
 _ALIKE: Final = (Action.SAME, Action.CHECK)
 
@@ -89,7 +90,7 @@ class Comparison:
     def topmost(self, *actions: Action) -> Iterator[Entry]:
         """Yields the target's entries with these actions, but none in a folder that goes as a whole."""
         for entry in self.target.entries(*actions):
-            if self.target.tag_of(entry.names[:-1]) not in (Action.DELETE, Action.REPLACE):
+            if self.target.tag_of(entry.names[:-1]) not in DISPLACED:
                 yield entry
 
     def _actions(self, equals: Equals) -> Iterator[tuple[Entry, Action]]:

@@ -43,7 +43,9 @@ class Index:
         self._database.run("update entries set tag = ? where path = ?", tag, _key(names))
 
     def link_with(self, entry: Entry, *tags: str) -> Entry | None:
-        """Returns the first name of the same file that has one of these tags."""
+        """Returns the first name of the same file that has one of these tags, or any tag."""
+        if not tags:
+            return next(iter(self._select("inode = ? order by tag, rowid limit 1", _inode(entry))), None)
         condition = "inode = ? and tag = ? order by rowid limit 1"
         return next((link for tag in tags for link in self._select(condition, _inode(entry), tag)), None)
 

@@ -11,7 +11,7 @@ from gluster_sidecar.claims.room import Available
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.orders import Terms, in_use
 
-from .comparison import NEW, Action, Comparison
+from .comparison import DISPLACED, NEW, Action, Comparison
 from .entries import Entry
 from .errors import NeedsConsent, Refused
 from .index import Index
@@ -23,7 +23,6 @@ LEAST_PORTION: Final = 64 << 20
 """Smaller ones would take so long that the trash had better give way."""
 MOST_PORTIONS: Final = 100
 """On a volume that the change fills up, a portion has this part of the new bytes."""
-_DISPLACED: Final = (Action.REPLACE, Action.DELETE)
 
 
 @dataclass(slots=True)
@@ -63,7 +62,7 @@ def amount(index: Index, *actions: str) -> Amount:
     """Counts the bytes of a file with several names once."""
     total = Amount()
     for entry in index.entries(*actions):
-        total.add(entry, is_link=index.link_with(entry, *actions) not in (None, entry))
+        total.add(entry, is_link=index.link_with(entry, *actions) != entry)
     return total
 
 
@@ -113,7 +112,7 @@ class Plan:
         self.adjusted, self.checked = amount(target, Action.ADJUST), amount(target, Action.CHECK)
         if not self.is_empty:
             needs.passing = max(needs.passing, NAME_BYTES - needs.lasting)  # even renames need the journal
-        self.undone = amount(target, *_DISPLACED)
+        self.undone = amount(target, *DISPLACED)
         """What holds work that was done on the PVC."""
         self.doubt = ""
         """Another reason to ask."""
@@ -169,8 +168,7 @@ class Plan:
         if self.shortage > self.holes:
             raise Refused(
                 f"{self.title} needs {size(self.shortage)} more than the volume has free: enlarge the"
-                " disks, or"
-                " discard what `kubectl gluster claims set-aside` lists"
+                " disks, or discard what `kubectl gluster claims set-aside` lists"
             )
         if (pods := terms.writers.get(self.title)) and not (terms.in_use or self.only_adds):
             raise Refused(in_use(self.title, pods))

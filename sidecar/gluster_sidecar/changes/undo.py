@@ -16,7 +16,7 @@ from . import merge
 from .aside import LATER, Aside
 from .aside_store import AsideStore
 from .change import set_aside
-from .comparison import Action, Comparison, Mode, Scope
+from .comparison import DISPLACED, Action, Comparison, Mode, Scope
 from .entries import is_within, look, scan
 from .errors import ChangeFailed
 from .merge import Merge
@@ -47,7 +47,7 @@ class Undo:
                 lambda entry, _: entry.is_folder,
             )
             for entry in target.entries(Action.DELETE):
-                goes_along = target.tag_of(entry.names[:-1]) in (Action.DELETE, Action.REPLACE)
+                goes_along = target.tag_of(entry.names[:-1]) in DISPLACED
                 if not (goes_along or is_within(entry.names, added)):
                     target.tag(entry.names, Action.KEEP)
                     if not entry.is_folder and entry.changed > ended:

@@ -84,7 +84,7 @@ def await_bricks(volume: Volume) -> None:
 
 def _expendable_bytes(volume: Volume, keeps_trash: bool) -> int:
     known = _records(volume)
-    going = trash.being_removed(known) | {entry.id for entry in trash.expendable(known, keeps_trash)}
+    going = trash.purgeable(known, keeps_trash)
     return sum(_usage(volume, record) for record in known if record.id in going)
 
 

@@ -77,6 +77,11 @@ def being_removed(records: Collection[Record]) -> set[str]:
     return {record.id for record in records if record.state is State.REMOVING} - needed
 
 
+def purgeable(records: Collection[Record], keeps_trash: bool) -> set[str]:
+    """Returns the IDs of the entries whose space a write can count on."""
+    return being_removed(records) | {entry.id for entry in expendable(records, keeps_trash)}
+
+
 @dataclass(slots=True)
 class _Measurement:
     rest: Iterator[Amounts]

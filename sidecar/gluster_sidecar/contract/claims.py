@@ -195,6 +195,8 @@ class Report:
     set_aside_bytes: int = 0
     marks: Mapping[str, str] = field(default_factory=dict, hash=False)
     """The PVCs that are half changed or damaged, with their `RESTORING_ANNOTATION`."""
+    purgeable: int = 0
+    """The part of `trashed` that is purged early if writes need its space."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
-from gluster_sidecar.changes.comparison import Action, Comparison
+from gluster_sidecar.changes.comparison import DISPLACED, Action, Comparison
 from gluster_sidecar.changes.entries import Entry
 from gluster_sidecar.changes.index import Index
 from gluster_sidecar.changes.plan import Amount, amount
@@ -75,7 +75,7 @@ class EarlierCopies:
         """Returns the displaced files that no import can have put there: those that are newer than the
         source, or were written in place. This only decides whether to ask, not what is set aside."""
         work, newest = Amount(), max(entry.modified for entry in self._source.entries())
-        for entry in self._target.entries(Action.REPLACE, Action.DELETE):
+        for entry in self._target.entries(*DISPLACED):
             original = self._source.get(entry.names)
             is_newer = entry.modified > (original.modified if original else newest)
             if not (entry.is_folder or self.is_copy(entry)) and (is_newer or entry.modified == entry.changed):

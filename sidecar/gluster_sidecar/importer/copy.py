@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.changes.change import Change, set_aside
-from gluster_sidecar.changes.comparison import NEW, Action, Comparison, Mode, Scope
+from gluster_sidecar.changes.comparison import DISPLACED, NEW, Action, Comparison, Mode, Scope
 from gluster_sidecar.changes.entries import Entry
 from gluster_sidecar.changes.errors import ChangeFailed, Refused
 from gluster_sidecar.changes.folder_source import FolderSource
@@ -92,7 +92,7 @@ class Copy:
         if spare is not None and spare < 0:
             progress.say("the quota is too small for both versions, so the old ones are set aside first")
             with site.scratch(), site.aside(is_needed=True) as aside:
-                set_aside(self.target, comparison.topmost(Action.REPLACE, Action.DELETE), aside)
+                set_aside(self.target, comparison.topmost(*DISPLACED), aside)
             self.gate.outcome.continues = True
             return
         change.apply(plan, self.gate.terms, spare)

@@ -145,6 +145,16 @@ def test_the_report_names_what_only_one_side_knows(tmp_path):
     assert found.promised == 2 * MIB
 
 
+@pytest.mark.parametrize(("keeps_trash", "purgeable"), [(False, 300), (True, 0)])
+def test_the_report_offers_an_import_only_the_trash_that_may_go_early(tmp_path, keeps_trash, purgeable):
+    provisioner = controller(tmp_path)
+    live, deleted = (created(provisioner, asked()) for _ in range(2))
+    provisioner.delete(deleted.id, is_snapshot=False)
+    sources = report.Sources(provisioner, {live.id: 20, deleted.id: 300}, 7, {}, None, keeps_trash)
+    whole = report.report(sources, ())
+    assert (whole.trashed, whole.purgeable) == (300, purgeable)
+
+
 BEFORE, REMOUNTED, AFTER = (f"2026-01-01T00:00:0{second}Z" for second in (1, 2, 3))
 
 

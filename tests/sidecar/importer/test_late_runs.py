@@ -174,3 +174,14 @@ def test_old_files_leave_first_if_the_quota_is_too_small_for_both(imported, monk
     put(imported.old / "large", "x" * quota)
     with pytest.raises(Refused, match="the PVC is full: enlarge shop/new by"):
         imported.run()
+
+
+def test_hard_links_do_not_hide_that_many_bytes_would_be_deleted(imported):
+    put(imported.old / "table", "x" * 1000)
+    put(imported.old / "package", "x" * 1000)
+    for number in range(20):
+        os.link(imported.old / "package", imported.old / f"link-{number}")
+    imported.run()
+    (imported.old / "table").unlink()
+    with pytest.raises(NeedsConsent, match="this deletes 1 file"):
+        imported.run(final=True)

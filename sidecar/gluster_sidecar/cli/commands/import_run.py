@@ -88,7 +88,7 @@ class ImportRun:
             baseline=annotations.get(IMPORTED_FILES_ANNOTATION, ""),
             was_interrupted=self._marker.found == self._marker.purpose,
             quota=self._claim.capacity or 0 if self._claim.id else 0,
-            trash=report.trashed if report else 0,
+            trash=report.purgeable if report else 0,
             is_collected=True,
             keeps_journal=bool(self._change.asides),
         )

@@ -149,7 +149,9 @@ class Leader:
 
     def _sources(self) -> report.Sources:
         users = self._cluster.volumes(), self._cluster.snapshots()
-        return report.Sources(self.provisioner, self._recount.used, self._options.trash_days, *users)
+        return report.Sources(
+            self.provisioner, self._recount.used, self._options.trash_days, *users, self._options.keep_trash
+        )
 
     def _note_marks(self) -> None:
         """Copies each PVC's mark to its folder, from which it returns after a time in the trash."""

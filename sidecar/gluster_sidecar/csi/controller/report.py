@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Final
 
+from gluster_sidecar.claims import trash
 from gluster_sidecar.claims.housekeeping import expiry
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Record
@@ -38,6 +39,7 @@ class Sources:
     trash_days: int
     volumes: Users
     snapshots: Users
+    keeps_trash: bool = False
 
 
 def entries(sources: Sources) -> Iterator[Entry]:
@@ -85,6 +87,7 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
     provisioner, known = sources.provisioner, sources.provisioner.store.all()
     set_aside = sorted((record for record in known if record.aside), key=lambda record: record.created)
     owners = [record for record in known if not (record.is_view or record.aside)]
+    purgeable = trash.purgeable(known, sources.keeps_trash)
 
     def used(*states: State) -> int:
         return sum(sources.used.get(record.id, 0) for record in owners if record.state in states)
@@ -99,6 +102,7 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
         without_limits=old_clients,
         set_aside=tuple(map(_set_aside_entry, reversed(set_aside))),
         set_aside_bytes=sum(record.copied for record in set_aside),
+        purgeable=sum(sources.used.get(record.id, 0) for record in owners if record.id in purgeable),
     )
 
 
