@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 import pulumi
+from gluster_sidecar.contract.objects import SAMPLE_APP
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -15,7 +16,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.pod import gluster_pods, pull_secrets
 from gluster_stack.resources.scheduling import fitting
 
-NAME: Final = "gluster-sample-app"
+NAME: Final = SAMPLE_APP
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.sample_app")
 MOUNT_POINT: Final = "/mnt/glusterfs"
 _VOLUME: Final = "files"

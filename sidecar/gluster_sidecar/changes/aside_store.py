@@ -9,20 +9,16 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Final
 
 from gluster_sidecar.claims import records, tree
 from gluster_sidecar.claims.meter import Meter
-from gluster_sidecar.claims.records import Damaged, Record
+from gluster_sidecar.claims.records import LEAST_SIZE, Damaged, Record
 from gluster_sidecar.claims.volume import NO_LIMIT, Volume
 from gluster_sidecar.contract.changes import ASIDE_PREFIX, SetAside
 from gluster_sidecar.contract.claims import DATA, State
 
 from .aside import Aside
 from .errors import Refused
-
-LEAST_SIZE: Final = 1 << 30
-"""A PVC that shows the files needs a size."""
 
 
 @dataclass(frozen=True, slots=True)

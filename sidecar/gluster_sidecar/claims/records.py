@@ -26,6 +26,8 @@ from .tree import GONE
 ID: Final = re.compile(r"(pvc|snapshot)-[-a-z0-9]{1,80}")
 _NAME: Final = re.compile(r"\.record\.(creating|ready|trashed|removing)(?:-([0-9]{1,11}))?")
 BACKUP_PREFIX: Final = "gluster-backup-"
+LEAST_SIZE: Final = 1 << 30
+"""For a folder that no PVC has requested. A PVC that shows its files needs a size."""
 _DRAFT: Final = ".record.draft"
 
 

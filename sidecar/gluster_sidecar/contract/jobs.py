@@ -11,6 +11,7 @@ from .scrub import SCRUB
 
 WORKLOADS: Final = (BACKUP, SCRUB)
 """The values of their label `name`."""
+JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
 START_SECONDS: Final = 1800
 """How long a Job may be without a running pod: enough to add a machine and pull the image."""
 

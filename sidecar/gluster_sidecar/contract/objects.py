@@ -131,6 +131,8 @@ CONTROLLER: Final = "gluster-controller"
 CONTROLLER_PORT: Final = 9810
 """The controller's /healthz and /metrics, on its pod's own address."""
 
+SAMPLE_APP: Final = "gluster-sample-app"
+
 BACKUP: Final = "gluster-backup"
 """The CronJob of the backups, its ServiceAccount, its own claim, and the ConfigMap with its report."""
 REHEARSAL: Final = "gluster-rehearsal"

@@ -16,7 +16,7 @@ from typing import Final
 
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import CLUSTER_LABEL, JOBS_ANNOTATION, NOT_STARTED_ANNOTATION, STATUS_NAME
-from gluster_sidecar.contract.jobs import WORKLOADS
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL, WORKLOADS
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 from gluster_sidecar.kube import Object
@@ -85,7 +85,7 @@ class JobWatcher:
         items = self.api.get(self._jobs, ours)["items"]
         # By Kubernetes' own label: a running pod must be seen even if it lacks ours.
         names = ",".join(item["metadata"]["name"] for item in items)
-        theirs = {"labelSelector": f"batch.kubernetes.io/job-name in ({names})"}
+        theirs = {"labelSelector": f"{JOB_NAME_LABEL} in ({names})"}
         pods = self.api.get(f"{self._core}/pods", theirs)["items"] if items else []
         for item in items:
             try:

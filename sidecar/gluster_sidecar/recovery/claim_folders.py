@@ -12,7 +12,7 @@ from typing import Final
 from uuid import uuid4
 
 from gluster_sidecar.claims import folder_notes, meter, records, room, tree
-from gluster_sidecar.claims.records import Damaged, Record
+from gluster_sidecar.claims.records import LEAST_SIZE, Damaged, Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.claims.volume import NO_LIMIT, Volume
 from gluster_sidecar.contract import marks
@@ -22,7 +22,6 @@ from gluster_sidecar.contract.recovery import DeclaredClaim, Reported
 
 REMAINS: Final = "pvc-remains-"
 """Begins the IDs under which 0.3.0 has put remains of snapshots and of rolled-back PVCs into the trash."""
-LEAST_SIZE: Final = 1 << 30
 
 
 class ClaimFolders:

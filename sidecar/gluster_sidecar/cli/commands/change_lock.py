@@ -16,9 +16,11 @@ from typing import Final, NamedTuple
 
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.kube.parse.jobs import has_finished
 
 LABEL: Final = f"{DOMAIN}/changes"
 """On such a Job and its pod: the storage's namespace."""
@@ -29,7 +31,6 @@ PAUSE_SECONDS: Final = 0.5
 PATIENCE: Final = 180
 """In pauses. It is enough for such a Job to end, and for a pod to stop."""
 TIE_PATIENCE: Final = 10
-_JOB_NAME: Final = "batch.kubernetes.io/job-name"
 
 
 class Rival(NamedTuple):
@@ -39,7 +40,7 @@ class Rival(NamedTuple):
     """Otherwise it has not started, or is stopping."""
 
     def error(self) -> Unavailable:
-        look = "logs --follow job/" if self.is_running else f"get pods -l {_JOB_NAME}="
+        look = "logs --follow job/" if self.is_running else f"get pods -l {JOB_NAME_LABEL}="
         return Unavailable(
             "another command is changing these files, so repeat this one when that has ended:"
             f" kubectl -n {self.namespace} {look}{self.job}"
@@ -107,7 +108,7 @@ class ChangeLock:
     def _rivals(self, namespace: str) -> Iterator[Rival]:
         jobs = self._concerned(f"/apis/batch/v1/namespaces/{namespace}/jobs")
         pods = self._concerned(f"/api/v1/namespaces/{namespace}/pods")
-        by_job = {pod["metadata"]["labels"].get(_JOB_NAME, ""): pod for pod in pods}
+        by_job = {pod["metadata"]["labels"].get(JOB_NAME_LABEL, ""): pod for pod in pods}
         yield from (Rival(namespace, job, False) for job, pod in by_job.items() if not has_ended(pod))
         for job in jobs:
             pod, status, spec = (
@@ -126,11 +127,6 @@ class ChangeLock:
             for item in items
             if any(overlap(ours, theirs) for theirs in _folders(item) for ours in self.folders)
         ]
-
-
-def has_finished(job: Object) -> bool:
-    conditions = (job.get("status") or {}).get("conditions") or ()
-    return any(entry["type"] in ("Complete", "Failed") and entry["status"] == "True" for entry in conditions)
 
 
 def _folders(item: Object) -> list[str]:

@@ -8,6 +8,7 @@ from typing import Final
 
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.contract.objects import SAMPLE_APP
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source
@@ -17,7 +18,6 @@ from .change_lock import LABEL
 from .lookup import VOLUMES
 
 MOST_NAMED: Final = 3
-SAMPLE_APP: Final = "gluster-sample-app"
 
 
 def bound_claims(storage: Source, *, only_writable: bool = False) -> tuple[Claim, ...]:

@@ -14,12 +14,13 @@ from typing import ClassVar, Final
 
 from gluster_sidecar.contract import NOT_STARTED_ANNOTATION
 from gluster_sidecar.contract.backup import FAILED
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
+from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.jobs import container_end
+from gluster_sidecar.kube.parse.jobs import container_end, has_finished
 from gluster_sidecar.report import printable
 
-from .change_lock import has_finished
 from .lookup import find
 
 INTERRUPTED: Final = 130
@@ -104,13 +105,13 @@ class JobRunner:
                     failure = line.removeprefix(FAILED)
                 else:
                     take(line)
-            if _has_ended(pod) or (ended and len(pod["spec"]["containers"]) > 1):
+            if has_ended(pod) or (ended and len(pod["spec"]["containers"]) > 1):
                 break
             time.sleep(PAUSE_SECONDS)
             if (again := self._pod(name)) is None:
                 raise JobFailed(failure or _killed("its pod was deleted"))
             pod = again
-        if not _has_ended(pod):
+        if not has_ended(pod):
             self._remove(name)
         if not (ended["exitCode"] == 0 if ended else pod["status"]["phase"] == "Succeeded"):
             raise JobFailed(failure or _killed(_end_of(pod, ended, self.OUT_OF_MEMORY)))
@@ -149,7 +150,7 @@ class JobRunner:
             raise JobFailed(_killed("it has ended without a pod"))
 
     def _pod(self, name: str) -> Object | None:
-        query = {"labelSelector": f"batch.kubernetes.io/job-name={name}"}
+        query = {"labelSelector": f"{JOB_NAME_LABEL}={name}"}
         return next(
             iter(self.source.get(f"/api/v1/namespaces/{self.source.namespace}/pods", query)["items"]), None
         )
@@ -195,10 +196,6 @@ def warning(source: Source, namespace: str, name: str) -> str:
                 re.sub(r"mount failed: .*\nOutput:", "", event["message"], flags=re.DOTALL).split()
             )
     return ""
-
-
-def _has_ended(pod: Object) -> bool:
-    return pod["status"].get("phase") in ("Succeeded", "Failed")
 
 
 def _end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:

@@ -13,15 +13,15 @@ from typing import Final, cast
 
 from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, RESTORING_ANNOTATION, backup
 from gluster_sidecar.contract.claims import FOLDER, State
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.contract.recovery import Reported
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Changed, Kubectl, Source, Unavailable
-from gluster_sidecar.kube.parse.jobs import container_end
+from gluster_sidecar.kube.parse.jobs import container_end, has_finished
 from gluster_sidecar.status.claims import parse_report
 from gluster_sidecar.status.reader import Reader
 
-from .change_lock import has_finished
 from .lookup import VOLUMES, claims_path, find
 from .recover_lock import RecoveryLock
 
@@ -77,7 +77,7 @@ def _restores(pod_spec: Object) -> bool:
 
 
 def _job_of(pod: Object) -> str:
-    return str(pod["metadata"]["labels"].get("batch.kubernetes.io/job-name", pod["metadata"]["name"]))
+    return str(pod["metadata"]["labels"].get(JOB_NAME_LABEL, pod["metadata"]["name"]))
 
 
 def _may_restore(job: Object) -> bool:

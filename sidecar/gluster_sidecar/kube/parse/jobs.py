@@ -28,10 +28,7 @@ def job(item: Object, pods: Iterable[Object]) -> Job:
     """Raises one of `MALFORMED_OBJECT_ERRORS`."""
     meta, status = item["metadata"], item.get("status") or {}
     annotations = meta.get("annotations") or {}
-    conditions = {
-        entry["type"]: entry for entry in status.get("conditions") or () if entry["status"] == "True"
-    }
-    has_ended = "Complete" in conditions or "Failed" in conditions
+    conditions, has_ended = _true_conditions(item), has_finished(item)
     own_pods = [pod for pod in pods if _controller(pod).get("uid") == meta["uid"]]
     obstacle = "" if has_ended or item["spec"].get("suspend") else _obstacle(meta["name"], own_pods)
     if not (has_ended or obstacle):
@@ -52,6 +49,15 @@ def job(item: Object, pods: Iterable[Object]) -> Job:
         obstacle=obstacle,
         not_started=annotations.get(NOT_STARTED_ANNOTATION, ""),
     )
+
+
+def has_finished(item: Object) -> bool:
+    return bool(_true_conditions(item).keys() & {"Complete", "Failed"})
+
+
+def _true_conditions(item: Object) -> dict[str, Object]:
+    conditions = (item.get("status") or {}).get("conditions") or ()
+    return {entry["type"]: entry for entry in conditions if entry["status"] == "True"}
 
 
 def job_troubles(maps: Iterable[Object]) -> tuple[JobTrouble, ...]:
