@@ -37,7 +37,8 @@ PROGRAM: Final = Program(
     f"v{VERSION}",
     ("github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",),
     (
-        "-tags=osusergo,grpcnotrace",
+        # The last tag leaves out xDS, which only Google Cloud Storage uses: a tenth of the code.
+        "-tags=osusergo,grpcnotrace,disable_grpc_modules",
         *go.QUICK_COMPILE,
         f"-ldflags=-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=v{VERSION}",
     ),

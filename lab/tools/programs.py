@@ -43,7 +43,7 @@ CSI: Final = Program(
         "github.com/kubernetes-csi/external-snapshotter/v8/cmd/csi-snapshotter",
         "github.com/kubernetes-csi/external-snapshotter/v8/cmd/snapshot-controller",
     ),
-    QUICK,
+    ("-tags=osusergo,grpcnotrace", *QUICK),  # as for Pulumi, so that their common packages are compiled once
 )
 
 SANITY: Final = Program(
