@@ -1,10 +1,10 @@
 """Measures how late one client sees another's changes. A standalone program that needs only Python.
 
-    python3 staleness.py HERE ELSEWHERE TRIALS
+    python3 staleness.py HERE ELSEWHERE TRIALS [--stale-answers]
 
 HERE and ELSEWHERE are two mounts of one folder. Each trial lets the second client cache the old state,
 changes it through the first (closing any written file), and polls the second until it sees the change. Prints
-JSON: the longest delay in seconds, by kind of change.
+JSON: the longest delay in seconds, by kind of change; with the flag, the age of the oldest stale answer.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ import time
 from collections.abc import Callable
 
 PATIENCE_SECONDS = 20
+Gauge = Callable[[str, Callable[[str], bool]], float]
 
 
 def write(path: str, text: str) -> None:
@@ -43,7 +44,23 @@ def delay(path: str, sees: Callable[[str], bool]) -> float:
     return time.perf_counter() - began
 
 
-def measure(here: str, elsewhere: str, trials: int) -> dict[str, float]:
+def stale_age(path: str, sees: Callable[[str], bool]) -> float:
+    """Returns how late a call began that still got the old state, less the slowest call's duration.
+
+    Unlike `delay`, this does not grow with a slow call, or with a pause of this program.
+    """
+    changed, age, slowest = time.perf_counter(), 0.0, 0.0
+    while age < PATIENCE_SECONDS:
+        asked = time.perf_counter()
+        is_fresh = sees(path)
+        slowest = max(slowest, time.perf_counter() - asked)
+        if is_fresh:
+            return max(0.0, age - slowest)
+        age = asked - changed
+    return age
+
+
+def measure(here: str, elsewhere: str, trials: int, delay: Gauge = delay) -> dict[str, float]:
     longest: dict[str, float] = {}
 
     def note(kind: str, seconds: float) -> None:
@@ -72,4 +89,5 @@ def measure(here: str, elsewhere: str, trials: int) -> dict[str, float]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(measure(sys.argv[1], sys.argv[2], int(sys.argv[3]))))
+    gauge = stale_age if "--stale-answers" in sys.argv else delay
+    print(json.dumps(measure(sys.argv[1], sys.argv[2], int(sys.argv[3]), gauge)))

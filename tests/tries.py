@@ -8,7 +8,7 @@ ROUND_SECONDS = 0.25
 """A client asks its bricks for changes this often (TICK in fuse-leases.c)."""
 STALE_ROUNDS = 16
 """Twice the rounds of the two seconds that docs/sharing.md allows."""
-SUCCESSES, TRIES = 3, 10
+IN_A_ROW, TRIES = 3, 10
 
 
 def await_fresh(what: str, is_fresh: Callable[[], bool]) -> None:
@@ -21,14 +21,13 @@ def await_fresh(what: str, is_fresh: Callable[[], bool]) -> None:
 
 
 def assert_repeatable(what: str, attempt: Callable[[], bool]) -> None:
-    """For a fast path that a pause of the machine can make a client miss."""
-    successes = 0
-    for _ in range(TRIES):
-        if attempt():
-            successes += 1
-        if successes == SUCCESSES:
-            return
-    raise AssertionError(f"only in {successes} of {TRIES} tries: {what}")
+    """Requires successes in a row. This is for a fast path, which a pause of the machine can make a client
+    miss.
+    What the docs promise must hold in every try, so assert that within `attempt`."""
+    outcomes: list[bool] = []
+    while outcomes[-IN_A_ROW:] != [True] * IN_A_ROW:
+        assert len(outcomes) < TRIES, f"never {IN_A_ROW} times in a row: {what}: {outcomes}"
+        outcomes.append(attempt())
 
 
 def new_names(count: int) -> list[str]:

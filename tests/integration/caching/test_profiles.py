@@ -11,9 +11,10 @@ from gluster_sidecar.contract.volume_options import COMMON, PROFILES
 from bench import pool as bench
 from bench import staleness
 from lab import rootfs
-from tests.tries import ROUND_SECONDS, STALE_ROUNDS, assert_repeatable
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+PROMISED_SECONDS = 2
+"""See docs/sharing.md."""
 
 
 @pytest.fixture(scope="module")
@@ -31,10 +32,5 @@ def test_every_change_is_seen_by_other_clients(pool: bench.Pool, profile: str) -
     """An entry that stays cached forever is a wrong file in a pod. `make bench` prints the delays."""
     pool.create(profile, {**COMMON, **PROFILES[profile]})
     with pool.mounted(profile, "here") as here, pool.mounted(profile, "there") as there:
-
-        def is_timely() -> bool:
-            delays = pool.run_script(Path(staleness.__file__), here, there, "1")
-            assert max(delays.values()) < staleness.PATIENCE_SECONDS, delays
-            return max(delays.values()) < STALE_ROUNDS * ROUND_SECONDS
-
-        assert_repeatable("each change is seen in time", is_timely)
+        ages = pool.run_script(Path(staleness.__file__), here, there, "5", "--stale-answers")
+    assert max(ages.values()) <= PROMISED_SECONDS, ages
