@@ -26,6 +26,8 @@ from tests.e2e.clients import App, free_machines
 from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.isolation import FAILED
 
+LAST = ("life", "upgrade")
+
 
 class Shared:
     """The lab and the stack that the files take over from each other, unless a test has failed on them."""
@@ -80,7 +82,7 @@ def stack(shared: Shared, lab: Lab) -> Stack | None:
 def cluster(stack: Stack) -> Stack:
     """A cluster of two nodes, with free machines for the clients."""
     stack.set(nodeCount=2)
-    stack.up()
+    stack.ensure_up()
     wait_for("the plan is settled", lambda: stack.settled() == "1,2")
     assert len(free_machines(stack)) >= 2, "two machines without a brick are needed"
     return stack
@@ -118,6 +120,16 @@ def team(cluster):
     wait_for("it has a service account", lambda: made.field("serviceaccount/default", ".metadata.name"))
     yield made
     made.leave()
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """`life` ends with a destroy and `upgrade` begins with one, so they follow the tests that share a
+    stack."""
+    here = Path(__file__).parent
+    places = [place for place, item in enumerate(items) if item.path.is_relative_to(here)]
+    ordered = sorted((items[place] for place in places), key=lambda item: item.path.parent.name in LAST)
+    for place, item in zip(places, ordered, strict=True):
+        items[place] = item
 
 
 @pytest.hookimpl(wrapper=True)

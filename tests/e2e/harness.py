@@ -67,6 +67,8 @@ class Stack:
 
     def start(self, *words: str) -> subprocess.Popen[str]:
         """Starts Pulumi in the background, for a test that interrupts it."""
+        if words[0] not in ("config", "preview"):
+            self._applied.unlink(missing_ok=True)
         return subprocess.Popen(
             ["pulumi", *words],
             cwd=self.project,
@@ -87,7 +89,21 @@ class Stack:
         return json.loads(output[output.index("{") :])  # standard error may come first
 
     def up(self) -> str:
-        return self.pulumi("up", "--yes", "--skip-preview")
+        output = self.pulumi("up", "--yes", "--skip-preview")
+        self._applied.write_text(self._settings())
+        return output
+
+    def ensure_up(self) -> None:
+        """Skips an `up` that would only repeat the last one. Tests undo their own changes to its objects."""
+        if not self._applied.exists() or self._applied.read_text() != self._settings():
+            self.up()
+
+    @property
+    def _applied(self) -> Path:
+        return self.project / ".applied-settings"
+
+    def _settings(self) -> str:
+        return "".join(file.read_text() for file in sorted(self.project.glob("Pulumi*.yaml")))
 
     def destroy(self) -> None:
         self.pulumi("destroy", "--yes", "--skip-preview")

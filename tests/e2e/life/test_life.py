@@ -1,4 +1,5 @@
-"""The lifecycle of one cluster on real components: up, grow, failures, shrink, destroy, in this order."""
+"""The lifecycle of one cluster on real components: up, grow, failures, shrink, recovery, destroy, in this
+order."""
 
 from __future__ import annotations
 
@@ -17,8 +18,10 @@ from lab import classes
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.settings import NAMESPACE
+from tests.e2e.backup.backups import backup, give_secret, switched_on
 from tests.e2e.harness import STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.e2e.machines import await_clean, has_table, is_readable, traces
+from tests.e2e.recovery.losses import lose
 
 pytestmark = pytest.mark.lab
 
@@ -30,6 +33,18 @@ def checksums(stack: Stack) -> dict[str, str]:
     """Returns the checksum of every written file, by name."""
     lines = stack.app("cd /mnt/glusterfs && sha256sum precious many/*").splitlines()
     return {name: digest for digest, name in (line.split() for line in lines)}
+
+
+def await_app(stack: Stack) -> None:
+    """Its machine may have lost its power."""
+
+    def has_volume() -> bool:
+        try:
+            return bool(stack.app("ls /mnt/glusterfs"))
+        except LabError:
+            return False
+
+    wait_for("the sample app has its volume", has_volume)
 
 
 def steps(preview: dict[str, Any]) -> dict[str, list[str]]:
@@ -49,7 +64,7 @@ def written() -> dict[str, str]:
 
 def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -> None:
     stack.set(nodeCount=2)
-    stack.up()
+    stack.ensure_up()
     wait_for("the plan is settled", lambda: stack.settled() == "1,2")
     wait_for("the sample app is ready", lambda: stack.ready(stack.app_pod()))
     assert "fuse.glusterfs" in stack.app("grep /mnt/glusterfs /proc/mounts")
@@ -209,16 +224,18 @@ def test_a_lost_local_disk_is_replaced_as_documented(stack: Stack, written: dict
 
 @pytest.mark.skipif(STORAGE_CLASS == classes.LOCAL, reason="a local disk is a folder")
 def test_a_lost_disk_gets_a_new_brick_and_its_data_back(stack: Stack, written: dict[str, str]) -> None:
-    """The machine dies, its disk is replaced by a blank one: nobody has to do anything."""
+    """The leader's machine dies, and its disk is replaced by a blank one: nobody has to do anything."""
     wait_for("all copies are in sync", lambda: stack.in_sync() == 4)
-    node = next(n for n in (2, 3, 4) if stack.machine(stack.pod(n)) != stack.machine(stack.app_pod()))
+    node = int(stack.data("gluster-status", "actor"))
     machine = stack.machine(stack.pod(node))
     stack.lab.power_off(machine, soft=True)
     try:
+        wait_for("another node leads", lambda: stack.data("gluster-status", "actor") != str(node))
         stack.lab.lose_disk(node)
     finally:
         stack.lab.power_on(machine)
     await_a_new_brick(stack, node)
+    await_app(stack)
     assert checksums(stack) == written
 
 
@@ -276,6 +293,26 @@ def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> N
     wait_for("the plan is settled", lambda: stack.settled() == "1,2")
     assert checksums(stack) == written
     wait_for("only two disks are left", lambda: len(stack.disks()) == 2)
+
+
+@pytest.fixture(scope="module")
+def backups(stack, tmp_path_factory):
+    with switched_on(stack, tmp_path_factory.mktemp("store")):
+        stack.up()
+        give_secret(stack)
+        yield
+
+
+@pytest.mark.skipif(STORAGE_CLASS == classes.LOCAL, reason="a local disk is a folder")
+def test_a_backup_brings_back_a_deleted_file_and_a_lost_replica_set(stack, written, backups):
+    backup(stack, "now")
+    stack.app(f"rm {MANY}/7")
+    backup(stack, "restore", "glusterfs-cluster", "--path", "many/7")
+    assert checksums(stack) == written
+    lose(stack, 1, 2)
+    stack.checked("recover", "--yes")
+    await_app(stack)
+    assert checksums(stack) == written
 
 
 def test_the_machines_own_nft_reads_our_tables(stack: Stack) -> None:

@@ -27,6 +27,7 @@ from tests.e2e.claims.teams import (
 )
 from tests.e2e.clients import free_machines
 from tests.e2e.harness import wait_for
+from tests.e2e.recovery.losses import lose
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 APP = "deployment/app"
@@ -135,17 +136,6 @@ def kill_restore(stack):
                 os.kill(int(cgroup.parent.name), signal.SIGKILL)
                 killed += 1
     assert killed, "the restore has ended too soon"
-
-
-def lose(stack, *nodes):
-    machines = [stack.machine(stack.pod(node)) for node in nodes]
-    for machine in machines:
-        stack.lab.power_off(machine)
-    for node in nodes:
-        stack.lab.lose_disk(node)
-    for machine in machines:
-        stack.lab.power_on(machine)
-    wait_for("status calls it lost", lambda: stack.status()["lost"])
 
 
 def advised_command(stack):

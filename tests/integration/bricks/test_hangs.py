@@ -54,6 +54,7 @@ def writes(pool: Pool) -> subprocess.Popen[bytes]:
     )
 
 
+@pytest.mark.thorough
 def test_a_brick_that_is_stopped_is_not_ready_and_is_started_again(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     old = process(pool, "glusterfsd")
@@ -86,6 +87,7 @@ def test_a_brick_on_a_disk_that_hangs_is_taken_out_and_clients_go_on(pool: Pool)
     assert "stops its brick process: the disk has not taken a synced write" in events(pool)
 
 
+@pytest.mark.thorough
 def test_a_glusterd_that_is_stopped_is_started_again(pool: Pool, unharmed: None) -> None:
     all_well(pool)
     old, bricks = process(pool, "glusterd"), process(pool, "glusterfsd")

@@ -39,7 +39,7 @@ CLOSE = ("close", None)
 UNPACKED = (0o644, 30, 40, 2000, "text")
 
 
-@pytest.fixture(scope="module", params=["2x2", pytest.param("1x3", marks=pytest.mark.thorough)])
+@pytest.fixture(scope="module", params=["1x3", pytest.param("2x2", marks=pytest.mark.thorough)])
 def layout(request):
     return request.param
 

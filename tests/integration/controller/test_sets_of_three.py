@@ -22,7 +22,7 @@ from tests.integration.observations import (
 )
 from tests.integration.pool import Pool, running
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 KINDS = {"arbiter": "1 x (2 + 1) = 3", "copies": "1 x 3 = 3"}
 ALONE = (
@@ -35,7 +35,7 @@ RENAMED = "echo new > /run/o/d/n && mv /run/o/d/n /run/o/d/a && cat /run/o/d/a |
 GROWN = {"arbiter": "2 x (2 + 1) = 6", "copies": "2 x 3 = 6"}
 
 
-@pytest.fixture(scope="module", params=sorted(KINDS))
+@pytest.fixture(scope="module", params=[pytest.param("arbiter", marks=pytest.mark.thorough), "copies"])
 def kind(request: pytest.FixtureRequest) -> str:
     return str(request.param)
 
@@ -57,7 +57,7 @@ def test_a_set_has_the_configured_layout(pool: Pool, kind: str) -> None:
     assert [size > 0 for size in sizes] == [True, True, kind == "copies"]
 
 
-@pytest.mark.parametrize("node", [3, 2])
+@pytest.mark.parametrize("node", [3, pytest.param(2, marks=pytest.mark.thorough)])
 def test_a_lost_disk_is_filled_again(pool: Pool, unharmed: None, kind: str, node: int) -> None:
     """Node 3 is the arbiter, if there is one."""
     all_well(pool)
@@ -71,6 +71,7 @@ def test_a_lost_disk_is_filled_again(pool: Pool, unharmed: None, kind: str, node
     assert holds_data is not (node == 3 and kind == "arbiter")
 
 
+@pytest.mark.thorough
 def test_a_restarted_copy_is_ready_while_another_is_away(pool: Pool, unharmed: None) -> None:
     """A majority of the set confirms that the copy is in sync. After a power cut it would stay out of sync
     until the other is back: GlusterFS 11.1 heals only while all copies of a set are up."""
@@ -91,6 +92,7 @@ def test_a_restarted_copy_is_ready_while_another_is_away(pool: Pool, unharmed: N
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_a_lost_disk_is_healed_after_the_other_copies_restart(pool: Pool, unharmed: None) -> None:
     """Bricks 2 and 3 can be relied on, because they have quorum and blame only 1."""
     all_well(pool)
@@ -115,6 +117,7 @@ def test_a_lost_disk_is_healed_after_the_other_copies_restart(pool: Pool, unharm
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_the_majority_wins_if_all_copies_blame_each_other(pool: Pool, kind: str) -> None:
     """Node 1 is away while files are renamed. Before it is healed, the others lose power in the middle of an
     operation."""
@@ -142,6 +145,7 @@ def test_the_majority_wins_if_all_copies_blame_each_other(pool: Pool, kind: str)
         pool.shell(2, "rm -rf /run/o/d; umount /run/o")
 
 
+@pytest.mark.thorough
 def test_corruption_on_one_disk_is_healed_from_the_majority(pool: Pool, kind: str) -> None:
     all_well(pool)
     rot = "chmod 0600 /data/brick/f1; "
@@ -162,6 +166,7 @@ def test_corruption_on_one_disk_is_healed_from_the_majority(pool: Pool, kind: st
     assert "the copies are alike" in kubectl_gluster(pool, "scrub")
 
 
+@pytest.mark.thorough
 def test_the_last_of_three_copies_is_taken_as_right_by_an_operator(pool: Pool, unharmed: None) -> None:
     """Otherwise the only way out would be to bring a lost disk back."""
     all_well(pool)
@@ -178,6 +183,7 @@ def test_the_last_of_three_copies_is_taken_as_right_by_an_operator(pool: Pool, u
     all_well(pool)
 
 
+@pytest.mark.thorough
 def test_it_grows_by_a_whole_set(pool: Pool, unharmed: None, kind: str) -> None:
     for node in (4, 5, 6):
         pool.power_on(node)

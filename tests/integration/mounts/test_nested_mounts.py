@@ -15,7 +15,7 @@ from tests.integration.mounts.nested_mounts import FILES, LONG_NAME, POINTS, ass
 from tests.integration.sharing.pools import CLIENTS, LAYOUTS, cut_off, option, shared_volume
 from tests.sharing.remote import applications
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 A, B = CLIENTS
 NODES, _ = LAYOUTS["2x2"]
 ONLY_LOOKUPS = "attribute-timeout=600", "entry-timeout=0"
@@ -61,7 +61,14 @@ def outage(pool, kind):
     wait_for("the bricks are back", lambda: graph(pool, "*-client-*/private").count("connected = 1") == 4)
 
 
-@pytest.mark.parametrize("kind", ["set", "volume", "network"])
+@pytest.mark.parametrize(
+    "kind",
+    [
+        pytest.param("set", marks=pytest.mark.thorough),
+        "volume",
+        pytest.param("network", marks=pytest.mark.thorough),
+    ],
+)
 def test_an_outage_unmounts_nothing(pool, folder, start, kind):
     _, application = start(*ONLY_LOOKUPS)
     with outage(pool, kind):
@@ -71,6 +78,7 @@ def test_an_outage_unmounts_nothing(pool, folder, start, kind):
     assert_mounted(application)
 
 
+@pytest.mark.thorough
 def test_an_outage_revives_no_name_that_another_machine_has_removed(pool, start, other):
     _, application = start(*ONLY_LOOKUPS)
     for name in FILES:
@@ -80,6 +88,7 @@ def test_an_outage_revives_no_name_that_another_machine_has_removed(pool, start,
     assert application.outcomes(FILES) == ["ENOENT"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("replaces_client", [False, True])
 def test_a_file_that_is_mounted_by_itself_does_not_seem_deleted_in_an_outage(pool, start, replaces_client):
     holder, application = start()
@@ -97,6 +106,7 @@ def test_a_file_that_is_mounted_by_itself_does_not_seem_deleted_in_an_outage(poo
     assert [application.read(application.show(point)) for point in points] == names
 
 
+@pytest.mark.thorough
 def test_a_replaced_file_that_is_open_serves_its_mount_until_no_copy_has_it(pool, start, other):
     _, application = start()
     application.write("file", "the old one")
@@ -114,6 +124,7 @@ def test_a_replaced_file_that_is_open_serves_its_mount_until_no_copy_has_it(pool
     )
 
 
+@pytest.mark.thorough
 def test_a_full_inode_table_drops_only_other_names(pool, start):
     _, application = start("lru-limit=50", "entry-timeout=600")
     application.call("mkdir", "later")
@@ -127,6 +138,7 @@ def test_a_full_inode_table_drops_only_other_names(pool, start):
     assert_mounted(application)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "error"), [("my site", 0), (LONG_NAME, errno.ENOMEM)], ids=["short", "long"]
 )
@@ -143,6 +155,7 @@ def test_a_crash_during_a_lookup_unmounts_nothing(pool, start, name, error):
     assert outcomes == [errno.errorcode.get(error, "ok")]
 
 
+@pytest.mark.thorough
 def test_a_new_graph_and_a_new_client_unmount_nothing(pool, start, other):
     holder, application = start()
     other.run("publisher", "my site/neighbour")
@@ -157,6 +170,7 @@ def test_a_new_graph_and_a_new_client_unmount_nothing(pool, start, other):
     other.finish()
 
 
+@pytest.mark.thorough
 def test_an_upgrade_unmounts_nothing_and_protects_the_older_mounts(pool, folder, tmp_path, monkeypatch):
     machine, today = B + 1, pool.rootfs
     rootfs.unpack(releases.image_archive(releases.V0_3_0, print), tmp_path)
@@ -177,6 +191,7 @@ def test_an_upgrade_unmounts_nothing_and_protects_the_older_mounts(pool, folder,
         assert_mounted(application)
 
 
+@pytest.mark.thorough
 def test_a_lock_on_a_covered_file_whose_name_was_away_unmounts_nothing(start, other):
     _, application = start()
     fd = application.call("open", "locked", os.O_RDWR | os.O_CREAT)

@@ -28,7 +28,7 @@ from tests.integration.rebalance.moves import (
     two_sets,
 )
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 HERE, THERE = SETS
 RENAMER, CLIENT = CLIENTS
@@ -140,12 +140,14 @@ def test_the_next_listing_finishes_the_rename(pool: Pool, name: str, target: str
     rename.assert_files({rename.to: "new"})
 
 
+@pytest.mark.thorough
 def test_a_file_that_was_not_yet_replaced_keeps_its_name_and_later_writes(pool: Pool, name: str) -> None:
     rename = interrupted(pool, name, "taken", Rename.is_linked, still=Rename.is_undecided)
     rename.folder.run(CLIENT, f"echo later > {rename.to}")
     rename.assert_files({rename.folder.file: "new", rename.to: "later"})
 
 
+@pytest.mark.thorough
 def test_another_file_can_replace_it_before_anybody_lists_the_folder(pool: Pool, name: str) -> None:
     """The first rename leaves a link and a mark on `HERE`, and no lookup of the new name finds them. This
     test passes without the patch too. It checks that the mark does not bring the first rename back."""
@@ -157,6 +159,7 @@ def test_another_file_can_replace_it_before_anybody_lists_the_folder(pool: Pool,
     rename.assert_files({rename.folder.file: "new", rename.to: "second"})
 
 
+@pytest.mark.thorough
 def test_writing_the_old_name_again_leaves_the_renamed_file_alone(pool: Pool, name: str) -> None:
     """An application does this when it restarts, if it saves a file by renaming a temporary one."""
     rename = interrupted(pool, name, "taken", Rename.is_decided)
@@ -164,6 +167,7 @@ def test_writing_the_old_name_again_leaves_the_renamed_file_alone(pool: Pool, na
     rename.assert_files({rename.folder.file: "next", rename.to: "new"})
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("target", "cut"), [("taken", HERE), ("taken", THERE), ("misplaced", THERE)], ids=str
 )

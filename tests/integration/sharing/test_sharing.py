@@ -12,8 +12,8 @@ from tests.sharing.promises import BusyLogs, Promises
 
 pytestmark = [pytest.mark.lab]
 STACKS = [
-    "2x2 general",
-    pytest.param("1x3 general", marks=pytest.mark.thorough),
+    "1x3 general",
+    pytest.param("2x2 general", marks=pytest.mark.thorough),
     pytest.param("2x2 small-files", marks=pytest.mark.thorough),
 ]
 

@@ -7,10 +7,14 @@ import pytest
 from tests.sharing.remote import Remote
 from tests.sidecar.csi.machine import wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 
-@pytest.mark.parametrize("others", ["", "$(pgrep -x glusterfs)"], ids=["the holder", "its clients too"])
+@pytest.mark.parametrize(
+    "others",
+    [pytest.param("", marks=pytest.mark.thorough), "$(pgrep -x glusterfs)"],
+    ids=["the holder", "its clients too"],
+)
 def test_a_container_saves_its_data_for_as_long_as_it_terminates(machine, pods, others):
     pod = pods().publish()
     container = pod.container("rprivate")
