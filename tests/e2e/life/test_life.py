@@ -83,12 +83,17 @@ def test_a_preview_without_a_change_is_empty(stack: Stack) -> None:
     stack.pulumi("preview", "--expect-no-changes", "--refresh")
 
 
-def test_growth_only_adds(stack: Stack, written: dict[str, str]) -> None:
-    before = stack.pods()
+@pytest.mark.thorough
+def test_the_preview_of_a_growth_replaces_nothing(stack: Stack) -> None:
     stack.set(nodeCount=4)
     planned = steps(stack.preview())
     assert set(planned) == {"create", "update"}
     assert [urn.rpartition("::")[2] for urn in planned["update"]] == ["gluster-plan", "gluster-settled"]
+
+
+def test_growth_only_adds(stack: Stack, written: dict[str, str]) -> None:
+    before = stack.pods()
+    stack.set(nodeCount=4)
     stack.up()
     wait_for("the plan is settled", lambda: stack.settled() == "1,2,3,4")
     assert before.items() <= stack.pods().items(), "a pod that was there has been made again"
@@ -280,10 +285,14 @@ def test_a_new_template_rolls_one_node_at_a_time(stack: Stack, written: dict[str
     assert checksums(stack) == written
 
 
+@pytest.mark.thorough
+def test_the_preview_of_a_shrink_replaces_nothing(stack: Stack) -> None:
+    stack.set(nodeCount=2, spareCount=0)
+    assert set(steps(stack.preview())) == {"delete", "update"}
+
+
 def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> None:
     stack.set(nodeCount=2, spareCount=0)
-    planned = steps(stack.preview())
-    assert set(planned) == {"delete", "update"}
     output = stack.up()
     member = (
         max(output.index(f"gluster-member-{node} deleted") for node in (3, 4)) if "deleted" in output else -1
