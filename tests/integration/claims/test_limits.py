@@ -5,6 +5,7 @@ import errno
 import os
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 
 import pytest
 from gluster_sidecar.claims import tree
@@ -257,3 +258,18 @@ def test_the_usage_is_right_after_a_client_was_killed(claims):
     claims.mount(B)
     assert claims.recount()[claim.id] == 9 * MIB + 2 * NAME_BYTES
     await_usage(claims, claim, 9 * MIB + 2 * NAME_BYTES)
+
+
+@pytest.mark.thorough
+def test_a_write_that_an_unlink_overtakes_is_charged_once(claims):
+    """write-behind may send it after the unlink, and still get its answer first."""
+    claim, rounds = claims.new(2000 * MIB), 400
+    with ExitStack() as files:
+        for number in range(rounds):
+            path = claims.path(claim) / str(number)
+            file = files.enter_context(path.open("wb", buffering=0))
+            os.pwrite(file.fileno(), b"x", MIB - 1)
+            os.pwrite(file.fileno(), b"x", 0)
+            path.unlink()
+            os.fsync(file.fileno())
+        assert claims.used(claim, A) / MIB == rounds

@@ -232,7 +232,8 @@ __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
         member->names-- > 1)
         return;
 
-    charged = member->size - min(member->reserved, member->size);
+    /* A write that this request has overtaken may be counted as kept already. */
+    charged = member->size - min(member->reserved + member->kept, member->size);
     claim->unsent.freed += charged;
     member->is_deleted = _gf_true;
     if (member->opens)
