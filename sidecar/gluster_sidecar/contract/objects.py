@@ -132,6 +132,7 @@ CONTROLLER_PORT: Final = 9810
 """The controller's /healthz and /metrics, on its pod's own address."""
 
 SAMPLE_APP: Final = "gluster-sample-app"
+"""The Deployment of the sample app, and its pods' label `name`."""
 
 BACKUP: Final = "gluster-backup"
 """The CronJob of the backups, its ServiceAccount, its own claim, and the ConfigMap with its report."""

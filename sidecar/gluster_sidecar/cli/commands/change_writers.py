@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 from typing import Final
 
+from gluster_sidecar.contract import SAMPLE_APP
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import overlap
-from gluster_sidecar.contract.objects import SAMPLE_APP
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source
