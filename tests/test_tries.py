@@ -8,9 +8,9 @@ from tests import tries
 
 
 def test_a_fast_path_may_be_missed_but_must_not_be_rare() -> None:
-    tries.assert_repeatable("fast", cycle([False, True]).__next__)
-    with pytest.raises(AssertionError, match="only in 1 of 10 tries"):
-        tries.assert_repeatable("fast", cycle([True] + [False] * 19).__next__)
+    tries.assert_repeatable("fast", iter([True, False, True, True, True]).__next__)
+    with pytest.raises(AssertionError, match="never 3 times in a row"):
+        tries.assert_repeatable("fast", cycle([True, True, False]).__next__)
 
 
 def test_a_stale_answer_must_end_within_its_rounds(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -21,9 +21,10 @@ def await_fresh(what: str, is_fresh: Callable[[], bool]) -> None:
 
 
 def assert_repeatable(what: str, attempt: Callable[[], bool]) -> None:
-    """Requires successes in a row. This is for a fast path, which a pause of the machine can make a client
-    miss.
-    What the docs promise must hold in every try, so assert that within `attempt`."""
+    """Requires successes in a row, of a fast path that a pause of the machine can make a client miss.
+
+    What the docs promise must hold in every try, so assert that within `attempt`.
+    """
     outcomes: list[bool] = []
     while outcomes[-IN_A_ROW:] != [True] * IN_A_ROW:
         assert len(outcomes) < TRIES, f"never {IN_A_ROW} times in a row: {what}: {outcomes}"

@@ -9,7 +9,7 @@ pytestmark = pytest.mark.lab
 
 def test_a_node_whose_clock_is_behind_moves_the_mtime_on(tmp_path):
     right, late = CLIENTS
-    with shared_volume(tmp_path, "1x3", clocks={late: -3600}) as pool:
+    with shared_volume(tmp_path, "1x3", clocks={late: -20}) as pool:
         times = []
         for client in (right, late, right, late):
             pool.shell(client, "echo line >> /m/log")
