@@ -19,6 +19,7 @@ pytest_plugins = ["tests.isolation", "tests.tiers"]
 pytest.register_assert_rewrite(
     "tests.engine.stack_state",
     "tests.integration.rebalance.move_steps",
+    "tests.integration.security.pods",
     "tests.sharing",
     "tests.sidecar.cli.fakes",
     "tests.sidecar.csi.kubelet",

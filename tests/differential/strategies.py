@@ -62,7 +62,7 @@ LENGTHS = any_of(1001, 1, 4096, 12_288, 140_000)
 LETTERS = any_of(*"uvwxyz")
 WHEN = any_of(UTIME_NOW, UTIME_OMIT, *DATES)
 ACLS = st.builds(acl, RIGHTS, any_of((), (7, 0), (0, 6), (4, 7)))
-XATTRS = any_of("user.a", "user.a", "user.b", "trusted.a", ACCESS_ACL, DEFAULT_ACL)
+XATTRS = any_of("user.a", "user.a", "user.b", "trusted.overlay.a", ACCESS_ACL, DEFAULT_ACL)
 ACCESS = any_of(os.O_RDWR, os.O_RDWR, os.O_RDONLY, os.O_WRONLY)
 FILE_FLAGS = (os.O_APPEND, os.O_TRUNC, os.O_SYNC, os.O_DSYNC, os.O_NOATIME, os.O_NOFOLLOW, os.O_EXCL)
 ALLOCATIONS = any_of(
@@ -143,7 +143,7 @@ ATTRIBUTES = st.one_of(
     call(
         "setxattr",
         ANYTHING,
-        any_of("user.a", "user.b", "trusted.a"),
+        any_of("user.a", "user.b", "trusted.overlay.a"),
         any_of("61", "", "00ff" * 99),
         any_of(0, 1, 2),
     ),

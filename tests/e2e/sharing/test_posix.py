@@ -11,10 +11,11 @@ import re
 from collections.abc import Iterator
 
 import pytest
+from gluster_sidecar.contract.driver import CLIENT_FOLDER
 from gluster_sidecar.contract.volume_options import PROFILES
 
 from lab.tools import crates
-from tests.e2e.clients import PLACE, App
+from tests.e2e.clients import PLACE, App, pod_on
 from tests.e2e.harness import Stack, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -63,14 +64,20 @@ def app(cluster: Stack, machine: int) -> Iterator[App]:
 
 
 @pytest.fixture(scope="module", params=PROFILES)
-def folder(cluster: Stack, app: App, request: pytest.FixtureRequest) -> Iterator[str]:
+def folder(cluster: Stack, app: App, machine: int, request: pytest.FixtureRequest) -> Iterator[str]:
     """An empty folder in the claim, once the pod's client uses the profile."""
     profile = request.param
     cluster.set(profile=profile)
     cluster.up()
 
     def volfile() -> str:
-        return app.shell(f"cat {PLACE}/.meta/graphs/active/volfile")
+        """Only the client's own container may read it."""
+        device = app.shell(f"stat -c %d {PLACE}").strip()
+        script = (
+            f'for mount in {CLIENT_FOLDER}/*/; do [ "$(stat -c %d $mount)" != {device} ]'
+            " || cat $mount.meta/graphs/active/volfile; done"
+        )
+        return cluster.kubectl("exec", pod_on(cluster, "gluster-client", machine), "--", "sh", "-c", script)
 
     # A client shows its options only as they were when a translator last came or went.
     cluster.gluster("volume", "set", "data", "performance.read-ahead", "on")

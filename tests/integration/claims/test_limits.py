@@ -137,8 +137,7 @@ def test_the_rename_of_a_symbolic_link_keeps_no_count_from_being_believed(claims
 def test_a_pod_cannot_get_past_its_limit(claims):
     claim = claims.new(SIZE)
     top = claims.path(claim)
-    for name in ("user.claim.terms", "trusted.claim.terms"):
-        os.setxattr(top, name, b"999999999999 0 0")
+    os.setxattr(top, "user.claim.terms", b"999999999999 0 0")
     handles = [os.open(top / str(number), os.O_RDWR | os.O_CREAT) for number in range(8)]
     allocate = ctypes.CDLL(None, use_errno=True).fallocate
     allocate.argtypes = [ctypes.c_int, ctypes.c_int, ctypes.c_int64, ctypes.c_int64]

@@ -16,6 +16,7 @@ from gluster_sidecar.csi.holder.targets import LIMITING
 from tests.integration.claims.provisioned import MIB, A, B, claims_on
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount
+from tests.integration.security.pods import USER, check_that_a_lock_stays, check_that_a_tree_stays, pod_in
 from tests.integration.sharing.pools import DUMP, cut_off, traffic
 from tests.sharing.remote import applications, numbered_lines
 
@@ -218,6 +219,18 @@ def test_a_large_file_is_written_and_read_in_large_requests(claims):
         assert requests(f"dd if=/dev/zero of={file} bs=1M count={mebibytes}") < 2 * 4 * mebibytes
         claims.pool.shell(A, f"dd if={file} iflag=nocache count=0")
         assert mebibytes <= requests(f"dd if={file} of=/dev/null bs=64k; rm {file}") < 4 * mebibytes
+
+
+def test_a_static_pvc_takes_no_commands_after_a_hand_over(claims):
+    with (
+        held_mount(claims.pool, A) as holder,
+        pod_in(claims.pool, A, f"{PLACE}/static") as root,
+        pod_in(claims.pool, A, f"{PLACE}/static", USER) as user,
+        pod_in(claims.pool, B, "/m/static") as owner,
+    ):
+        assert holder.replace() is None
+        check_that_a_tree_stays(root, user)
+        check_that_a_lock_stays(owner, root, user)
 
 
 def test_deferred_attributes_outlive_a_hand_over(holder, start, other):

@@ -14,7 +14,7 @@ from gluster_sidecar.csi.controller import report
 from gluster_sidecar.csi.controller.cluster import User
 from gluster_sidecar.csi.controller.evictions import dead_claim
 from gluster_sidecar.csi.controller.service import Controller
-from gluster_sidecar.csi.holder.targets import client_key
+from gluster_sidecar.csi.holder.targets import client_key, client_options
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 from gluster_sidecar.status.claims import parse_report, provisioned, summary
 from gluster_sidecar.system import exposition
@@ -106,6 +106,17 @@ def test_generic_mount_options_start_no_further_client():
     ]
     assert len(set(keys)) == 3
     assert keys[2] == keys[3]
+
+
+@pytest.mark.parametrize(
+    "option", ["fuse.claims=managed", "*-dht.xattr-name=user.a", "*.afr-dirty-xattr=user.a"]
+)
+def test_no_mount_option_gives_pods_commands(option, caplog):
+    use = volume_attributes.Use("v", "data", options=("acl", f"xlator-option={option}"))
+    assert client_options(use) == ("acl",)
+    assert f"{option} is ignored" in caplog.text
+    plain = volume_attributes.Use("v", "data", options=("acl",))
+    assert client_key(use) != client_key(plain), "a hand-over finds the mount by its old key"
 
 
 def test_the_report_names_what_only_one_side_knows(tmp_path):

@@ -19,6 +19,7 @@ import re
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Final
 
 from gluster_sidecar.contract import claims
@@ -46,6 +47,10 @@ MANAGING: Final = (
     "*-replicate-*.choose-local=off",
     "*-md-cache.pass-through=on",
 )
+_GRANTS_COMMANDS: Final = re.compile(
+    r"xlator-option=(fuse\.claims=managed|.*\.(xattr-name|afr-dirty-xattr|afr-pending-xattr)=.*)"
+)
+"""These give a pod the controller's commands, or move GlusterFS's own attributes within its reach."""
 
 
 class Targets:
@@ -158,6 +163,15 @@ class Targets:
 
 
 def client_options(use: Use) -> tuple[str, ...]:
+    """Returns the options with which the FUSE process starts."""
+    ignored = tuple(filter(_GRANTS_COMMANDS.fullmatch, use.options))
+    for option in ignored:
+        log.warning("mountOptions: %s is ignored, because pods could command GlusterFS; remove it", option)
+    allowed = tuple(option for option in use.options if option not in ignored)
+    return _with_claim_options(replace(use, options=allowed))
+
+
+def _with_claim_options(use: Use) -> tuple[str, ...]:
     """Only a client of its own shows the folder of the provisioned claims."""
     if use.directory == claims.FOLDER:
         return *use.options, *(f"xlator-option={option}" for option in MANAGING)
@@ -168,7 +182,7 @@ def client_options(use: Use) -> tuple[str, ...]:
 
 def client_key(use: Use) -> str:
     """Returns the key of the FUSE process. Pods with the same volume and options share one."""
-    options = client_options(use)
+    options = _with_claim_options(use)  # with the ignored ones, as in the keys of earlier releases
     digest = hashlib.sha256("\0".join([use.volume, *options]).encode()).hexdigest()[:12]
     return digest if options == use.options else digest + claims.CLIENT_SUFFIX
 
