@@ -16,7 +16,6 @@
 #define MOST_NAMES 128
 #define MOST_COPIES 8
 #define MOST_CONTENTS (60 * 1024)
-#define BATCHING_TIME (5000 * MILLISECOND)
 #define SET_OF_NAME "dht.file.hashed-subvol."
 
 typedef struct {
@@ -26,19 +25,6 @@ typedef struct {
     struct iatt attr;
     dict_t *xdata;
 } fuse_lookup_t;
-
-static _Atomic uint64_t read_at;
-
-/* A controller that copies a claim must see each change at once. Files are
- * checked when they are opened, so the kernel may cache them. It may cache folders
- * only while the controller looks names up in batches, past that cache. */
-gf_boolean_t
-fuse_is_uncached(xlator_t *this, ia_type_t type)
-{
-    return ((fuse_private_t *)this->private)->claims == FUSE_CLAIMS_MANAGED &&
-           !IA_ISREG(type) &&
-           !(IA_ISDIR(type) && read_at && fuse_now() < read_at + BATCHING_TIME);
-}
 
 /* -- reading: lookups side by side, below all caches */
 
@@ -145,7 +131,7 @@ fuse_bulk_read(fuse_bulk_t *call)
     syncbarrier_t barrier;
     int count = 0;
 
-    read_at = fuse_now();
+    fuse_note_bulk_read();
     if (syncbarrier_init(&barrier))
         return -ENOMEM;
     for (; call->arguments && count < MOST_NAMES; count++) {

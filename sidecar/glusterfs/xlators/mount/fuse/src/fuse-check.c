@@ -12,7 +12,7 @@
  * what differs. The check is a lookup, so AFR also learns which copies are good.
  */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 static void
 fuse_check_wind(fuse_state_t *state);
@@ -26,9 +26,9 @@ fuse_check_nameless(fuse_state_t *state)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        state->check.name_lost = fuse_name_is_cached(node, state->began);
+        state->check.name_lost = fuse_dentry_is_cached(node, state->began);
         if (fuse_node_has_name(node, loc->parent, loc->name))
-            node->name_lost = fuse_now();
+            node->entry_loss_time = fuse_now();
     }
     loc_wipe(loc);
     loc->inode = inode;
@@ -45,14 +45,14 @@ fuse_check_is_reordered(fuse_state_t *state, uint64_t size)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (began < node->newest.began) {
-            is_reordered = size > node->newest.size;
-        } else if (began < node->newest.ended && size < node->newest.size) {
+        if (began < node->last_answer.start) {
+            is_reordered = size > node->last_answer.size;
+        } else if (began < node->last_answer.end && size < node->last_answer.size) {
             is_reordered = _gf_true;
         } else {
-            node->newest.began = began;
-            node->newest.ended = fuse_now();
-            node->newest.size = size;
+            node->last_answer.start = began;
+            node->last_answer.end = fuse_now();
+            node->last_answer.size = size;
         }
     }
     return is_reordered;
@@ -155,9 +155,9 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
     check->version = (uintptr_t)loc->inode;
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        node->refreshed = check->began;
-        is_cached = fuse_name_is_cached(node, state->began);
-        if (node->name && !node->name_lost) {
+        node->refresh_time = check->began;
+        is_cached = fuse_dentry_is_cached(node, state->began);
+        if (node->name && !node->entry_loss_time) {
             snprintf(name, sizeof(name), "%s", node->name);
             gf_uuid_copy(pargfid, node->pargfid);
         }
@@ -206,222 +206,10 @@ fuse_refresh_is_due(fuse_state_t *state)
     if (!state->check.began && fuse_is_about_file(state)) {
         WITH_NODE(node, state->this, fuse_kernel_inode(state))
         {
-            due = state->began >= node->refreshed + max(timeout, SLACK);
+            due = state->began >= node->refresh_time + max(timeout, SLACK);
         }
     }
     return due;
-}
-
-static void
-fuse_record_check(fuse_node_t *node, fuse_check_t *check)
-{
-    if (!check->error && check->began > node->checked) {
-        node->attr = check->attr;
-        if (check->began > node->mode_at)
-            node->mode = check->attr.ia_prot;
-        node->looked_up = node->checked = check->began;
-        node->checked_end = fuse_now();
-    }
-}
-
-static gf_boolean_t
-fuse_pages_are_stale(fuse_node_t *node, fuse_check_t *check)
-{
-    return !check->version || (check->began > node->pages_at &&
-                               check->version != node->pages_version);
-}
-
-/* Makes the kernel ask for the attributes again if they have changed. */
-static void
-fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
-{
-    fuse_record_check(node, &state->check);
-    if (!state->check.error && node->told == fuse_digest(&node->attr))
-        return;
-
-    if (fuse_attr_is_cached(node, fuse_now()))
-        fuse_drop_attr(state->this, state->finh->nodeid);
-    node->attr_until = 0;
-    node->lease.attr = _gf_false;
-    node->unsettled = _gf_true;
-    node->settles = 0;
-}
-
-/* Whether the kernel can take the contents that came with the check of a file's
- * first open. That spares a READ, and the GETATTR for the access time. With no
- * page and no other descriptor, nothing can hold the kernel up.
- *
- * A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the rest
- * of the last page: CVE-2024-44947. */
-static gf_boolean_t
-fuse_can_store(fuse_state_t *state, fuse_node_t *node)
-{
-    fuse_private_t *priv = state->this->private;
-    fuse_check_t *check = &state->check;
-
-    return priv->proto_minor >= 41 && check->contents &&
-           check->contents->len && check->version &&
-           check->contents->len == node->told_size &&
-           node->checked == check->began && !node->unsettled &&
-           !node->has_pages && node->opens == 1 && !node->was_changed &&
-           !check->foreign_appends &&
-           (state->flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY;
-}
-
-/* After the check of an open. Returns whether the kernel may keep the pages. */
-gf_boolean_t
-fuse_settle_open(fuse_state_t *state)
-{
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->fd, state->this);
-    fuse_check_t *check = &state->check;
-    gf_boolean_t keep = _gf_false;
-
-    if (!fdctx->opened)
-        return _gf_false;
-
-    fdctx->writes_unlinked = !check->error && !check->attr.ia_nlink &&
-                             (state->flags & O_ACCMODE) != O_RDONLY;
-    WITH_NODE(node, state->this, fdctx->opened)
-    {
-        fuse_settle_attr(state, node);
-        if (fuse_can_store(state, node))
-            fuse_store(state->this, state->finh->nodeid, check->contents);
-        if (!node->has_pages)
-            fuse_pages_dropped(node, check->began, check->version);
-        node->has_pages = _gf_true;
-
-        keep = !fuse_pages_are_stale(node, check);
-        if (keep) {
-            node->pages_good = max(node->pages_good, check->began);
-        } else {
-            fdctx->dropped_at = check->began;
-            fdctx->dropped_version = check->version;
-        }
-    }
-    return keep;
-}
-
-/* Sets the length to give the kernel, if it may know a shorter one. read() would
- * ask, but sendfile() and a mapping go by what it has. */
-static void
-fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
-{
-    fuse_check_t *check = &state->check;
-    /* It may have ignored what it was told, or have learned otherwise. */
-    uint64_t least = node->has_shrunk ? node->shrunk_size : node->told_size;
-    gf_boolean_t is_unsure = check->attr.ia_size >= least && node->has_pages &&
-                             check->version &&
-                             (node->lacks_length ||
-                              fuse_pages_are_stale(node, check));
-
-    if (!check->error && check->began > node->truncated &&
-        (check->attr.ia_size > node->told_size || is_unsure))
-        state->drop.length = check->attr.ia_size;
-}
-
-static void
-fuse_settle_dropped(fuse_state_t *state)
-{
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        if (state->check.began > node->truncated) {
-            node->told_size = max(node->told_size, state->drop.length);
-            node->shrunk_size = max(node->shrunk_size, state->drop.length);
-        }
-        if (state->drop.pages_from != 0)
-            continue;
-        if (state->check.began > node->pages_at)
-            node->lacks_length = !state->drop.length;
-        fuse_pages_dropped(node, state->check.began, state->check.version);
-    }
-    state->check.done(state);
-}
-
-static void
-fuse_settle_pages(fuse_state_t *state, gf_boolean_t stale,
-                  fuse_resume_fn_t done)
-{
-    state->check.done = done;
-    state->drop.pages_from = stale ? 0 : -1;
-    fuse_drop(state, state->drop.pages_from, fuse_settle_dropped);
-}
-
-/* After the check of an open, and before fuse_settle_open(). */
-void
-fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done)
-{
-    gf_boolean_t stale = _gf_false;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        fuse_plan_length(state, node);
-        stale = state->drop.length && node->has_pages;
-    }
-    fuse_settle_pages(state, stale, done);
-}
-
-/* After the check of a lock. The holder of a lock file compares it with the
- * file that has its name, so a lost name goes too. */
-void
-fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
-{
-    gf_boolean_t stale = _gf_true;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        fuse_settle_attr(state, node);
-        fuse_plan_length(state, node);
-        stale = state->drop.length || fuse_pages_are_stale(node, &state->check);
-        if (node->name && node->name_lost &&
-            fuse_name_is_cached(node, fuse_now())) {
-            state->drop.parent = node->parent;
-            state->drop.name = gf_strdup(node->name);
-        }
-    }
-    fuse_settle_pages(state, stale, done);
-}
-
-/* After a check that no request waits for. A file that cannot be reached keeps
- * its pages: a program that has mapped them would die. */
-void
-fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
-{
-    gf_boolean_t stale = _gf_false;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        /* A later check settles by itself. */
-        if (node->checked > state->check.began)
-            continue;
-        fuse_settle_attr(state, node);
-        stale = state->check.version &&
-                fuse_pages_are_stale(node, &state->check);
-    }
-    fuse_settle_pages(state, stale, done);
-}
-
-/* After the check of a GETATTR. The kernel drops the pages itself if the size
- * has changed. If we do, it ignores the answer, and needs the length from us. */
-void
-fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
-{
-    fuse_check_t *check = &state->check;
-    gf_boolean_t stale = _gf_false;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        fuse_record_check(node, check);
-        stale = check->version && fuse_pages_are_stale(node, check) &&
-                check->attr.ia_size == node->told_size;
-        if (fuse_node_exposes_zeros(node, &check->attr)) {
-            fuse_plan_length(state, node);
-            stale = state->drop.length > 0;
-        }
-        /* The answer is this check's own. */
-        if (node->checked == check->began)
-            state->began = node->checked_end;
-    }
-    fuse_settle_pages(state, stale, done);
 }
 
 /* -- requests that a lease spares */
@@ -457,11 +245,11 @@ fuse_needs_no_check(fuse_node_t *node)
 {
     fuse_lease_t *lease = &node->lease;
 
-    return fuse_lease_holds(node) && lease->name && !node->name_lost &&
-           !node->unsettled && node->told_size <= SMALL &&
-           node->looked_up >= lease->since &&
-           (!node->has_pages || node->pages_good >= lease->since ||
-            fuse_now() < node->created + JUST_NOW);
+    return fuse_lease_holds(node) && lease->name && !node->entry_loss_time &&
+           !node->is_attr_unstable && node->i_size <= SMALL &&
+           node->lookup_time >= lease->since &&
+           (!node->has_pages || node->pages_valid_time >= lease->since ||
+            fuse_now() < node->create_time + JUST_NOW);
 }
 
 /* Returns for how many milliseconds the bricks must know of no change, so that
@@ -496,9 +284,9 @@ fuse_open_confirmed(fuse_state_t *state)
         suffices = fuse_now() < state->began + SLACK && fuse_needs_no_check(node);
         if (suffices) {
             node->has_pages = _gf_true;
-            node->pages_good = max(node->pages_good, state->began);
-            node->confirmed = max(node->confirmed, state->began);
-            node->refreshed = max(node->refreshed, state->began);
+            node->pages_valid_time = max(node->pages_valid_time, state->began);
+            node->confirm_time = max(node->confirm_time, state->began);
+            node->refresh_time = max(node->refresh_time, state->began);
         }
     }
     return suffices;

@@ -668,15 +668,30 @@ __fuse_claim_named(const char *name)
     return claim;
 }
 
-void
+static void
 fuse_claim_join(fuse_member_t *member, const char *name, uuid_t folder)
 {
     pthread_mutex_lock(&mutex);
     if (!member->claim && (member->claim = __fuse_claim_named(name))) {
         gf_uuid_copy(member->claim->folder, folder);
+        member->claim_gfid = member->claim->folder;
         member->claim->refs++;
     }
     pthread_mutex_unlock(&mutex);
+}
+
+/* For a successor. The kernel knows a folder as long as anything below it. */
+void
+fuse_claim_inherit(fuse_member_t *member, fuse_node_record_t *record)
+{
+    inode_t *folder = fuse_known_inode(record->claim);
+    char *name = fuse_session->nodes[inode_to_fuse_nodeid(folder)].name;
+
+    member->is_claims_folder = record->parent == 1 &&
+                               !strcmp(record->name, FUSE_CLAIMS_FOLDER);
+    if (folder && *name)
+        fuse_claim_join(member, name, record->claim);
+    inode_unref(folder);
 }
 
 const char *
@@ -685,20 +700,22 @@ fuse_claim_name(fuse_member_t *member)
     return member->claim ? member->claim->name : "";
 }
 
-void
-fuse_claim_folder(fuse_member_t *member, uuid_t gfid)
-{
-    if (member->claim)
-        gf_uuid_copy(gfid, member->claim->folder);
-}
-
-/* For fuse-paths.c. All that is in no claim has one scope. */
+/* See GF_WATCHED. All that is in no claim has one scope. */
 int
 fuse_claim_scope(fuse_member_t *member)
 {
     return member && member->claim
                ? gf_name_hash(member->claim->name) % GF_SCOPES
                : 0;
+}
+
+int
+fuse_scope(fuse_state_t *state)
+{
+    return fuse_claim_scope(
+        state->finh->nodeid == 1
+            ? NULL
+            : fuse_member(state->this, fuse_kernel_inode(state)));
 }
 
 /* `is_ordered` if the request has waited for the writes before it. */
@@ -775,6 +792,7 @@ fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
     if (state->finh->nodeid == 1) {
         member->is_claims_folder = !strcmp(name, FUSE_CLAIMS_FOLDER);
     } else if (folder && !member->claim && (member->claim = folder->claim)) {
+        member->claim_gfid = folder->claim_gfid;
         member->claim->refs++;
     }
     pthread_mutex_unlock(&mutex);

@@ -10,7 +10,9 @@
 #ifndef _GF_FUSE_CLAIMS_H_
 #define _GF_FUSE_CLAIMS_H_
 
-#include "fuse-coherence.h"
+/* Layer 3: the quotas of claims. */
+
+#include "fuse-node.h"
 
 /* The files of a claim are in /.gluster-claims/NAME/data. Beside that folder is
  * the claim's meter: an empty file with these attributes. */
@@ -38,46 +40,35 @@ typedef struct {
     fuse_counters_t counters;
 } fuse_reading_t;
 
-/* What the client knows about one inode of a claim. Part of its node. */
-typedef struct fuse_member {
-    struct fuse_claim *claim;
-    gf_boolean_t is_claims_folder;
-    uint64_t size;     /* once the bricks have this client's changes */
-    uint64_t resized;  /* when this client last changed that */
-    uint32_t resizing; /* requests under way */
+/* fuse-meter.c */
+int
+fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
+                fuse_reading_t *reading);
+int
+fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
+int
+fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes);
 
-    /* Changes of the contents that the bricks have yet to answer: */
-    uint64_t unanswered;    /* see fuse_weight() */
-    uint64_t reserved;      /* what they may add */
-    uint64_t answered_size; /* by the answers since there were none */
-
-    uint64_t kept; /* what it takes as a deleted file */
-    uint32_t names;
-    int opens;
-    gf_boolean_t is_deleted; /* and still open */
-} fuse_member_t;
-
-/* fuse-bulk-files.c */
-
+/* fuse-claims-folder.c */
+int
+fuse_claims_configure(xlator_t *this);
+int
+fuse_claims_folder_error(fuse_state_t *state);
+gf_boolean_t
+fuse_hides_name(fuse_state_t *state, const char *name);
+void
+fuse_note_bulk_read(void);
 gf_boolean_t
 fuse_is_uncached(xlator_t *this, ia_type_t type);
 
-/* fuse-coherence.c */
-
-uint64_t
-fuse_stamp(struct iatt *attr);
-
-/* fuse-nodes.c. Returns NULL without memory. */
-fuse_member_t *
-fuse_member(xlator_t *this, inode_t *inode);
-
 /* fuse-claims.c */
-
-int
-fuse_claims_start(xlator_t *this);
+void
+fuse_claims_flush(xlator_t *this);
 gf_boolean_t
 fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
                   struct iobuf *iobuf);
+int
+fuse_claims_start(xlator_t *this);
 int
 fuse_claim_charge(fuse_state_t *state);
 void
@@ -88,48 +79,27 @@ fuse_claim_answered(fuse_state_t *state, struct iatt *before,
 void
 fuse_claim_written(xlator_t *this, gf_written_t *written);
 void
-fuse_claim_checked(fuse_state_t *state);
+fuse_claim_statfs(fuse_state_t *state, struct statvfs *buf);
+void
+fuse_claim_inherit(fuse_member_t *member, fuse_node_record_t *record);
+const char *
+fuse_claim_name(fuse_member_t *member);
 int
 fuse_claim_scope(fuse_member_t *member);
+int
+fuse_scope(fuse_state_t *state);
+void
+fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
+void
+fuse_claim_checked(fuse_state_t *state);
+void
+fuse_claim_reopened(xlator_t *this, inode_t *inode, struct iatt *attr);
 void
 fuse_claim_entry(fuse_state_t *state, inode_t *inode, const char *name,
                  struct iatt *attr);
 void
-fuse_claim_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
-void
-fuse_claim_statfs(fuse_state_t *state, struct statvfs *buf);
-void
 fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change);
 void
-fuse_claims_flush(xlator_t *this);
-const char *
-fuse_claim_name(fuse_member_t *member);
-void
-fuse_claim_folder(fuse_member_t *member, uuid_t gfid);
-void
-fuse_claim_join(fuse_member_t *member, const char *name, uuid_t folder);
-void
-fuse_claim_reopened(xlator_t *this, inode_t *inode, struct iatt *attr);
-void
 fuse_claim_leave(fuse_member_t *member);
-
-/* fuse-meter.c */
-
-int
-fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
-int
-fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes);
-int
-fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
-                fuse_reading_t *reading);
-
-/* fuse-claims-folder.c */
-
-int
-fuse_claims_configure(xlator_t *this);
-int
-fuse_claims_folder_error(fuse_state_t *state);
-gf_boolean_t
-fuse_hides_name(fuse_state_t *state, const char *name);
 
 #endif /* _GF_FUSE_CLAIMS_H_ */

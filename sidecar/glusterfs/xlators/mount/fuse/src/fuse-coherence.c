@@ -16,32 +16,10 @@
  * way, and go on with the old size. So none is sent without need, and after a
  * change the kernel gets attributes that it may not cache. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 /* The kernel has either of two sets of attributes. */
 #define MIXED 0
-
-uint64_t
-fuse_nanoseconds(double seconds)
-{
-    return seconds * GF_SEC_IN_NS;
-}
-
-/* -- what the kernel is told */
-
-gf_boolean_t
-fuse_node_has_name(fuse_node_t *node, inode_t *parent, const char *name)
-{
-    return node->name && !strcmp(node->name, name) &&
-           !gf_uuid_compare(node->pargfid, parent->gfid);
-}
-
-gf_boolean_t
-fuse_name_is_cached(fuse_node_t *node, uint64_t now)
-{
-    return node->lease.name ||
-           (node->name_until && now < node->name_until + SLACK);
-}
 
 static void
 fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
@@ -53,8 +31,8 @@ fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
         gf_uuid_copy(node->pargfid, parent->gfid);
     }
     node->parent = nodeid;
-    node->name_lost = 0;
-    node->was_found_renamed = node->was_reported = _gf_false;
+    node->entry_loss_time = 0;
+    node->is_rename_noticed = node->is_loss_reported = _gf_false;
 }
 
 /* Returns for how many seconds the kernel may cache the name. */
@@ -71,19 +49,19 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
 
     WITH_NODE(node, state->this, inode)
     {
-        if (IA_ISREG(inode->ia_type) && fuse_name_is_cached(node, now) &&
+        if (IA_ISREG(inode->ia_type) && fuse_dentry_is_cached(node, now) &&
             !fuse_node_has_name(node, parent, name))
             continue;
         /* The news that the name is lost has overtaken this answer. */
-        if (state->began < node->name_lost)
+        if (state->began < node->entry_loss_time)
             continue;
         /* This answer has overtaken the news of a rename. */
-        if (fuse_name_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
-            !node->was_reported && !fuse_node_has_name(node, parent, name))
-            fuse_name_misleads(inode, node);
+        if (fuse_dentry_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
+            !node->is_loss_reported && !fuse_node_has_name(node, parent, name))
+            fuse_mark_dentry_stale(inode, node);
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
         if (state->finh->opcode != FUSE_READDIRPLUS)
-            node->looked_up = state->began;
+            node->lookup_time = state->began;
         /* The same, if those news found no node with this name. */
         if (state->began < fuse_name_last_lost(parent, name))
             continue;
@@ -91,7 +69,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         if (node->name && priv->entry_timeout > 0 &&
             !(state->is_retry && IA_ISREG(inode->ia_type))) {
             seconds = priv->entry_timeout;
-            node->name_until = now + fuse_nanoseconds(seconds);
+            node->entry_expiry = now + fuse_nanoseconds(seconds);
             /* Its other names could not be cached for as long. */
             if (attr->ia_nlink == 1 && fuse_lease_grant(state, node, inode)) {
                 node->lease.name = _gf_true;
@@ -125,10 +103,10 @@ fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
             fuse_node_save(node);
             /* The kernel moves the name after the answer. */
             if (node->lease.name)
-                node->lease.granted = fuse_now();
+                node->lease.grant_time = fuse_now();
         } else {
-            node->name_lost = fuse_now();
-            node->name_until = 0;
+            node->entry_loss_time = fuse_now();
+            node->entry_expiry = 0;
             node->lease.name = _gf_false;
             node->lease.is_revoked = _gf_true;
         }
@@ -152,8 +130,8 @@ fuse_is_forced_lookup(fuse_state_t *state)
     WITH_NODE(node, state->this, loc->inode)
     {
         forced = fuse_node_has_name(node, loc->parent, loc->name) &&
-                 (node->name_lost || node->lease.name ||
-                  state->began < node->name_until);
+                 (node->entry_loss_time || node->lease.name ||
+                  state->began < node->entry_expiry);
     }
     return forced;
 }
@@ -174,10 +152,10 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
-        finds = !node->was_found_renamed &&
-                fuse_name_is_cached(node, fuse_now()) &&
+        finds = !node->is_rename_noticed &&
+                fuse_dentry_is_cached(node, fuse_now()) &&
                 !fuse_node_has_name(node, loc->parent, loc->name);
-        node->was_found_renamed |= finds;
+        node->is_rename_noticed |= finds;
         node->lease.is_revoked |= finds && node->lease.inode;
     }
     inode_unref(inode);
@@ -219,19 +197,6 @@ fuse_stamp(struct iatt *attr)
     return GF_HAS_WRITE_TIME(attr) ? fuse_digest(&more) | 2 : 1;
 }
 
-gf_boolean_t
-fuse_attr_is_cached(fuse_node_t *node, uint64_t now)
-{
-    return node->lease.attr ||
-           (node->attr_until && now < node->attr_until + SLACK);
-}
-
-uint64_t
-fuse_last_check(fuse_node_t *node)
-{
-    return max(node->checked, node->confirmed);
-}
-
 /* Returns for how many seconds the kernel may cache the attributes. Replaces
  * them if a check has overtaken a request that only reads. */
 double
@@ -263,7 +228,7 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
     {
         if (opcode == FUSE_GETATTR)
             fuse_note_reading_thread(state, node);
-        if (only_reads && state->began < node->checked && node->checked_end)
+        if (only_reads && state->began < node->check_start && node->check_end)
             *attr = node->attr;
 
         /* The kernel then ignores these, and asks again. */
@@ -275,30 +240,30 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         if (opcode == FUSE_LINK || (opcode == FUSE_SETATTR && !truncates))
             is_pinned = fuse_pin_length(state, node, attr);
 
-        if (node->unsettled && !node->settles)
-            node->settles = now + SLACK;
-        if (node->unsettled && now >= node->settles)
-            node->unsettled = _gf_false;
+        if (node->is_attr_unstable && !node->stable_time)
+            node->stable_time = now + SLACK;
+        if (node->is_attr_unstable && now >= node->stable_time)
+            node->is_attr_unstable = _gf_false;
 
-        if (!node->unsettled && !node->has_broken_handle &&
-            state->began >= node->checked_end &&
+        if (!node->is_attr_unstable && !node->has_broken_handle &&
+            state->began >= node->check_end &&
             !(is_pinned && attr->ia_size != real_size))
             until = max(
                 now, (node->readers ? fuse_last_check(node) : now) + timeout);
 
         digest = fuse_digest(attr);
-        if (fuse_attr_is_cached(node, now) && digest != node->told)
+        if (fuse_attr_is_cached(node, now) && digest != node->attr_digest)
             digest = MIXED;
-        node->told = digest;
+        node->attr_digest = digest;
         if (!is_pinned)
             fuse_length_told(state, node, attr->ia_size);
         node->has_shrunk = _gf_false;
         node->mode = attr->ia_prot;
-        node->mode_at = opcode == FUSE_SETATTR ? now : node->mode_at;
+        node->setattr_time = opcode == FUSE_SETATTR ? now : node->setattr_time;
         if (truncates)
-            node->truncated = now;
+            node->truncate_time = now;
         if (until > now)
-            node->attr_until = max(node->attr_until, until);
+            node->attr_expiry = max(node->attr_expiry, until);
 
         if (until > now && !node->opens && attr->ia_ctime &&
             fuse_lease_grant(state, node, inode)) {
@@ -353,161 +318,19 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
 
     WITH_NODE(node, this, inode)
     {
-        is_long = node->attr_until > fuse_now() + SLACK;
+        is_long = node->attr_expiry > fuse_now() + SLACK;
     }
     return is_long || fuse_news().are_unknown;
 }
 
-/* -- open files */
-
+/* The inode is being destroyed. */
 void
-fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
+fuse_node_forget(xlator_t *this, inode_t *inode)
 {
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
+    fuse_node_t *node = fuse_node_detach(this, inode);
 
-    if (!IA_ISREG(inode->ia_type))
-        return;
-
-    WITH_NODE(node, this, inode)
-    {
-        fdctx->opened = inode_ref(inode);
-        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY &&
-                             !fdctx->is_direct;
-        node->readers += fdctx->reads_pages;
-        if (fdctx->reads_pages)
-            fuse_watch_reader(node, inode);
-        node->opens++;
-        fuse_claim_count_open(this, &node->member, 1);
-        if (created && !node->checked)
-            node->created = node->refreshed = node->checked = fuse_now();
-        node->has_pages |= created;
+    if (node) {
+        fuse_claim_leave(&node->member);
+        fuse_node_free(node);
     }
-}
-
-void
-fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
-{
-    if (!fdctx->opened)
-        return;
-
-    WITH_NODE(node, this, fdctx->opened)
-    {
-        node->readers -= fdctx->reads_pages;
-        if (--node->opens == 0)
-            node->has_broken_handle = _gf_false;
-        fuse_claim_count_open(this, &node->member, -1);
-    }
-    inode_unref(fdctx->opened);
-}
-
-void
-fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version)
-{
-    if (at > node->pages_at) {
-        node->pages_at = at;
-        node->pages_version = version;
-        node->pages_good = version ? at : 0;
-    }
-}
-
-/* The kernel drops the pages after the answer to an open. Only a request with
- * that descriptor shows that it has done so. */
-void
-fuse_open_has_returned(xlator_t *this, fd_t *fd)
-{
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
-
-    if (!fdctx || !fdctx->dropped_at)
-        return;
-
-    WITH_NODE(node, this, fdctx->opened)
-    {
-        fuse_pages_dropped(node, fdctx->dropped_at, fdctx->dropped_version);
-        fdctx->dropped_at = 0;
-    }
-}
-
-gf_boolean_t
-fuse_is_open(fuse_state_t *state)
-{
-    gf_boolean_t is_open = _gf_false;
-
-    if (fuse_is_about_file(state)) {
-        WITH_NODE(node, state->this, fuse_kernel_inode(state))
-        {
-            is_open = node->opens > 0;
-        }
-    }
-    return is_open;
-}
-
-void
-fuse_note_lock(fuse_state_t *state)
-{
-    if (fuse_is_about_file(state)) {
-        WITH_NODE(node, state->this, fuse_kernel_inode(state))
-        {
-            node->was_locked = _gf_true;
-        }
-    }
-}
-
-gf_boolean_t
-fuse_was_locked(fuse_state_t *state)
-{
-    gf_boolean_t was_locked = _gf_true;
-
-    if (fuse_is_about_file(state)) {
-        WITH_NODE(node, state->this, fuse_kernel_inode(state))
-        {
-            was_locked = node->was_locked;
-        }
-    }
-    return was_locked;
-}
-
-/* -- appends */
-
-/* Through the page cache, the kernel cuts an append at the end of a page, and
- * keeps it where the file ended as far as it knows. A reader can see the zeros
- * after that end while the kernel learns of a new one. */
-gf_boolean_t
-fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
-{
-    fuse_private_t *priv = state->this->private;
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, state->this);
-    int access = fd->flags & O_ACCMODE;
-
-    if (!fdctx->opened || priv->kernel_writeback_cache ||
-        (access != O_WRONLY && !priv->maps_direct_files))
-        return _gf_false;
-
-    /* A direct write would leave these bits set. */
-    if (access == O_RDONLY
-            ? !state->check.foreign_appends
-            : !(fd->flags & O_APPEND) || attr->ia_prot.suid || attr->ia_prot.sgid)
-        return _gf_false;
-
-    WITH_NODE(node, state->this, fdctx->opened)
-    {
-        node->readers -= fdctx->reads_pages;
-        fdctx->reads_pages = 0;
-    }
-    fdctx->is_direct = 1;
-    return _gf_true;
-}
-
-/* After a direct append. With readers, the file grows as in fuse-lengths.c. */
-void
-fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
-{
-    gf_boolean_t is_read = _gf_true;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        is_read = node->readers > 0;
-        fuse_pages_dropped(node, fuse_now(), 0);
-    }
-    state->drop.length = is_read ? state->off + state->size : 0;
-    fuse_drop(state, is_read ? state->off : -1, done);
 }

@@ -12,7 +12,7 @@
 
 #include <glusterfs/kept-locks.h>
 
-#include "fuse-session.h"
+#include "fuse-handles.h"
 
 #define TASKS 32
 
@@ -55,17 +55,12 @@ fuse_handle_new(xlator_t *this, fd_t *base)
 }
 
 void
-fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
+fuse_handle_free(uint32_t handle)
 {
-    if (!fdctx || !fdctx->handle)
-        return;
-    if (fdctx->was_locked)
-        fuse_forget_locks(base);
-    fuse_listing_free(fdctx->listing);
     pthread_mutex_lock(&mutex);
-    bases[fdctx->handle] = NULL;
-    fuse_session->handles[fdctx->handle].node = 0;
-    fuse_free_record(&free_list, fdctx->handle);
+    bases[handle] = NULL;
+    fuse_session->handles[handle].node = 0;
+    fuse_free_record(&free_list, handle);
     pthread_mutex_unlock(&mutex);
 }
 
@@ -152,23 +147,6 @@ fuse_handle_flushed(fuse_state_t *state)
         record->is_dirty = 0;
     UNLOCK(&base->lock);
     return 0;
-}
-
-/* Returns EIO for what a broken handle must not do, else 0. */
-int
-fuse_handle_error(fuse_state_t *state)
-{
-    fd_t *base = state->resolve.fd;
-    uint32_t opcode = state->finh->opcode;
-
-    if (!base)
-        return 0;
-    if (state->fd->lk_ctx->is_lost)
-        fuse_break_handle(state->this, base);
-    /* fstat names no handle. A GETATTR that does is part of a read or a seek. */
-    if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
-        return 0;
-    return fuse_handle_record(base)->is_broken ? EIO : 0;
 }
 
 /* -- all handles, while no request runs */

@@ -19,7 +19,7 @@
  * successor changes no record before it serves. If it finds the server dead, it
  * breaks the handles that had locks or unsent writes. */
 
-#include "fuse-session.h"
+#include "fuse-maintenance.h"
 
 #define SECONDS(n) ((n) * (uint64_t)GF_SEC_IN_NS)
 /* For running requests. It doubles with each refusal, or a machine that is never
@@ -183,6 +183,26 @@ fuse_ask_for_offer(xlator_t *this)
     return !fuse_await_server(this);
 }
 
+static int
+fuse_inherit_nodes(xlator_t *this, inode_table_t *table)
+{
+    int ret = fuse_nodes_inherit(this, table);
+    uint64_t id = FUSE_FIRST_RECORD;
+    inode_t *inode = NULL;
+
+    for (; !ret && id < fuse_session->node_end; id++) {
+        if (!(inode = fuse_ino_to_inode(id, this)))
+            continue;
+        WITH_NODE(node, this, inode)
+        {
+            fuse_claim_inherit(&node->member, &fuse_session->nodes[id]);
+            fuse_lease_inherit(node, inode);
+        }
+        inode_unref(inode);
+    }
+    return ret;
+}
+
 static void
 fuse_inherit(xlator_t *this)
 {
@@ -192,7 +212,7 @@ fuse_inherit(xlator_t *this)
 
     if (init)
         priv->fuse_ops[FUSE_INIT](this, init, &fuse_session->init, NULL);
-    if (!init || !table || fuse_nodes_inherit(this, table) ||
+    if (!init || !table || fuse_inherit_nodes(this, table) ||
         fuse_handles_inherit(this, table))
         fuse_give_up(this, "the mount's state cannot be read", ENOMEM);
 }

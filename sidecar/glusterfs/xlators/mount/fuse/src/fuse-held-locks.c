@@ -11,7 +11,7 @@
  * new connections, and a handle that has lost one is broken until it is closed.
  * Within one graph, afr-held-locks.c keeps them on the copies. */
 
-#include "fuse-session.h"
+#include "fuse-handles.h"
 
 #define REVIEW_TIME ((uint64_t)GF_SEC_IN_NS)
 #define MOST_TASKS 32
@@ -181,6 +181,23 @@ fuse_break_handle(xlator_t *this, fd_t *base)
     pthread_mutex_lock(&mutex);
     __fuse_break_handle(this, base);
     pthread_mutex_unlock(&mutex);
+}
+
+/* Returns EIO for what a broken handle must not do, else 0. */
+int
+fuse_handle_error(fuse_state_t *state)
+{
+    fd_t *base = state->resolve.fd;
+    uint32_t opcode = state->finh->opcode;
+
+    if (!base)
+        return 0;
+    if (state->fd->lk_ctx->is_lost)
+        fuse_break_handle(state->this, base);
+    /* fstat names no handle. A GETATTR that does is part of a read or a seek. */
+    if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
+        return 0;
+    return fuse_handle_record(base)->is_broken ? EIO : 0;
 }
 
 /* -- holders that make no request */

@@ -7,17 +7,16 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Invalidations that must be complete before a request is answered.
+/* Notifications that change the kernel's caches.
  *
  * The kernel waits for locked pages and folders, that is, for the answers to
- * other requests. So no thread that delivers answers may send them, and none
- * may wait behind another: each gets a thread. */
+ * other requests. So no thread that delivers answers may send them: see
+ * fuse-queues.c. */
 
 #include <glusterfs/syscall.h>
 
 #include "fuse-node.h"
 
-#define IDLE_THREADS 2
 #define STUCK_TIME (20 * MILLISECOND)
 
 typedef struct {
@@ -26,10 +25,7 @@ typedef struct {
 } fuse_notice_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t wanted = PTHREAD_COND_INITIALIZER;
-static struct list_head drops = {&drops, &drops};
 static struct list_head notices = {&notices, &notices}; /* being sent */
-static int idle; /* threads that wait, minus drops that wait */
 
 /* Whether the kernel keeps an invalidation waiting. */
 gf_boolean_t
@@ -110,7 +106,7 @@ fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length)
 /* Makes the kernel look the name up at its next use. Before protocol 7.38, it
  * drops the name instead, so one with a mount is left to time out. */
 void
-fuse_expire_name(xlator_t *this, uint64_t parent, char *name)
+fuse_expire_dentry(xlator_t *this, uint64_t parent, char *name)
 {
     fuse_private_t *priv = this->private;
     struct fuse_notify_inval_entry_out out = {
@@ -125,80 +121,4 @@ fuse_expire_name(xlator_t *this, uint64_t parent, char *name)
     else
         fuse_notify(this, FUSE_NOTIFY_INVAL_ENTRY, &out, sizeof(out), name,
                     out.namelen + 1);
-}
-
-static void
-fuse_drop_now(fuse_state_t *state)
-{
-    fuse_drop_t *drop = &state->drop;
-
-    if (drop->name)
-        fuse_expire_name(state->this, drop->parent, drop->name);
-    if (drop->pages_from >= 0)
-        fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
-    /* After the pages: the old last one ends in zeros. */
-    if (drop->length)
-        fuse_raise_length(state);
-    drop->done(state);
-}
-
-static void *
-fuse_drop_thread(void *this)
-{
-    fuse_state_t *state = NULL;
-    gf_boolean_t needed = _gf_true;
-
-    THIS = this;
-    pthread_mutex_lock(&mutex);
-    while (needed) {
-        while (list_empty(&drops))
-            pthread_cond_wait(&wanted, &mutex);
-        state = list_first_entry(&drops, fuse_state_t, drop.list);
-        list_del(&state->drop.list);
-        pthread_mutex_unlock(&mutex);
-
-        fuse_drop_now(state);
-
-        pthread_mutex_lock(&mutex);
-        needed = idle < IDLE_THREADS;
-        idle += needed;
-    }
-    pthread_mutex_unlock(&mutex);
-    return NULL;
-}
-
-static void
-fuse_drop_later(fuse_state_t *state, off_t pages_from, fuse_resume_fn_t done)
-{
-    pthread_t thread;
-
-    state->drop.pages_from = pages_from;
-    state->drop.done = done;
-
-    pthread_mutex_lock(&mutex);
-    list_add_tail(&state->drop.list, &drops);
-    /* Without a new thread, the drop waits for an old one. */
-    if (idle > 0 || gf_thread_create_detached(&thread, fuse_drop_thread,
-                                              state->this, "fusedrop"))
-        idle--;
-    pthread_cond_signal(&wanted);
-    pthread_mutex_unlock(&mutex);
-}
-
-/* Expires state->drop.name, drops the pages from that offset, sets
- * state->drop.length, then calls done. */
-void
-fuse_drop(fuse_state_t *state, off_t pages_from, fuse_resume_fn_t done)
-{
-    if (pages_from < 0 && !state->drop.name && !state->drop.length)
-        done(state);
-    else
-        fuse_drop_later(state, pages_from, done);
-}
-
-/* Lends one of these threads to a request that has nothing to drop. */
-void
-fuse_in_thread(fuse_state_t *state, fuse_resume_fn_t function)
-{
-    fuse_drop_later(state, -1, function);
 }

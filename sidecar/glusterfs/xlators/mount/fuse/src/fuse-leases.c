@@ -18,7 +18,7 @@
  * the kernel before the answer. Folders get none, because DHT learns of a new
  * layout from their lookups. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 #define TICK ((uint64_t)GF_SEC_IN_NS / 4)
 #define GRACE (GF_SEC_IN_NS - TICK)
@@ -59,7 +59,7 @@ fuse_lease_inherit(fuse_node_t *node, inode_t *inode)
     if (!is_watched || !IA_ISREG(inode->ia_type))
         return;
     node->lease = (fuse_lease_t){.inode = inode_ref(inode),
-                                 .granted = fuse_now(),
+                                 .grant_time = fuse_now(),
                                  .name = node->name != NULL,
                                  .attr = _gf_true,
                                  .is_revoked = _gf_true};
@@ -86,7 +86,7 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
         pthread_mutex_lock(&mutex);
         if (count < MOST_LEASES) {
             *lease = (fuse_lease_t){
-                .inode = inode_ref(inode), .since = since, .granted = now};
+                .inode = inode_ref(inode), .since = since, .grant_time = now};
             __fuse_lease_add(lease);
         }
         pthread_mutex_unlock(&mutex);
@@ -94,7 +94,7 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
     if (!fuse_lease_holds(node))
         return _gf_false;
     lease->since = min(lease->since, since);
-    lease->granted = now;
+    lease->grant_time = now;
     return _gf_true;
 }
 
@@ -123,19 +123,19 @@ fuse_lease_expire_name(xlator_t *this, fuse_job_t *job)
     uint64_t renamed = 0;
 
     pthread_mutex_lock(&node->lock);
-    while (node->lease.name && node->name && renamed != node->lease.granted) {
-        renamed = node->lease.granted;
+    while (node->lease.name && node->name && renamed != node->lease.grant_time) {
+        renamed = node->lease.grant_time;
         parent = node->parent;
         snprintf(name, sizeof(name), "%s", node->name);
         pthread_mutex_unlock(&node->lock);
 
         if (fuse_now() < renamed + GRACE)
             gf_nanosleep(GRACE);
-        fuse_expire_name(this, parent, name);
+        fuse_expire_dentry(this, parent, name);
         pthread_mutex_lock(&node->lock);
     }
     /* A path walk may have passed the name an instant ago. */
-    node->name_until = max(node->name_until, node->lease.name ? fuse_now() : 0);
+    node->entry_expiry = max(node->entry_expiry, node->lease.name ? fuse_now() : 0);
     fuse_lease_end(node);
 }
 
@@ -147,11 +147,11 @@ fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
     fuse_lease_t *lease = &node->lease;
 
     pthread_mutex_lock(&node->lock);
-    if (now > lease->granted + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
+    if (now > lease->grant_time + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
         lease->name = lease->attr = _gf_false;
 
     if ((lease->name || lease->attr) &&
-        (now < lease->granted + GRACE ||
+        (now < lease->grant_time + GRACE ||
          (!must_go && fuse_lease_holds(node)))) {
         pthread_mutex_unlock(&node->lock);
         return;

@@ -16,7 +16,7 @@
 
 #include <glusterfs/syscall.h>
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 /* For the caller's thread to take an answer. Nothing tells when it has. */
 #define PIN_TIME (250 * MILLISECOND)
@@ -25,14 +25,14 @@
 static uint64_t
 fuse_due_length(fuse_node_t *node)
 {
-    return max(node->told_size, node->growth.length);
+    return max(node->i_size, node->growth.length);
 }
 
 /* Whether this length must come by fuse_drop(). */
 gf_boolean_t
 fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
 {
-    return node->readers && attr->ia_size > node->told_size;
+    return node->readers && attr->ia_size > node->i_size;
 }
 
 /* Whether only a check may give the kernel this length. A shorter one may be that
@@ -57,7 +57,7 @@ fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
 gf_boolean_t
 fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
 {
-    gf_boolean_t is_proven = node->checked > node->growth.time &&
+    gf_boolean_t is_proven = node->check_start > node->growth.time &&
                              attr->ia_size == node->attr.ia_size;
 
     return fuse_node_exposes_zeros(node, attr) ||
@@ -69,14 +69,14 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
-    if (!node->readers || !node->has_told_size || node->has_shrunk)
+    if (!node->readers || !node->is_size_valid || node->has_shrunk)
         return _gf_false;
 
     node->pin.length = attr->ia_size = fuse_due_length(node);
     node->pin.thread = state->finh->pid;
     /* To take a growth that is under way, the caller also waits for READs. */
-    node->pin.until = fuse_now() +
-                      (attr->ia_size > node->told_size ? SLACK : PIN_TIME);
+    node->pin.expiry = fuse_now() +
+                      (attr->ia_size > node->i_size ? SLACK : PIN_TIME);
     return _gf_true;
 }
 
@@ -85,9 +85,9 @@ void
 fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
 {
     /* The kernel ignores an answer that a write has overtaken. */
-    node->has_told_size = state->began > node->growth.time ||
-                          length >= node->told_size;
-    node->told_size = length;
+    node->is_size_valid = state->began > node->growth.time ||
+                          length >= node->i_size;
+    node->i_size = length;
     node->growth.length = 0;
 }
 
@@ -103,16 +103,16 @@ fuse_announce_length(fuse_state_t *state)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (!holds_inode_lock && node->truncated > state->check.began)
+        if (!holds_inode_lock && node->truncate_time > state->check.began)
             state->drop.length = 0;
         if (state->drop.length > fuse_due_length(node)) {
             node->growth.length = state->drop.length;
             node->growth.time = fuse_now();
         }
         if (holds_inode_lock || (finh->pid && finh->pid == node->pin.thread))
-            node->pin.until = 0;
+            node->pin.expiry = 0;
         waits = state->drop.length > node->pin.length &&
-                fuse_now() < node->pin.until;
+                fuse_now() < node->pin.expiry;
     }
     return waits;
 }
@@ -238,8 +238,8 @@ fuse_contents_changed(fuse_state_t *state, off_t end)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (end > node->told_size) {
-            node->told_size = end;
+        if (end > node->i_size) {
+            node->i_size = end;
             node->growth.time = fuse_now();
         }
         node->was_changed = _gf_true;

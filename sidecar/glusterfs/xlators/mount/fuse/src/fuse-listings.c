@@ -14,7 +14,7 @@
  * of their names. When the position is lost, the folder is read from its start,
  * and the known names are skipped. */
 
-#include "fuse-session.h"
+#include "fuse-handles.h"
 
 #define MOST_RESTARTS 16
 
@@ -153,7 +153,7 @@ fuse_reply_size(fuse_state_t *state, size_t name_length)
 }
 
 static void
-fuse_list_fail(fuse_state_t *state, int error)
+fuse_readdir_fail(fuse_state_t *state, int error)
 {
     send_fuse_err(state->this, state->finh, error);
     free_fuse_state(state);
@@ -161,7 +161,7 @@ fuse_list_fail(fuse_state_t *state, int error)
 
 /* Answers with the kept entries from there on, which have no attributes. */
 static void
-fuse_list_again(fuse_state_t *state, fuse_listing_t *listing, char *start)
+fuse_readdir_cached(fuse_state_t *state, fuse_listing_t *listing, char *start)
 {
     call_frame_t *frame = get_call_frame_for_req(state, GF_FOP_READDIR);
     gf_dirent_t *copy = NULL;
@@ -171,7 +171,7 @@ fuse_list_again(fuse_state_t *state, fuse_listing_t *listing, char *start)
     int error = 0;
 
     if (!frame) {
-        fuse_list_fail(state, ENOMEM);
+        fuse_readdir_fail(state, ENOMEM);
         return;
     }
     INIT_LIST_HEAD(&copies.list);
@@ -195,7 +195,7 @@ fuse_list_again(fuse_state_t *state, fuse_listing_t *listing, char *start)
 
 /* Keeps the new entries that fit the answer, and frees the others. */
 static int
-fuse_list_keep(fuse_state_t *state, fuse_listing_t *listing,
+fuse_readdir_store(fuse_state_t *state, fuse_listing_t *listing,
                gf_dirent_t *entries)
 {
     fuse_private_t *priv = state->this->private;
@@ -227,11 +227,11 @@ fuse_list_keep(fuse_state_t *state, fuse_listing_t *listing,
 }
 
 static void
-fuse_list_on(fuse_state_t *state);
+fuse_readdir_continue(fuse_state_t *state);
 
 /* The folder may have been opened while the only copy that runs now was away. */
 static int
-fuse_list_reopen(void *data)
+fuse_readdir_reopen(void *data)
 {
     fuse_state_t *state = data;
     fd_t *fd = NULL;
@@ -247,9 +247,9 @@ fuse_list_reopen(void *data)
 }
 
 static int
-fuse_list_reopened(int ret, call_frame_t *frame, void *state)
+fuse_readdir_reopened(int ret, call_frame_t *frame, void *state)
 {
-    fuse_list_on(state);
+    fuse_readdir_continue(state);
     return 0;
 }
 
@@ -272,7 +272,7 @@ fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
     }
     if (!error) {
         listing->is_complete = list_empty(&entries->list);
-        error = fuse_list_keep(state, listing, entries);
+        error = fuse_readdir_store(state, listing, entries);
     } else if ((error == ESTALE || error == ENOTCONN || error == EBADFD) &&
                (listing->position || !state->tries) &&
                state->tries++ < MOST_RESTARTS) {
@@ -283,23 +283,23 @@ fuse_list_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
         return listing->reply(frame, cookie, this, error ? -1 : op_ret, error,
                               entries, xdata);
     STACK_DESTROY(frame->root);
-    if (op_ret >= 0 || synctask_new(this->ctx->env, fuse_list_reopen,
-                                    fuse_list_reopened, NULL, state))
-        fuse_list_on(state);
+    if (op_ret >= 0 || synctask_new(this->ctx->env, fuse_readdir_reopen,
+                                    fuse_readdir_reopened, NULL, state))
+        fuse_readdir_continue(state);
     return 0;
 }
 
 static void
-fuse_list_on(fuse_state_t *state)
+fuse_readdir_continue(fuse_state_t *state)
 {
     fuse_listing_t *listing = fuse_listing_of(state);
     struct fuse_dirent *last = fuse_entry_at(listing, state->off);
     char *next = last ? (char *)last + FUSE_DIRENT_SIZE(last) : NULL;
 
     if (next && next < listing->entries + listing->size)
-        fuse_list_again(state, listing, next);
+        fuse_readdir_cached(state, listing, next);
     else if (listing->is_complete && state->off && !last)
-        fuse_list_fail(state, ESTALE);
+        fuse_readdir_fail(state, ESTALE);
     else if (listing->is_complete)
         fuse_send_success(state);
     else if (state->finh->opcode == FUSE_READDIR)
@@ -322,19 +322,19 @@ fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply)
         fdctx->lost_position = 0;
     }
     if (fdctx->lost_position) {
-        fuse_list_fail(state, ESTALE);
+        fuse_readdir_fail(state, ESTALE);
         return;
     }
     if (!fdctx->listing &&
         !(fdctx->listing = calloc(1, sizeof(*fdctx->listing)))) {
-        fuse_list_fail(state, ENOMEM);
+        fuse_readdir_fail(state, ENOMEM);
         return;
     }
     if (fdctx->listing->top != state->active_subvol)
         fdctx->listing->position = 0;
     fdctx->listing->top = state->active_subvol;
     fdctx->listing->reply = reply;
-    fuse_list_on(state);
+    fuse_readdir_continue(state);
 }
 
 /* -- successors */

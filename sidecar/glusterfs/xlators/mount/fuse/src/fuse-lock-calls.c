@@ -15,7 +15,7 @@
 
 #include <glusterfs/call-stub.h>
 
-#include "fuse-session.h"
+#include "fuse-handles.h"
 
 /* The request to end a wait can overtake the call. */
 #define CANCEL_AGAIN (50 * MILLISECOND)

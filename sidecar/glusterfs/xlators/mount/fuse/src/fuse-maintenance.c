@@ -12,94 +12,31 @@
 
 #include <glusterfs/timer.h>
 
-#include "fuse-session.h"
+#include "fuse-maintenance.h"
 
 #define TICK (100 * MILLISECOND)
-/* For a brick that may be down, and for requests that may hang on one. */
-#define PATIENCE (10 * (uint64_t)GF_SEC_IN_NS)
-/* For a brick that the old graph reaches. Its glusterd may be restarting. */
-#define LONG_PATIENCE (120 * (uint64_t)GF_SEC_IN_NS)
 /* AFR clears its marks and frees its own locks a little later. */
 #define LINGER_SECONDS 3
 
-static gf_boolean_t
-fuse_graph_is_idle(fuse_private_t *priv)
+/* Both graphs hold the locks for a moment. */
+static int
+fuse_move_handle(xlator_t *this, fd_t *base)
 {
-    gf_boolean_t is_idle = _gf_false;
+    fd_t *former = fuse_active_fd(base);
+    int ret = fuse_reopen(this, base);
+    fd_t *fd = fuse_active_fd(base);
 
-    pthread_mutex_lock(&priv->sync_mutex);
-    is_idle = !priv->active_subvol->winds;
-    pthread_mutex_unlock(&priv->sync_mutex);
-    return is_idle;
-}
-
-/* Stops reading requests. Returns whether all were answered or parked in time. */
-gf_boolean_t
-fuse_pause(xlator_t *this, uint64_t patience)
-{
-    uint64_t until = fuse_now() + patience;
-
-    do {
-        /* A request may wait for an invalidation, and that for a new request. */
-        fuse_admit_requests(fuse_invalidation_is_stuck() &&
-                            !fuse_graph_is_idle(this->private));
-        fuse_end_lock_waits(_gf_true);
-        if (fuse_requests_rest(this) && fuse_graph_is_idle(this->private))
-            return _gf_true;
-        gf_nanosleep(MILLISECOND);
-    } while (fuse_now() < until);
-    fuse_admit_requests(_gf_false);
-    return _gf_false;
-}
-
-void
-fuse_resume(xlator_t *this)
-{
-    fuse_admit_requests(_gf_true);
-    fuse_unpark(this);
-}
-
-/* -- bricks */
-
-int
-fuse_reached_bricks(xlator_t *top)
-{
-    int count = 0;
-
-    for (xlator_t *each = top->graph->first; each; each = each->next)
-        count += each->is_connected;
-    return count;
-}
-
-/* Whether a graph from that time should still wait for a brick. It waits for
- * none that the former graph, if any, cannot reach either. */
-static gf_boolean_t
-fuse_misses_brick(xlator_t *top, xlator_t *former, uint64_t since)
-{
-    uint64_t waited = fuse_now() - since;
-    xlator_t *same = NULL;
-
-    for (xlator_t *each = top->graph->first; each; each = each->next) {
-        if (each->is_connected || strcmp(each->type, "protocol/client"))
-            continue;
-        same = former ? xlator_search_by_name(former, each->name) : NULL;
-        if (same ? same->is_connected && waited < LONG_PATIENCE
-                 : waited < PATIENCE)
-            return _gf_true;
+    if (fuse_handle_record(base)->has_locks) {
+        ret = ret ?: fuse_retake_locks(base, former);
+        if (fuse_release_locks(base, former) || ret) {
+            fuse_release_locks(base, fd);
+            fuse_break_handle(this, base);
+        }
     }
-    return _gf_false;
+    fd_unref(fd);
+    fd_unref(former);
+    return 0;
 }
-
-void
-fuse_await_bricks(xlator_t *top)
-{
-    uint64_t since = fuse_now();
-
-    while (fuse_misses_brick(top, NULL, since))
-        gf_nanosleep(5 * MILLISECOND);
-}
-
-/* -- graph switches */
 
 static void
 fuse_retire_graph(void *top)

@@ -19,7 +19,7 @@
 
 #include <glusterfs/syscall.h>
 
-#include "fuse-session.h"
+#include "fuse-node.h"
 
 /* Pruning can go on for hours, so it rests this many times as long as it scans. */
 #define REST 10

@@ -10,7 +10,7 @@
 /* Takes the names that other machines have removed or renamed out of the
  * kernel's cache. The bricks report them with their news. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 #define PLACES 16384
 
@@ -45,7 +45,7 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
 {
     fuse_expiry_t *expiry = caa_container_of(job, fuse_expiry_t, job);
 
-    fuse_expire_name(this, expiry->parent, expiry->name);
+    fuse_expire_dentry(this, expiry->parent, expiry->name);
     pthread_mutex_lock(&mutex);
     list_del(&expiry->list);
     pthread_mutex_unlock(&mutex);
@@ -55,10 +55,10 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
 
 /* The kernel has cached a name that the inode has lost. */
 void
-fuse_name_misleads(inode_t *inode, fuse_node_t *node)
+fuse_mark_dentry_stale(inode_t *inode, fuse_node_t *node)
 {
-    node->misled_before = node->misled_until;
-    node->misled_until = fuse_now();
+    node->misled_before = node->stale_entry_time;
+    node->stale_entry_time = fuse_now();
     if (IA_ISDIR(inode->ia_type))
         node->rename_returns = fuse_news_hold_until(
             fuse_claim_scope(&node->member));
@@ -66,16 +66,16 @@ fuse_name_misleads(inode_t *inode, fuse_node_t *node)
 
 /* The node's name has led elsewhere since that time. */
 static void
-fuse_name_lose(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
+fuse_dentry_lost(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
 {
     fuse_expiry_t *expiry = NULL;
 
-    node->was_reported = _gf_true;
-    node->name_lost = fuse_now();
-    if (!fuse_name_is_cached(node, time))
+    node->is_loss_reported = _gf_true;
+    node->entry_loss_time = fuse_now();
+    if (!fuse_dentry_is_cached(node, time))
         return;
 
-    fuse_name_misleads(inode, node);
+    fuse_mark_dentry_stale(inode, node);
     expiry = GF_MALLOC(sizeof(*expiry) + strlen(node->name) + 1,
                        gf_fuse_mt_node_t);
     if (!expiry)
@@ -84,8 +84,8 @@ fuse_name_lose(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
         .job.run = fuse_expiry_run,
         .is_folder = IA_ISDIR(inode->ia_type),
         .scope = fuse_claim_scope(&node->member),
-        .learned = node->name_lost,
-        .until = node->lease.name ? UINT64_MAX : node->name_until + SLACK,
+        .learned = node->entry_loss_time,
+        .until = node->lease.name ? UINT64_MAX : node->entry_expiry + SLACK,
         .parent = node->parent};
     gf_uuid_copy(expiry->gfid, inode->gfid);
     strcpy(expiry->name, node->name);
@@ -110,9 +110,9 @@ fuse_name_reported(xlator_t *this, gf_lost_name_t *report, uint64_t time)
         return;
     WITH_NODE(node, this, inode)
     {
-        if (node->name && !node->was_reported &&
+        if (node->name && !node->is_loss_reported &&
             gf_entry_hash(node->pargfid, node->name) == name)
-            fuse_name_lose(this, inode, node, time);
+            fuse_dentry_lost(this, inode, node, time);
     }
     inode_unref(inode);
 }

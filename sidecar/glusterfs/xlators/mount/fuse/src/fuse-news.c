@@ -17,7 +17,7 @@
 
 #include <glusterfs/timer.h>
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 #define LATE (500 * MILLISECOND)
 /* Leaves time for a round, and for the expiry of its names. */

@@ -10,24 +10,29 @@
 #ifndef _GF_FUSE_NODE_H_
 #define _GF_FUSE_NODE_H_
 
-/* What the kernel has been told about a file. */
+/* Layer 2: the files that the kernel knows, and notifications about them. */
 
-#include "fuse-claims.h"
+#include "fuse-session.h"
 
-/* The kernel starts a timeout when the application's thread runs again. */
-#define SLACK ((uint64_t)GF_SEC_IN_NS)
+/* What the client knows about one inode of a claim. Part of its node. */
+typedef struct fuse_member {
+    struct fuse_claim *claim;
+    unsigned char *claim_gfid; /* of its folder */
+    gf_boolean_t is_claims_folder;
+    uint64_t size;     /* once the bricks have this client's changes */
+    uint64_t resized;  /* when this client last changed that */
+    uint32_t resizing; /* requests under way */
 
-/* By default, a name without a lease has left all caches after this time. */
-#define NAME_TIME (2 * (uint64_t)GF_SEC_IN_NS + SLACK)
+    /* Changes of the contents that the bricks have yet to answer: */
+    uint64_t unanswered;    /* see fuse_weight() */
+    uint64_t reserved;      /* what they may add */
+    uint64_t answered_size; /* by the answers since there were none */
 
-/* See fuse-paths.c. */
-#define WATCH (GF_WATCH_MS * MILLISECOND)
-
-/* See fuse-queues.c. */
-typedef struct fuse_job {
-    struct list_head list;
-    void (*run)(xlator_t *this, struct fuse_job *job);
-} fuse_job_t;
+    uint64_t kept; /* what it takes as a deleted file */
+    uint32_t names;
+    int opens;
+    gf_boolean_t is_deleted; /* and still open */
+} fuse_member_t;
 
 /* See fuse-leases.c. */
 typedef struct {
@@ -35,222 +40,193 @@ typedef struct {
     fuse_job_t expiry;
     inode_t *inode;   /* with a reference; NULL without a lease */
     uint64_t since;   /* it holds while nobody has changed the file after this */
-    uint64_t granted; /* last */
+    uint64_t grant_time;
     gf_boolean_t name;
     gf_boolean_t attr;
     gf_boolean_t is_revoked;
 } fuse_lease_t;
 
+/* What the kernel has been told about a file. Times are those of fuse_now(), and
+ * 0 means never. Each group of fields names the files that write it. */
 typedef struct fuse_node {
-    /* See fuse-nodes.c. */
+    /* -- fuse-nodes.c, under its mutex */
     struct {
-        struct fuse_node *next;
+        struct fuse_node *next; /* in the hash table */
         uuid_t gfid;
-        int inodes;
-        uint64_t id;    /* 0 if the kernel does not know it */
-        inode_t *inode; /* NULL then */
-    } known;
+        int inodes;     /* how many share this node */
+        uint64_t id;    /* 0 if the kernel does not know the file */
+        inode_t *inode; /* the latest; NULL then */
+    } index;
 
+    /* -- fuse-claims.c, under its mutex */
+    fuse_member_t member;
+
+    /* Guards all that follows. */
     pthread_mutex_t lock;
-    fuse_lease_t lease;
 
-    /* The kernel may cache one name at a time, so that one lookup checks it. */
+    /* -- The dentry: fuse-coherence.c and fuse-names.c. The kernel may cache one
+     * name at a time, so that one lookup checks it. */
     char *name;
     uuid_t pargfid;
-    uint64_t parent; /* its node ID */
-    uint64_t name_until;
-    uint64_t name_lost; /* when that became known, or 0 */
-    gf_boolean_t was_found_renamed;
-    gf_boolean_t was_reported; /* as lost, by a brick */
-    gf_boolean_t is_removed;   /* a folder, by this machine */
+    uint64_t parent;          /* its node ID */
+    uint64_t entry_expiry;    /* when the dentry times out */
+    uint64_t entry_loss_time; /* when the name was found to be gone */
+    gf_boolean_t is_loss_reported;  /* by a brick's news */
+    gf_boolean_t is_rename_noticed; /* by a lookup of the new name */
+    gf_boolean_t is_removed;        /* a folder, by this machine */
     /* Path walks that began before this may have come by a lost name. */
-    uint64_t misled_until;
+    uint64_t stale_entry_time;
     uint64_t misled_before;  /* the same, without the last rename */
     uint64_t rename_returns; /* at the earliest */
 
-    /* Of all checks that have an answer, the one that was sent last. */
-    struct {
-        uint64_t began;
-        uint64_t ended;
-        uint64_t size;
-    } newest;
+    /* -- The kernel's attributes: fuse-coherence.c and fuse-settle.c */
+    uint64_t attr_digest;          /* see fuse_digest() */
+    uint64_t attr_expiry;          /* when they time out */
+    gf_boolean_t is_attr_unstable; /* they have changed, so none are cached */
+    uint64_t stable_time;          /* when that ends */
+    ia_prot_t mode;                /* as last told or checked */
+    uint64_t setattr_time;         /* of this machine's last SETATTR */
+    uint64_t truncate_time;        /* of its last truncation */
 
-    uint64_t told; /* a digest of the attributes */
-    uint64_t told_size;
-    gf_boolean_t has_told_size; /* the kernel, as far as we know */
-    gf_boolean_t has_shrunk; /* since then, a READ has ended early: */
-    uint64_t shrunk_size;
-    ia_prot_t mode;   /* as last told or checked */
-    uint64_t mode_at; /* when this machine last set attributes */
-    uint64_t truncated; /* last, by this machine */
-    uint64_t attr_until;
-    gf_boolean_t unsettled;
-    uint64_t settles;
-
-    /* See fuse-lengths.c. */
+    /* -- The kernel's size: fuse-lengths.c and fuse-settle.c */
+    uint64_t i_size;
+    gf_boolean_t is_size_valid; /* unless the kernel may have ignored it */
+    gf_boolean_t was_changed;   /* the contents, by this client */
     struct {
         uint64_t length; /* on its way to the kernel */
         uint64_t time;
     } growth;
     struct {
-        uint64_t length;
-        uint64_t until;
-        uint32_t thread;
+        uint64_t length; /* in an answer that the kernel may yet apply */
+        uint64_t expiry;
+        uint32_t thread; /* that will apply it */
     } pin;
 
-    struct iatt attr; /* from the latest check; of a folder, as last told */
-    uint64_t checked; /* when that began */
-    uint64_t checked_end;
-    uint64_t refreshed; /* when any check began */
-    uint64_t confirmed; /* when the latest open began that needed none */
-    uint64_t looked_up; /* when AFR last learned which copies are good */
-
+    /* -- The page cache: fuse-settle.c */
     gf_boolean_t has_pages;
-    uint64_t pages_version; /* no page is older */
-    uint64_t pages_at;
+    uint64_t pages_version;    /* no page is older than this content version */
+    uint64_t pages_drop_time;  /* when that became so */
+    uint64_t pages_valid_time; /* when they were last known to be right */
     gf_boolean_t lacks_length; /* the kernel may not know that version's */
-    uint64_t pages_good; /* when they were last known to be right */
 
-    uint64_t bare_at; /* see fuse-xattr-lists.c */
+    /* -- What the bricks have said: fuse-check.c and fuse-settle.c */
+    struct iatt attr;      /* of the latest check; of a folder, as last told */
+    uint64_t check_start;  /* when that check was sent */
+    uint64_t check_end;    /* and when it was recorded */
+    uint64_t refresh_time; /* when any check was sent */
+    uint64_t confirm_time; /* when the latest open began that needed none */
+    uint64_t lookup_time;  /* when AFR last learned which copies are good */
+    /* Of all checks that have an answer, the one that was sent last. */
+    struct {
+        uint64_t start;
+        uint64_t end;
+        uint64_t size;
+    } last_answer;
 
-    uint64_t created;         /* by this client, or 0 */
-    gf_boolean_t was_changed; /* by this client */
+    /* -- fuse-leases.c */
+    fuse_lease_t lease;
 
+    /* -- fuse-xattr-lists.c */
+    uint64_t no_xattrs_time; /* when a listing found none */
+
+    /* -- fuse-opens.c */
+    uint64_t create_time; /* if this client has created the file */
     int opens;
-    /* Until the last close. The kernel then keeps no attributes, or a read at the
-     * end of the file would return nothing instead of EIO. */
-    gf_boolean_t has_broken_handle;
-    int readers; /* through the page cache */
-    struct list_head reads; /* under way */
+    int readers; /* the opens that read through the page cache */
     gf_boolean_t was_locked;
+    /* Until the last close. The kernel then keeps no attributes, or a read at
+     * the end of the file would return nothing instead of EIO. */
+    gf_boolean_t has_broken_handle;
 
-    /* See fuse-readers.c. */
+    /* -- fuse-readers.c */
+    struct list_head reads;  /* the READs under way */
+    gf_boolean_t has_shrunk; /* one has ended before i_size: */
+    uint64_t short_read_end;
     struct {
         struct list_head list;
         inode_t *inode; /* with a reference; NULL if it is in no list */
-        uint64_t checked;
+        uint64_t check_start;
         gf_boolean_t is_checking;
         gf_boolean_t has_failed;
     } watch;
-
-    fuse_member_t member; /* under the lock of the claims */
 } fuse_node_t;
 
-/* fuse-nodes.c */
-fuse_node_t *
-fuse_node_lock(xlator_t *this, inode_t *inode);
-inode_t *
-fuse_known_inode(uuid_t gfid);
-void
-fuse_node_save(fuse_node_t *node);
-
+/* Runs a block with the inode's node locked. Leave it only by `continue`. */
 #define WITH_NODE(node, this, inode)                                           \
     for (fuse_node_t *node = fuse_node_lock(this, inode); node;                \
          pthread_mutex_unlock(&node->lock), node = NULL)
 
-/* fuse-xattr-lists.c */
-void
-fuse_xattrs_set(void);
-void
-fuse_xattrs_listed(fuse_state_t *state, inode_t *inode, struct iatt *attr);
-gf_boolean_t
-fuse_has_no_xattrs(fuse_state_t *state);
+static inline gf_boolean_t
+fuse_node_has_name(fuse_node_t *node, inode_t *parent, const char *name)
+{
+    return node->name && !strcmp(node->name, name) &&
+           !gf_uuid_compare(node->pargfid, parent->gfid);
+}
 
-/* fuse-coherence.c */
+static inline gf_boolean_t
+fuse_dentry_is_cached(fuse_node_t *node, uint64_t now)
+{
+    return node->lease.name ||
+           (node->entry_expiry && now < node->entry_expiry + SLACK);
+}
 
+static inline gf_boolean_t
+fuse_attr_is_cached(fuse_node_t *node, uint64_t now)
+{
+    return node->lease.attr ||
+           (node->attr_expiry && now < node->attr_expiry + SLACK);
+}
+
+static inline uint64_t
+fuse_last_check(fuse_node_t *node)
+{
+    return max(node->check_start, node->confirm_time);
+}
+
+/* fuse-nodes.c */
+fuse_node_t *
+fuse_node_lock(xlator_t *this, inode_t *inode);
+fuse_member_t *
+fuse_member(xlator_t *this, inode_t *inode);
+fuse_node_t *
+fuse_node_detach(xlator_t *this, inode_t *inode);
+void
+fuse_node_free(fuse_node_t *node);
+inode_t *
+fuse_known_inode(uuid_t gfid);
 uint64_t
-fuse_nanoseconds(double seconds);
-gf_boolean_t
-fuse_node_has_name(fuse_node_t *node, inode_t *parent, const char *name);
-gf_boolean_t
-fuse_name_is_cached(fuse_node_t *node, uint64_t now);
-uint64_t
-fuse_digest(struct iatt *attr);
-gf_boolean_t
-fuse_attr_is_cached(fuse_node_t *node, uint64_t now);
-uint64_t
-fuse_last_check(fuse_node_t *node);
+fuse_node_looked_up(xlator_t *this, inode_t *inode);
 void
-fuse_pages_dropped(fuse_node_t *node, uint64_t at, uint64_t version);
-
-/* fuse-lengths.c */
-
-gf_boolean_t
-fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr);
-gf_boolean_t
-fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr);
-gf_boolean_t
-fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr);
+fuse_node_resolved(xlator_t *this, inode_t *inode);
 void
-fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length);
+fuse_node_forgotten(uint64_t id, uint64_t lookups);
+char *
+fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size);
 void
-fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node);
-void
-fuse_raise_length(fuse_state_t *state);
-
-/* fuse-leases.c */
-
-#define LEASE_SECONDS 300
-
-gf_boolean_t
-fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode);
-gf_boolean_t
-fuse_lease_holds(fuse_node_t *node);
-void
-fuse_lease_inherit(fuse_node_t *node, inode_t *inode);
-
-/* fuse-news.c */
-
-typedef struct {
-    uint64_t heard; /* the bricks have reported all changes before this */
-    gf_boolean_t from_all; /* and none was down */
-    gf_boolean_t are_late;
-    gf_boolean_t are_unknown; /* to a brick before 0.2.0 */
-} fuse_news_t;
-
-void
-fuse_news_ask(xlator_t *this);
-fuse_news_t
-fuse_news(void);
-uint64_t
-fuse_last_change(uuid_t gfid);
-gf_boolean_t
-fuse_news_are_from(xlator_t *this, uint64_t time);
-void
-fuse_news_watch(xlator_t *this, int scope);
-gf_boolean_t
-fuse_news_cover(xlator_t *this, int scope, uint64_t time);
-uint64_t
-fuse_news_hold_until(int scope);
-gf_boolean_t
-fuse_others_watch(int scope, uint64_t time);
-
-/* fuse-names.c */
-
-void
-fuse_name_misleads(inode_t *inode, fuse_node_t *node);
-void
-fuse_names_reported(xlator_t *this, data_t *reports);
-uint64_t
-fuse_name_last_lost(inode_t *parent, const char *name);
-gf_boolean_t
-fuse_names_are_expired(int scope, uint64_t time, inode_t *inode);
-
-/* fuse-paths.c */
-
+fuse_node_save(fuse_node_t *node);
 int
-fuse_scope(fuse_state_t *state);
+fuse_nodes_inherit(xlator_t *this, inode_table_t *table);
 
-/* fuse-readers.c */
-
+/* fuse-mounts.c */
+gf_boolean_t
+fuse_name_is_mounted(uint64_t parent, const char *name, uint64_t time);
+gf_boolean_t
+fuse_would_unmount(fuse_invalidate_node_t *notice);
 void
-fuse_watch_reader(fuse_node_t *node, inode_t *inode);
+fuse_fail_entry(fuse_state_t *state, int error);
 
-/* fuse-queues.c */
-
+/* fuse-invalidate.c */
+gf_boolean_t
+fuse_invalidation_is_stuck(void);
 void
-fuse_enqueue(xlator_t *this, uint64_t folder, fuse_job_t *job);
+fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from);
 void
-fuse_serve_queues(void);
+fuse_drop_attr(xlator_t *this, uint64_t nodeid);
+void
+fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents);
+void
+fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length);
+void
+fuse_expire_dentry(xlator_t *this, uint64_t parent, char *name);
 
 #endif /* _GF_FUSE_NODE_H_ */

@@ -13,11 +13,11 @@
  * inodes of all graphs share the node. While the kernel knows a node, its latest
  * inode counts one lookup, which keeps it in its table. */
 
-#include "fuse-session.h"
+#include "fuse-node.h"
 
 #define BUCKETS 65536
 
-/* Guards the members of `known` in all nodes. No node is locked under it. */
+/* Guards the members of `index` in all nodes. No node is locked under it. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static fuse_node_t *by_gfid[BUCKETS];
 static fuse_node_t *by_id[FUSE_MOST_NODES];
@@ -29,8 +29,8 @@ __fuse_node_link(uuid_t gfid)
 {
     fuse_node_t **link = &by_gfid[(gfid[14] << 8 | gfid[15]) % BUCKETS];
 
-    while (*link && gf_uuid_compare((*link)->known.gfid, gfid))
-        link = &(*link)->known.next;
+    while (*link && gf_uuid_compare((*link)->index.gfid, gfid))
+        link = &(*link)->index.next;
     return link;
 }
 
@@ -45,10 +45,10 @@ fuse_node_ref(uuid_t gfid)
     if (!*link && (*link = GF_CALLOC(1, sizeof(*node), gf_fuse_mt_node_t))) {
         pthread_mutex_init(&(*link)->lock, NULL);
         INIT_LIST_HEAD(&(*link)->reads);
-        gf_uuid_copy((*link)->known.gfid, gfid);
+        gf_uuid_copy((*link)->index.gfid, gfid);
     }
     if ((node = *link))
-        node->known.inodes++;
+        node->index.inodes++;
     pthread_mutex_unlock(&mutex);
     return node;
 }
@@ -86,24 +86,28 @@ fuse_member(xlator_t *this, inode_t *inode)
     return node ? &node->member : NULL;
 }
 
-/* The inode is being destroyed. */
-void
-fuse_node_forget(xlator_t *this, inode_t *inode)
+/* The inode is being destroyed. Returns its node if no other inode has that. */
+fuse_node_t *
+fuse_node_detach(xlator_t *this, inode_t *inode)
 {
     fuse_node_t *node = NULL;
-    gf_boolean_t was_last = _gf_false;
     uint64_t value = 0;
 
     if (inode_ctx_get1(inode, this, &value))
-        return;
+        return NULL;
     node = (fuse_node_t *)(uintptr_t)value;
     pthread_mutex_lock(&mutex);
-    if ((was_last = !--node->known.inodes))
-        *__fuse_node_link(node->known.gfid) = node->known.next;
+    if (--node->index.inodes)
+        node = NULL;
+    else
+        *__fuse_node_link(node->index.gfid) = node->index.next;
     pthread_mutex_unlock(&mutex);
-    if (!was_last)
-        return;
-    fuse_claim_leave(&node->member);
+    return node;
+}
+
+void
+fuse_node_free(fuse_node_t *node)
+{
     pthread_mutex_destroy(&node->lock);
     GF_FREE(node->name);
     GF_FREE(node);
@@ -120,7 +124,7 @@ fuse_known_inode(uuid_t gfid)
 
     pthread_mutex_lock(&mutex);
     if ((node = *__fuse_node_link(gfid)))
-        inode = inode_ref(node->known.inode);
+        inode = inode_ref(node->index.inode);
     pthread_mutex_unlock(&mutex);
     return inode;
 }
@@ -135,7 +139,7 @@ fuse_ino_to_inode(uint64_t id, xlator_t *this)
         return top ? top->itable->root : NULL;
     pthread_mutex_lock(&mutex);
     if (id < FUSE_MOST_NODES && by_id[id])
-        inode = inode_ref(by_id[id]->known.inode);
+        inode = inode_ref(by_id[id]->index.inode);
     pthread_mutex_unlock(&mutex);
     return inode;
 }
@@ -151,7 +155,7 @@ inode_to_fuse_nodeid(inode_t *inode)
         return inode != NULL;
     pthread_mutex_lock(&mutex);
     if ((node = *__fuse_node_link(inode->gfid)))
-        id = node->known.id;
+        id = node->index.id;
     pthread_mutex_unlock(&mutex);
     return id;
 }
@@ -162,9 +166,9 @@ fuse_node_set_inode(fuse_node_t *node, inode_t *inode)
 {
     inode_t *former = NULL;
 
-    if (node->known.inode != inode) {
-        former = inode_ref(node->known.inode);
-        if ((node->known.inode = inode))
+    if (node->index.inode != inode) {
+        former = inode_ref(node->index.inode);
+        if ((node->index.inode = inode))
             inode_lookup(inode);
     }
     pthread_mutex_unlock(&mutex);
@@ -182,12 +186,12 @@ fuse_node_looked_up(xlator_t *this, inode_t *inode)
     if (!node || __is_root_gfid(inode->gfid))
         return inode_to_fuse_nodeid(inode);
     pthread_mutex_lock(&mutex);
-    if (!(id = node->known.id)) {
+    if (!(id = node->index.id)) {
         id = fuse_take_record(&free_list, &fuse_session->node_end,
                               FUSE_MOST_NODES);
         fuse_session->nodes[id] = (fuse_node_record_t){.type = inode->ia_type};
         gf_uuid_copy(fuse_session->nodes[id].gfid, inode->gfid);
-        by_id[node->known.id = id] = node;
+        by_id[node->index.id = id] = node;
     }
     fuse_session->nodes[id].lookups++;
     fuse_node_set_inode(node, inode);
@@ -202,7 +206,7 @@ fuse_node_resolved(xlator_t *this, inode_t *inode)
 
     if (node) {
         pthread_mutex_lock(&mutex);
-        fuse_node_set_inode(node, node->known.id ? inode : NULL);
+        fuse_node_set_inode(node, node->index.id ? inode : NULL);
     }
 }
 
@@ -219,7 +223,7 @@ fuse_node_forgotten(uint64_t id, uint64_t lookups)
         return;
     }
     by_id[id] = NULL;
-    node->known.id = 0;
+    node->index.id = 0;
     fuse_free_record(&free_list, id);
     fuse_node_set_inode(node, NULL);
 }
@@ -258,11 +262,12 @@ fuse_node_save(fuse_node_t *node)
     fuse_node_record_t *record = NULL;
 
     pthread_mutex_lock(&mutex);
-    if (node->known.id) {
-        record = &fuse_session->nodes[node->known.id];
+    if (node->index.id) {
+        record = &fuse_session->nodes[node->index.id];
         record->parent = node->parent;
         gf_uuid_copy(record->pargfid, node->pargfid);
-        fuse_claim_folder(&node->member, record->claim);
+        if (node->member.claim_gfid)
+            gf_uuid_copy(record->claim, node->member.claim_gfid);
         snprintf(record->name, sizeof(record->name), "%s", node->name ?: "");
     }
     pthread_mutex_unlock(&mutex);
@@ -285,19 +290,15 @@ fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
     WITH_NODE(node, this, inode)
     {
         pthread_mutex_lock(&mutex);
-        by_id[node->known.id = id] = node;
+        by_id[node->index.id = id] = node;
         fuse_node_set_inode(node, inode);
 
         node->name = *record->name ? gf_strndup(record->name, NAME_MAX) : NULL;
         node->parent = record->parent;
         gf_uuid_copy(node->pargfid, record->pargfid);
-        node->name_until = now + fuse_nanoseconds(priv->entry_timeout);
-        node->attr_until = now + fuse_nanoseconds(priv->attribute_timeout);
+        node->entry_expiry = now + fuse_nanoseconds(priv->entry_timeout);
+        node->attr_expiry = now + fuse_nanoseconds(priv->attribute_timeout);
         node->has_pages = _gf_true;
-        node->member.is_claims_folder = record->parent == 1 &&
-                                        !strcmp(record->name,
-                                                FUSE_CLAIMS_FOLDER);
-        fuse_lease_inherit(node, inode);
     }
     inode_unref(inode);
     inode_unref(blank);
@@ -310,7 +311,6 @@ int
 fuse_nodes_inherit(xlator_t *this, inode_table_t *table)
 {
     fuse_node_record_t *records = fuse_session->nodes;
-    fuse_node_t *folder = NULL;
     uint64_t id = 0;
 
     for (id = FUSE_FIRST_RECORD; id < fuse_session->node_end; id++) {
@@ -318,13 +318,6 @@ fuse_nodes_inherit(xlator_t *this, inode_table_t *table)
             fuse_free_record(&free_list, id);
         else if (fuse_node_inherit(this, table, id))
             return -ENOMEM;
-    }
-    /* The kernel knows a folder as long as anything below it. */
-    for (id = FUSE_FIRST_RECORD; id < fuse_session->node_end; id++) {
-        folder = by_id[id] ? *__fuse_node_link(records[id].claim) : NULL;
-        if (folder && folder->name)
-            fuse_claim_join(&by_id[id]->member, folder->name,
-                            records[id].claim);
     }
     return 0;
 }

@@ -22,7 +22,7 @@
  * ESTALE, and the kernel walks its path again. It may have come from a working
  * directory instead, so each thread is refused only once, after the expiry. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 /* How long a walk may take, with its wait for the lock of a busy folder. */
 #define WALK_TIME (10 * (uint64_t)GF_SEC_IN_NS)
@@ -150,12 +150,12 @@ fuse_walk_step(fuse_state_t *state, inode_t *inode, fuse_walk_t *walk,
         /* An open checks the file's own name. */
         if (state->finh->opcode == FUSE_OPEN && !IA_ISDIR(inode->ia_type))
             continue;
-        walk->is_cached |= fuse_name_is_cached(node, state->began);
+        walk->is_cached |= fuse_dentry_is_cached(node, state->began);
         /* A rename that has not returned yet must not refuse a second try. */
         walk->misled_until = max(walk->misled_until,
                                  state->began < node->rename_returns
                                      ? node->misled_before
-                                     : node->misled_until);
+                                     : node->stale_entry_time);
     }
 }
 
@@ -212,20 +212,11 @@ fuse_means_other_folder(fuse_state_t *state)
     if (fuse_takes_folder_away(state)) {
         WITH_NODE(node, state->this, loc->inode)
         {
-            is_lost = node->was_reported &&
+            is_lost = node->is_loss_reported &&
                       fuse_node_has_name(node, loc->parent, loc->name);
         }
     }
     return is_lost;
-}
-
-int
-fuse_scope(fuse_state_t *state)
-{
-    return fuse_claim_scope(
-        state->finh->nodeid == 1
-            ? NULL
-            : fuse_member(state->this, fuse_kernel_inode(state)));
 }
 
 /* -- requests by path */

@@ -7,13 +7,12 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Work that waits for a folder's lock in the kernel, as the expiry of a name
- * does. The folders are spread over queues, each with a thread while it has
- * work, so that a busy folder holds up few others. */
+/* Threads for work that waits for a lock in the kernel, as notifications do. */
 
-#include "fuse-node.h"
+#include "fuse-session.h"
 
 #define QUEUES 64
+#define IDLE_THREADS 2
 
 typedef struct {
     struct list_head jobs;
@@ -23,6 +22,12 @@ typedef struct {
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static fuse_queue_t queues[QUEUES];
+static pthread_cond_t wanted = PTHREAD_COND_INITIALIZER;
+static struct list_head requests = {&requests, &requests};
+static int idle; /* threads that wait, minus requests that wait */
+
+/* -- jobs. The folders are spread over queues, each with a thread while it has
+ * work, so that a busy folder holds up few others. */
 
 static void *
 fuse_queue_thread(void *data)
@@ -72,5 +77,48 @@ fuse_serve_queues(void)
             queue->is_served = !gf_thread_create_detached(
                 &thread, fuse_queue_thread, queue, "fusename");
     }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- requests. None may wait behind another, so each gets a thread. */
+
+static void *
+fuse_request_thread(void *this)
+{
+    fuse_state_t *state = NULL;
+    gf_boolean_t needed = _gf_true;
+
+    THIS = this;
+    pthread_mutex_lock(&mutex);
+    while (needed) {
+        while (list_empty(&requests))
+            pthread_cond_wait(&wanted, &mutex);
+        state = list_first_entry(&requests, fuse_state_t, wait.list);
+        list_del(&state->wait.list);
+        pthread_mutex_unlock(&mutex);
+
+        state->wait.done(state);
+
+        pthread_mutex_lock(&mutex);
+        needed = idle < IDLE_THREADS;
+        idle += needed;
+    }
+    pthread_mutex_unlock(&mutex);
+    return NULL;
+}
+
+void
+fuse_in_thread(fuse_state_t *state, fuse_resume_fn_t function)
+{
+    pthread_t thread;
+
+    state->wait.done = function;
+    pthread_mutex_lock(&mutex);
+    list_add_tail(&state->wait.list, &requests);
+    /* Without a new thread, the request waits for an old one. */
+    if (idle > 0 || gf_thread_create_detached(&thread, fuse_request_thread,
+                                              state->this, "fusedrop"))
+        idle--;
+    pthread_cond_signal(&wanted);
     pthread_mutex_unlock(&mutex);
 }

@@ -13,7 +13,7 @@
  * end of the file. FUSE_AUTO_INVAL_DATA would make it ask, but also drop all
  * pages after each of this machine's own writes. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 #define TICK ((uint64_t)GF_SEC_IN_NS / 4)
 
@@ -77,7 +77,7 @@ static gf_boolean_t
 fuse_reader_is_due(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
 {
     fuse_private_t *priv = this->private;
-    uint64_t last = max(fuse_last_check(node), node->watch.checked);
+    uint64_t last = max(fuse_last_check(node), node->watch.check_start);
 
     return !news->are_unknown &&
            fuse_now() + 2 * TICK >=
@@ -100,7 +100,7 @@ fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
             node->watch.inode = NULL;
         } else if ((is_due = fuse_reader_is_due(this, node, news))) {
             node->watch.is_checking = _gf_true;
-            node->watch.checked = fuse_now();
+            node->watch.check_start = fuse_now();
         }
     }
     pthread_mutex_unlock(&node->lock);
@@ -205,9 +205,9 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
     {
         fuse_note_reading_thread(state, node);
         /* sendfile() reads pages even through a direct descriptor. */
-        is_early = end < node->told_size;
-        if (is_early && (!node->has_shrunk || end < node->shrunk_size))
-            node->shrunk_size = end;
+        is_early = end < node->i_size;
+        if (is_early && (!node->has_shrunk || end < node->short_read_end))
+            node->short_read_end = end;
         node->has_shrunk |= is_early;
     }
     if (!is_early || bytes)

@@ -10,7 +10,7 @@
 /* Takes a handle to new connections: those of a new graph, or of a successor.
  * All but the last function are for synctasks, and return a negative errno. */
 
-#include "fuse-session.h"
+#include "fuse-handles.h"
 
 static xlator_t *
 fuse_top_of(fd_t *fd)
@@ -91,28 +91,6 @@ fuse_follow_file(fd_t *fd)
     loc_wipe(&loc);
 }
 
-/* Leaves nothing of the handle in its graph but the locks. */
-int
-fuse_settle_handle(xlator_t *this, fd_t *base)
-{
-    fuse_handle_record_t *record = fuse_handle_record(base);
-    fd_t *fd = fuse_active_fd(base);
-
-    if (record->is_dirty && !record->is_broken) {
-        if (fuse_flush_writes(fd))
-            fuse_break_handle(this, base);
-        else
-            record->is_dirty = 0;
-    }
-    /* Even without news: a lock on what a move has left proves nothing. */
-    if (record->has_locks)
-        fuse_follow_file(fd);
-    if (fd->lk_ctx->is_lost)
-        fuse_break_handle(this, base);
-    fd_unref(fd);
-    return 0;
-}
-
 static int
 fuse_open_again(xlator_t *top, loc_t *loc, fd_t *fd)
 {
@@ -168,26 +146,6 @@ fuse_reopen(xlator_t *this, fd_t *base)
         fd_unref(spare);
     loc_wipe(&loc);
     return ret;
-}
-
-/* For a graph switch. Both graphs hold the locks for a moment. */
-int
-fuse_move_handle(xlator_t *this, fd_t *base)
-{
-    fd_t *former = fuse_active_fd(base);
-    int ret = fuse_reopen(this, base);
-    fd_t *fd = fuse_active_fd(base);
-
-    if (fuse_handle_record(base)->has_locks) {
-        ret = ret ?: fuse_retake_locks(base, former);
-        if (fuse_release_locks(base, former) || ret) {
-            fuse_release_locks(base, fd);
-            fuse_break_handle(this, base);
-        }
-    }
-    fd_unref(fd);
-    fd_unref(former);
-    return 0;
 }
 
 static int

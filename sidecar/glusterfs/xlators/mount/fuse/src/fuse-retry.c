@@ -16,7 +16,7 @@
 
 #include <glusterfs/timer.h>
 
-#include "fuse-coherence.h"
+#include "fuse-session.h"
 
 #define RETRY_SECONDS 5
 /* The kernel looks the last name up again if its first answer was news. */

@@ -10,16 +10,16 @@
 #ifndef _GF_FUSE_SESSION_H_
 #define _GF_FUSE_SESSION_H_
 
-/* A session is one mount as the kernel knows it: its device, node IDs, handles
+/* Layer 1: the session, its requests, and the threads that carry them.
+ *
+ * A session is one mount as the kernel knows it: its device, node IDs, handles
  * and open requests. Its record is in shared memory, so it outlives a client.
  *
  * The record is a format between releases. A change of its layout or meaning
  * needs a new version, and a successor that can still read the old one.
  * gluster_sidecar/csi/session.py reads the version and the requests. */
 
-#include <glusterfs/held-locks.h>
-
-#include "fuse-node.h"
+#include "fuse-common.h"
 
 #define FUSE_SESSION_VERSION 1
 
@@ -126,18 +126,41 @@ typedef struct {
     size_t room;
 } fuse_free_list_t;
 
+/* See fuse-queues.c. */
+typedef struct fuse_job {
+    struct list_head list;
+    void (*run)(xlator_t *this, struct fuse_job *job);
+} fuse_job_t;
+
 /* fuse-session.c */
-int
-fuse_session_attach(xlator_t *this);
 gf_boolean_t
 fuse_session_is_kept(void);
 void
 fuse_session_report(const char *format, ...)
     __attribute__((format(printf, 1, 2)));
+int
+fuse_session_attach(xlator_t *this);
 uint32_t
 fuse_take_record(fuse_free_list_t *list, uint32_t *end, uint32_t most);
 void
 fuse_free_record(fuse_free_list_t *list, uint32_t number);
+
+/* fuse-queues.c */
+void
+fuse_enqueue(xlator_t *this, uint64_t folder, fuse_job_t *job);
+void
+fuse_serve_queues(void);
+void
+fuse_in_thread(fuse_state_t *state, fuse_resume_fn_t function);
+
+/* fuse-waits.c */
+void
+fuse_wake(void);
+void
+fuse_wait(fuse_state_t *state, gf_boolean_t (*is_ready)(fuse_state_t *),
+          fuse_resume_fn_t done);
+int
+fuse_waits_start(xlator_t *this);
 
 /* fuse-requests.c */
 ssize_t
@@ -145,134 +168,28 @@ fuse_read_request(xlator_t *this, struct iovec *parts, struct iobuf **payload);
 void
 fuse_request_answered(fuse_in_header_t *finh);
 void
+fuse_admit_requests(gf_boolean_t admits);
+gf_boolean_t
+fuse_requests_rest(xlator_t *this);
+void
 fuse_park(fuse_state_t *state);
 gf_boolean_t
 fuse_interrupt_parked(xlator_t *this, uint64_t unique);
 void
 fuse_unpark(xlator_t *this);
 void
-fuse_admit_requests(gf_boolean_t admits);
-gf_boolean_t
-fuse_requests_rest(xlator_t *this);
-void
 fuse_requests_inherit(xlator_t *this);
 
-/* fuse-nodes.c */
-uint64_t
-fuse_node_looked_up(xlator_t *this, inode_t *inode);
+/* fuse-retry.c */
 void
-fuse_node_forgotten(uint64_t id, uint64_t lookups);
-void
-fuse_node_resolved(xlator_t *this, inode_t *inode);
-char *
-fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size);
-int
-fuse_nodes_inherit(xlator_t *this, inode_table_t *table);
-
-/* fuse-handles.c. A handle's `base` is its first fd, whatever graph that has. */
-typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
-
-uint64_t
-fuse_handle_new(xlator_t *this, fd_t *base);
-void
-fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx);
-fuse_handle_record_t *
-fuse_handle_record(fd_t *base);
-fd_t *
-fuse_active_fd(fd_t *base);
-void
-fuse_handle_written(fuse_state_t *state);
-void
-fuse_handle_deferred(xlator_t *this, dict_t *xdata);
-int
-fuse_handle_flushed(fuse_state_t *state);
-int
-fuse_handle_error(fuse_state_t *state);
-int
-fuse_each_handle(xlator_t *this, fuse_handle_fn_t function);
-int
-fuse_handles_inherit(xlator_t *this, inode_table_t *table);
-
-/* fuse-reopen.c */
-int
-fuse_flush_writes(fd_t *fd);
-void
-fuse_follow_file(fd_t *fd);
-int
-fuse_settle_handle(xlator_t *this, fd_t *base);
-int
-fuse_reopen(xlator_t *this, fd_t *base);
-int
-fuse_move_handle(xlator_t *this, fd_t *base);
-int
-fuse_resolve_handle(fuse_state_t *state, fd_t *base);
-
-/* fuse-lock-calls.c */
-void
-fuse_lock_resume(fuse_state_t *state);
+fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh);
 gf_boolean_t
-fuse_interrupt_lock(xlator_t *this, uint64_t unique);
+fuse_is_retry(fuse_state_t *state);
+void
+fuse_retry_found(fuse_state_t *state, fd_t *pin);
 gf_boolean_t
-fuse_end_lock_waits(gf_boolean_t ends_all);
-
-/* fuse-held-locks.c */
-gf_boolean_t
-fuse_holds_range(fuse_state_t *state);
+fuse_retry_opens(fuse_state_t *state);
 void
-fuse_record_lock(fuse_state_t *state, short type);
-void
-fuse_forget_locks(fd_t *base);
-void
-fuse_break_handle(xlator_t *this, fd_t *base);
-int
-fuse_retake_locks(fd_t *base, fd_t *former);
-int
-fuse_release_locks(fd_t *base, fd_t *former);
-void
-fuse_review_locks(xlator_t *this);
-int
-fuse_locks_offer(void);
-int
-fuse_locks_inherit(xlator_t *this);
-
-/* fuse-listings.c */
-void
-fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply);
-void
-fuse_listing_free(struct fuse_listing *listing);
-int
-fuse_listings_offer(xlator_t *this);
-int
-fuse_listing_inherit(xlator_t *this, fd_t *base);
-
-/* fuse-maintenance.c */
-int
-fuse_maintenance_start(xlator_t *this);
-gf_boolean_t
-fuse_pause(xlator_t *this, uint64_t patience);
-void
-fuse_resume(xlator_t *this);
-int
-fuse_reached_bricks(xlator_t *top);
-void
-fuse_await_bricks(xlator_t *top);
-
-/* fuse-handover.c */
-void
-fuse_take_over(xlator_t *this);
-void
-fuse_hand_over(xlator_t *this);
-void
-fuse_linger(xlator_t *this, uint64_t time);
-
-/* fuse-bridge.c */
-void
-fuse_await_graph(xlator_t *this);
-int
-fuse_first_lookup(xlator_t *this);
-int
-fuse_getlk_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
-               int32_t op_ret, int32_t op_errno, struct gf_flock *lock,
-               dict_t *xdata);
+fuse_retry_done(fuse_state_t *state);
 
 #endif /* _GF_FUSE_SESSION_H_ */

@@ -10,7 +10,7 @@
 /* Requests that wait for a condition. One thread tests the conditions, when it
  * is woken and at each tick, and resumes the requests. */
 
-#include "fuse-coherence.h"
+#include "fuse-session.h"
 
 #define TICK (10 * MILLISECOND)
 

@@ -10,7 +10,7 @@
 /* Answers LISTXATTR for a file that a listing has found without attributes. The
  * answer is as fresh as that of a stat. An open file is always asked for. */
 
-#include "fuse-node.h"
+#include "fuse-coherence.h"
 
 static _Atomic uint64_t set_at; /* any attribute, by this machine */
 
@@ -29,7 +29,7 @@ fuse_xattrs_listed(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
-        node->bare_at = is_bare ? state->began : 0;
+        node->no_xattrs_time = is_bare ? state->began : 0;
     }
 }
 
@@ -39,19 +39,19 @@ fuse_has_no_xattrs(fuse_state_t *state)
     fuse_private_t *priv = state->this->private;
     uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
     uint64_t heard = fuse_news().heard;
-    uint64_t bare_at = 0;
+    uint64_t no_xattrs_time = 0;
 
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        if (!node->opens && node->refreshed < node->bare_at)
-            bare_at = node->bare_at;
+        if (!node->opens && node->refresh_time < node->no_xattrs_time)
+            no_xattrs_time = node->no_xattrs_time;
     }
-    if (bare_at <= set_at || priv->selinux)
+    if (no_xattrs_time <= set_at || priv->selinux)
         return _gf_false;
-    if (state->began < bare_at + timeout)
+    if (state->began < no_xattrs_time + timeout)
         return _gf_true;
     if (state->began > heard + timeout / 2)
         fuse_news_ask(state->this);
     return state->began < heard + timeout &&
-           fuse_last_change(state->loc.inode->gfid) < bare_at;
+           fuse_last_change(state->loc.inode->gfid) < no_xattrs_time;
 }

@@ -1,0 +1,102 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+#ifndef _GF_FUSE_HANDLES_H_
+#define _GF_FUSE_HANDLES_H_
+
+/* Layer 5: open files and folders, with their locks and listings. */
+
+#include <glusterfs/held-locks.h>
+
+#include "fuse-coherence.h"
+
+/* A handle's `base` is its first fd, whatever graph that has. */
+typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
+
+/* fuse-handles.c */
+uint64_t
+fuse_handle_new(xlator_t *this, fd_t *base);
+void
+fuse_handle_free(uint32_t handle);
+fuse_handle_record_t *
+fuse_handle_record(fd_t *base);
+fd_t *
+fuse_active_fd(fd_t *base);
+void
+fuse_handle_written(fuse_state_t *state);
+void
+fuse_handle_deferred(xlator_t *this, dict_t *xdata);
+int
+fuse_handle_flushed(fuse_state_t *state);
+int
+fuse_each_handle(xlator_t *this, fuse_handle_fn_t function);
+int
+fuse_handles_inherit(xlator_t *this, inode_table_t *table);
+
+/* fuse-reopen.c */
+int
+fuse_flush_writes(fd_t *fd);
+void
+fuse_follow_file(fd_t *fd);
+int
+fuse_reopen(xlator_t *this, fd_t *base);
+int
+fuse_resolve_handle(fuse_state_t *state, fd_t *base);
+
+/* fuse-listings.c */
+void
+fuse_listing_free(struct fuse_listing *listing);
+void
+fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply);
+int
+fuse_listings_offer(xlator_t *this);
+int
+fuse_listing_inherit(xlator_t *this, fd_t *base);
+
+/* fuse-held-locks.c */
+gf_boolean_t
+fuse_holds_range(fuse_state_t *state);
+void
+fuse_record_lock(fuse_state_t *state, short type);
+void
+fuse_forget_locks(fd_t *base);
+void
+fuse_break_handle(xlator_t *this, fd_t *base);
+int
+fuse_handle_error(fuse_state_t *state);
+void
+fuse_review_locks(xlator_t *this);
+int
+fuse_retake_locks(fd_t *base, fd_t *former);
+int
+fuse_release_locks(fd_t *base, fd_t *former);
+int
+fuse_locks_offer(void);
+int
+fuse_locks_inherit(xlator_t *this);
+
+/* fuse-lock-calls.c */
+void
+fuse_lock_resume(fuse_state_t *state);
+gf_boolean_t
+fuse_end_lock_waits(gf_boolean_t ends_all);
+gf_boolean_t
+fuse_interrupt_lock(xlator_t *this, uint64_t unique);
+
+/* fuse-release.c */
+void
+fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx);
+
+/* fuse-bridge.c */
+int
+fuse_getlk_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+               int32_t op_ret, int32_t op_errno, struct gf_flock *lock,
+               dict_t *xdata);
+
+#endif /* _GF_FUSE_HANDLES_H_ */

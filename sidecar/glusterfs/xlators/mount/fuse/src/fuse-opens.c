@@ -1,0 +1,137 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Counts the opens of a file, and decides which of them use the page cache. */
+
+#include "fuse-coherence.h"
+
+void
+fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
+
+    if (!IA_ISREG(inode->ia_type))
+        return;
+
+    WITH_NODE(node, this, inode)
+    {
+        fdctx->opened = inode_ref(inode);
+        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY &&
+                             !fdctx->is_direct;
+        node->readers += fdctx->reads_pages;
+        if (fdctx->reads_pages)
+            fuse_watch_reader(node, inode);
+        node->opens++;
+        fuse_claim_count_open(this, &node->member, 1);
+        if (created && !node->check_start)
+            node->create_time = node->refresh_time = node->check_start = fuse_now();
+        node->has_pages |= created;
+    }
+}
+
+void
+fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
+{
+    if (!fdctx->opened)
+        return;
+
+    WITH_NODE(node, this, fdctx->opened)
+    {
+        node->readers -= fdctx->reads_pages;
+        if (--node->opens == 0)
+            node->has_broken_handle = _gf_false;
+        fuse_claim_count_open(this, &node->member, -1);
+    }
+    inode_unref(fdctx->opened);
+}
+
+/* The kernel drops the pages after the answer to an open. Only a request with
+ * that descriptor shows that it has done so. */
+void
+fuse_open_has_returned(xlator_t *this, fd_t *fd)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, this);
+
+    if (!fdctx || !fdctx->dropped_at)
+        return;
+
+    WITH_NODE(node, this, fdctx->opened)
+    {
+        fuse_pages_dropped(node, fdctx->dropped_at, fdctx->dropped_version);
+        fdctx->dropped_at = 0;
+    }
+}
+
+gf_boolean_t
+fuse_is_open(fuse_state_t *state)
+{
+    gf_boolean_t is_open = _gf_false;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            is_open = node->opens > 0;
+        }
+    }
+    return is_open;
+}
+
+void
+fuse_note_lock(fuse_state_t *state)
+{
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            node->was_locked = _gf_true;
+        }
+    }
+}
+
+gf_boolean_t
+fuse_was_locked(fuse_state_t *state)
+{
+    gf_boolean_t was_locked = _gf_true;
+
+    if (fuse_is_about_file(state)) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            was_locked = node->was_locked;
+        }
+    }
+    return was_locked;
+}
+
+/* Through the page cache, the kernel cuts an append at the end of a page, and
+ * keeps it where the file ended as far as it knows. A reader can see the zeros
+ * after that end while the kernel learns of a new one. */
+gf_boolean_t
+fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
+{
+    fuse_private_t *priv = state->this->private;
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(fd, state->this);
+    int access = fd->flags & O_ACCMODE;
+
+    if (!fdctx->opened || priv->kernel_writeback_cache ||
+        (access != O_WRONLY && !priv->maps_direct_files))
+        return _gf_false;
+
+    /* A direct write would leave these bits set. */
+    if (access == O_RDONLY
+            ? !state->check.foreign_appends
+            : !(fd->flags & O_APPEND) || attr->ia_prot.suid || attr->ia_prot.sgid)
+        return _gf_false;
+
+    WITH_NODE(node, state->this, fdctx->opened)
+    {
+        node->readers -= fdctx->reads_pages;
+        fdctx->reads_pages = 0;
+    }
+    fdctx->is_direct = 1;
+    return _gf_true;
+}
