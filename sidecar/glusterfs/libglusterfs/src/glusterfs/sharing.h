@@ -96,10 +96,25 @@ typedef struct {
     uint32_t age;
 } gf_lost_name_t;
 
-/* In that request, a gf_scopes_t: where the client will rely on the answer for
- * GF_WATCH_MS. In the reply: where others do. A scope is a claim's hash. */
+/* In that request, a gf_scopes_t: where the client caches the names of folders.
+ * A scope is a claim's hash. It watches those for GF_RECALL_MS from now.
+ * A client of 0.3.0 cannot be recalled, and watches for GF_WATCH_MS. Its reply
+ * has the scopes that others watch, and its renames wait there for that time. */
 #define GF_WATCHED "watched"
+#define GF_RECALL_MS 2000
 #define GF_WATCH_MS 100
+/* In that request, from a client that can be recalled: the scopes in which its
+ * kernel may still cache a folder's name that was lost before its position. */
+#define GF_EXPIRING "expiring"
+
+/* The operation of an ipc that follows the rename of a folder. It returns when
+ * no other client caches a lost name of a folder in that scope. Its reply has
+ * GF_WATCHED if another one watches there. */
+#define GF_IPC_RECALL 0x72636c6c
+#define GF_RECALL_SCOPE "scope"
+/* An event for mount/fuse: a brick's recall waits until it asks for news. */
+#define GF_EVENT_RECALLED GF_IPC_RECALL
+
 #define GF_SCOPES 1024
 
 typedef struct {

@@ -42,10 +42,15 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
 {
     fuse_private_t *priv = state->this->private;
     uint64_t now = fuse_now();
+    uint64_t expiry = now + fuse_nanoseconds(priv->entry_timeout);
+    uint64_t limit = expiry;
     double seconds = 0;
 
     if (!parent || !name || !strcmp(name, ".") || !strcmp(name, ".."))
         return priv->entry_timeout;
+    if (IA_ISDIR(inode->ia_type) && !fuse_is_uncached(state->this, IA_IFDIR))
+        limit = fuse_folder_entry_expiry(state, parent, name);
+    expiry = min(expiry, limit);
 
     WITH_NODE(node, state->this, inode)
     {
@@ -57,8 +62,10 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             continue;
         /* This answer has overtaken the news of a rename. */
         if (fuse_dentry_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
-            !node->is_loss_reported && !fuse_node_has_name(node, parent, name))
-            fuse_mark_dentry_stale(inode, node);
+            node->name && !node->is_loss_reported && !fuse_node_has_name(node, parent, name)) {
+            fuse_mark_dentry_stale(state->this, inode, node, now);
+            fuse_serve_queues();
+        }
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
         if (state->finh->opcode != FUSE_READDIRPLUS)
             node->lookup_time = state->began;
@@ -66,10 +73,13 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         if (state->began < fuse_name_last_lost(parent, name))
             continue;
         /* A later open must not take itself for part of a second try. */
-        if (node->name && priv->entry_timeout > 0 &&
+        if (node->name && expiry > now &&
             !(state->is_retry && IA_ISREG(inode->ia_type))) {
-            seconds = priv->entry_timeout;
-            node->entry_expiry = now + fuse_nanoseconds(seconds);
+            seconds = (double)(expiry - now) / GF_SEC_IN_NS;
+            node->entry_expiry = expiry;
+            /* Other answers are applied under the parent's lock. */
+            if (IA_ISDIR(inode->ia_type) && state->finh->opcode == FUSE_LOOKUP)
+                fuse_note_caller(state, node->index.id);
             /* Its other names could not be cached for as long. */
             if (attr->ia_nlink == 1 && fuse_lease_grant(state, node, inode)) {
                 node->lease.name = _gf_true;
@@ -77,9 +87,6 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             }
         }
     }
-    if (seconds && IA_ISDIR(inode->ia_type) &&
-        !fuse_is_uncached(state->this, IA_IFDIR))
-        fuse_news_watch(state->this, fuse_scope(state));
     return seconds;
 }
 
@@ -123,7 +130,11 @@ fuse_is_forced_lookup(fuse_state_t *state)
 
     if (!loc->inode || !loc->parent)
         return _gf_false;
-    /* md-cache may still have the name. */
+    /* md-cache may still have a lost name, and only a watch would tell. */
+    if (IA_ISDIR(loc->inode->ia_type) &&
+        !fuse_is_uncached(state->this, IA_IFDIR) &&
+        fuse_news_watch(state->this, fuse_scope(state)) < state->began)
+        return _gf_true;
     if (state->began < fuse_name_last_lost(loc->parent, loc->name) + NAME_TIME)
         return _gf_true;
 

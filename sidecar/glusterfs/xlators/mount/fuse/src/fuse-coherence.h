@@ -16,9 +16,6 @@
 
 #define LEASE_SECONDS 300
 
-/* See fuse-paths.c. */
-#define WATCH (GF_WATCH_MS * MILLISECOND)
-
 typedef struct {
     uint64_t heard; /* the bricks have reported all changes before this */
     gf_boolean_t from_all; /* and none was down */
@@ -27,14 +24,18 @@ typedef struct {
 } fuse_news_t;
 
 /* fuse-names.c */
+void
+fuse_names_init(void (*folder_expired)(xlator_t *this));
 uint64_t
 fuse_name_last_lost(inode_t *parent, const char *name);
 void
-fuse_mark_dentry_stale(inode_t *inode, fuse_node_t *node);
+fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time);
 void
 fuse_names_reported(xlator_t *this, data_t *reports);
 gf_boolean_t
-fuse_names_are_expired(int scope, uint64_t time, inode_t *inode);
+fuse_names_are_expired(int scope, uint64_t time, uint64_t nodeid);
+gf_scopes_t
+fuse_expiring_scopes(void);
 
 /* fuse-news.c */
 uint64_t
@@ -43,16 +44,18 @@ fuse_news_t
 fuse_news(void);
 void
 fuse_news_ask(xlator_t *this);
+void
+fuse_news_ask_again(xlator_t *this);
 gf_boolean_t
 fuse_news_are_from(xlator_t *this, uint64_t time);
-gf_boolean_t
-fuse_news_cover(xlator_t *this, int scope, uint64_t time);
-void
-fuse_news_watch(xlator_t *this, int scope);
 uint64_t
-fuse_news_hold_until(int scope);
-gf_boolean_t
-fuse_others_watch(int scope, uint64_t time);
+fuse_news_watch(xlator_t *this, int scope);
+
+/* fuse-recalls.c */
+uint64_t
+fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent, const char *name);
+void
+fuse_finish_rename(fuse_state_t *state);
 
 /* fuse-leases.c */
 gf_boolean_t
@@ -178,8 +181,6 @@ void
 fuse_note_refusal(uint32_t thread);
 gf_boolean_t
 fuse_checks_path(fuse_state_t *state);
-void
-fuse_finish_rename(fuse_state_t *state);
 void
 fuse_finish_lock(fuse_state_t *state);
 

@@ -14,8 +14,6 @@
  * zeros meanwhile. So attributes carry no growth: fuse_drop() drops the pages
  * first, and then raises the length. */
 
-#include <glusterfs/syscall.h>
-
 #include "fuse-coherence.h"
 
 /* For the caller's thread to take an answer. Nothing tells when it has. */
@@ -74,6 +72,7 @@ fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 
     node->pin.length = attr->ia_size = fuse_due_length(node);
     node->pin.thread = state->finh->pid;
+    fuse_note_caller(state, node->index.id);
     /* To take a growth that is under way, the caller also waits for READs. */
     node->pin.expiry = fuse_now() +
                       (attr->ia_size > node->i_size ? SLACK : PIN_TIME);
@@ -120,101 +119,12 @@ fuse_announce_length(fuse_state_t *state)
 /* read() takes a page, and then looks at the length. If it is preempted in between,
  * it keeps the dropped page, and would copy its zeros. The drop provokes that,
  * because the reader wakes it by unlocking the page. So growth waits for the
- * threads that have asked about the file lately. */
-
-#define THREAD_SLOTS 1021
-/* Processor time in which a thread surely gets from the page to the length. */
-#define PROGRESS (MILLISECOND / 5)
-
-typedef struct {
-    uint32_t id;
-    uint64_t nodeid; /* a thread reads one file at a time */
-    uint64_t asked;
-} fuse_thread_t;
-
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static fuse_thread_t threads[THREAD_SLOTS];
-
-/* The caller of this READ or GETATTR may be about to take a page. */
+ * caller of this READ or GETATTR. */
 void
 fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node)
 {
-    fuse_in_header_t *finh = state->finh;
-
-    if (!node->readers || !finh->pid)
-        return;
-
-    pthread_mutex_lock(&mutex);
-    threads[finh->pid % THREAD_SLOTS] = (fuse_thread_t){finh->pid, finh->nodeid,
-                                                        fuse_now()};
-    pthread_mutex_unlock(&mutex);
-}
-
-/* Returns text, which is empty if the thread has ended. */
-static char *
-fuse_read_proc(uint32_t thread, const char *name, char *text, size_t size)
-{
-    ssize_t length = 0;
-    int fd = -1;
-
-    snprintf(text, size, "/proc/%" PRIu32 "/%s", thread, name);
-    if ((fd = open(text, O_RDONLY | O_CLOEXEC)) >= 0) {
-        length = sys_read(fd, text, size - 1);
-        sys_close(fd);
-    }
-    text[max(length, 0)] = '\0';
-    return text;
-}
-
-/* Returns the processor time of a runnable thread, and 0 for any other. */
-static uint64_t
-fuse_runtime(uint32_t thread)
-{
-    char text[256];
-
-    if (!strstr(fuse_read_proc(thread, "status", text, sizeof(text)),
-                "\nState:\tR"))
-        return 0;
-    return strtoull(fuse_read_proc(thread, "schedstat", text, sizeof(text)), NULL,
-                    10);
-}
-
-/* Waits until the thread sleeps or has run. Returns whether it is still runnable. */
-static gf_boolean_t
-fuse_await_thread(uint32_t thread, uint64_t deadline)
-{
-    uint64_t runtime = fuse_runtime(thread);
-    uint64_t enough = runtime + PROGRESS;
-
-    while (runtime && runtime < enough && fuse_now() < deadline) {
-        gf_nanosleep(PROGRESS);
-        runtime = fuse_runtime(thread);
-    }
-    return runtime > 0;
-}
-
-static void
-fuse_await_reading_threads(uint64_t nodeid)
-{
-    uint64_t began = fuse_now();
-    gf_boolean_t is_busy = _gf_false;
-    fuse_thread_t *slot = NULL;
-    fuse_thread_t thread;
-
-    pthread_mutex_lock(&mutex);
-    for (slot = threads; slot < threads + THREAD_SLOTS; slot++) {
-        if (slot->nodeid != nodeid)
-            continue;
-        thread = *slot;
-        pthread_mutex_unlock(&mutex);
-        is_busy = fuse_await_thread(thread.id, began + SLACK);
-        pthread_mutex_lock(&mutex);
-        /* One that has turned to other work must not delay each append. */
-        if (slot->asked == thread.asked &&
-            (is_busy || thread.asked + SLACK < began))
-            slot->nodeid = 0;
-    }
-    pthread_mutex_unlock(&mutex);
+    if (node->readers)
+        fuse_note_caller(state, state->finh->nodeid);
 }
 
 /* Gives the kernel state->drop.length, or clears that if a truncation has overtaken
@@ -222,9 +132,11 @@ fuse_await_reading_threads(uint64_t nodeid)
 void
 fuse_raise_length(fuse_state_t *state)
 {
-    fuse_await_reading_threads(state->finh->nodeid);
-    while (fuse_announce_length(state))
+    fuse_await_callers(state->finh->nodeid);
+    while (fuse_announce_length(state)) {
         gf_nanosleep(MILLISECOND);
+        fuse_await_callers(state->finh->nodeid);
+    }
     if (state->drop.length)
         fuse_extend(state->this, state->finh->nodeid, state->drop.length);
 }

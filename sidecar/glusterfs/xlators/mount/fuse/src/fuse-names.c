@@ -18,7 +18,7 @@
 typedef struct {
     fuse_job_t job;
     struct list_head list;
-    uuid_t gfid;
+    uint64_t nodeid;
     gf_boolean_t is_folder;
     int scope;
     uint64_t learned;
@@ -31,6 +31,13 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list_head expiries = {&expiries, &expiries};
 /* By gf_entry_hash(). An answer that is under way has no node yet. */
 static uint64_t lost[PLACES];
+static void (*on_folder_expired)(xlator_t *this);
+
+void
+fuse_names_init(void (*folder_expired)(xlator_t *this))
+{
+    on_folder_expired = folder_expired;
+}
 
 /* Returns an upper bound of when another machine last took that name away. */
 uint64_t
@@ -45,28 +52,21 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
 {
     fuse_expiry_t *expiry = caa_container_of(job, fuse_expiry_t, job);
 
+    if (expiry->is_folder)
+        fuse_await_callers(expiry->nodeid);
     fuse_expire_dentry(this, expiry->parent, expiry->name);
     pthread_mutex_lock(&mutex);
     list_del(&expiry->list);
     pthread_mutex_unlock(&mutex);
+    if (expiry->is_folder)
+        on_folder_expired(this);
     GF_FREE(expiry);
     fuse_wake();
 }
 
-/* The kernel has cached a name that the inode has lost. */
+/* The locked node's name has led elsewhere since that time. */
 void
-fuse_mark_dentry_stale(inode_t *inode, fuse_node_t *node)
-{
-    node->misled_before = node->stale_entry_time;
-    node->stale_entry_time = fuse_now();
-    if (IA_ISDIR(inode->ia_type))
-        node->rename_returns = fuse_news_hold_until(
-            fuse_claim_scope(&node->member));
-}
-
-/* The node's name has led elsewhere since that time. */
-static void
-fuse_dentry_lost(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
+fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
 {
     fuse_expiry_t *expiry = NULL;
 
@@ -75,19 +75,19 @@ fuse_dentry_lost(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t tim
     if (!fuse_dentry_is_cached(node, time))
         return;
 
-    fuse_mark_dentry_stale(inode, node);
+    node->stale_entry_time = node->entry_loss_time;
     expiry = GF_MALLOC(sizeof(*expiry) + strlen(node->name) + 1,
                        gf_fuse_mt_node_t);
     if (!expiry)
         return;
     *expiry = (fuse_expiry_t){
         .job.run = fuse_expiry_run,
+        .nodeid = node->index.id,
         .is_folder = IA_ISDIR(inode->ia_type),
         .scope = fuse_claim_scope(&node->member),
         .learned = node->entry_loss_time,
         .until = node->lease.name ? UINT64_MAX : node->entry_expiry + SLACK,
         .parent = node->parent};
-    gf_uuid_copy(expiry->gfid, inode->gfid);
     strcpy(expiry->name, node->name);
 
     pthread_mutex_lock(&mutex);
@@ -102,8 +102,9 @@ fuse_name_reported(xlator_t *this, gf_lost_name_t *report, uint64_t time)
     uint32_t name = be32toh(report->name);
     inode_t *inode = NULL;
 
+    /* Until now, md-cache may have answered with it. */
     pthread_mutex_lock(&mutex);
-    lost[name % PLACES] = max(lost[name % PLACES], time);
+    lost[name % PLACES] = fuse_now();
     pthread_mutex_unlock(&mutex);
 
     if (!(inode = fuse_known_inode(report->gfid)))
@@ -112,7 +113,7 @@ fuse_name_reported(xlator_t *this, gf_lost_name_t *report, uint64_t time)
     {
         if (node->name && !node->is_loss_reported &&
             gf_entry_hash(node->pargfid, node->name) == name)
-            fuse_dentry_lost(this, inode, node, time);
+            fuse_mark_dentry_stale(this, inode, node, time);
     }
     inode_unref(inode);
 }
@@ -134,9 +135,9 @@ fuse_names_reported(xlator_t *this, data_t *reports)
 }
 
 /* Whether the kernel has forgotten the lost names of a scope that were known at
- * that time. With an inode: only its name, and those of folders. */
+ * that time. With a node ID: only the name of that node. */
 gf_boolean_t
-fuse_names_are_expired(int scope, uint64_t time, inode_t *inode)
+fuse_names_are_expired(int scope, uint64_t time, uint64_t nodeid)
 {
     fuse_expiry_t *expiry = NULL;
     gf_boolean_t remains = _gf_false;
@@ -146,12 +147,28 @@ fuse_names_are_expired(int scope, uint64_t time, inode_t *inode)
     list_for_each_entry(expiry, &expiries, list)
     {
         remains = expiry->scope == scope && expiry->learned <= time &&
-                  now < expiry->until &&
-                  (!inode || expiry->is_folder ||
-                   !gf_uuid_compare(expiry->gfid, inode->gfid));
+                  now < expiry->until && (!nodeid || expiry->nodeid == nodeid);
         if (remains)
             break;
     }
     pthread_mutex_unlock(&mutex);
     return !remains;
+}
+
+/* Returns the scopes in which the kernel still has a lost name of a folder. */
+gf_scopes_t
+fuse_expiring_scopes(void)
+{
+    fuse_expiry_t *expiry = NULL;
+    gf_scopes_t scopes = {0};
+    uint64_t now = fuse_now();
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(expiry, &expiries, list)
+    {
+        if (expiry->is_folder && now < expiry->until)
+            gf_scopes_add(&scopes, expiry->scope);
+    }
+    pthread_mutex_unlock(&mutex);
+    return scopes;
 }

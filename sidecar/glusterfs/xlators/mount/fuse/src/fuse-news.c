@@ -13,15 +13,14 @@
  * a change counts as one of all files: a gap in a brick's news, a brick that
  * comes or goes, another graph.
  *
- * The same rounds of questions bring the lost names for fuse-names.c. */
-
-#include <glusterfs/timer.h>
+ * The same rounds of questions bring the lost names for fuse-names.c, and
+ * renew this client's watch for fuse-recalls.c. */
 
 #include "fuse-coherence.h"
 
 #define LATE (500 * MILLISECOND)
-/* Leaves time for a round, and for the expiry of its names. */
-#define POLL (WATCH * 2 / 3)
+/* A brick's term, less the time in which the kernel applies an answer. */
+#define WATCH_TERM (GF_RECALL_MS * MILLISECOND - SLACK / 2)
 #define PLACES 65536
 /* A place has a time in units of about a quarter of a second. */
 #define UNIT_BITS 28
@@ -45,16 +44,15 @@ static int brick_count;
 static int pending;
 static uint64_t asked;
 static gf_boolean_t all_answer;
+static gf_boolean_t asks_again;
+static gf_scopes_t watching;
+static gf_scopes_t expiring;
+static uint64_t granted_term; /* for the watch, by the answers so far */
 
-/* See fuse-paths.c. */
-static uint64_t watch_until[GF_SCOPES];
-static uint64_t poll_until;
-static gf_timer_t *poll_timer;
-static gf_scopes_t watching;        /* in this round */
-static uint64_t watched[GF_SCOPES]; /* when its last finished round began */
-static gf_scopes_t others_so_far;   /* in this round */
-static gf_scopes_t others;          /* in the last finished round */
-static uint64_t names_known_at;     /* names lost in a gap have expired by then */
+static uint64_t use_time[GF_SCOPES];     /* of the last request for a name */
+static uint64_t renewal_time[GF_SCOPES]; /* when the watch is due for it */
+static uint64_t watch_expiry[GF_SCOPES];
+static uint64_t names_known_at; /* names lost in a gap have expired by then */
 
 static uint32_t *
 fuse_place_of(unsigned char *gfid)
@@ -96,16 +94,14 @@ fuse_news(void)
 static void
 __fuse_news_read_names(fuse_brick_t *brick, dict_t *reply)
 {
-    data_t *scopes = dict_get_sizen(reply, GF_WATCHED);
+    /* A brick of 0.3.0 does not recall. An older one knows no watch at all. */
+    gf_boolean_t is_brief = dict_get_sizen(reply, GF_WATCHED) != NULL;
     uint32_t gap = 0;
-    int i = 0;
 
-    if (!scopes || scopes->len != sizeof(others) ||
-        dict_get_uint64(reply, GF_NAMES_POSITION, &brick->names_position))
-        return; /* a brick before 0.3.0 */
-
-    for (i = 0; i < sizeof(others); i++)
-        others_so_far.bits[i] |= scopes->data[i];
+    granted_term = max(granted_term,
+                       is_brief ? GF_WATCH_MS * MILLISECOND : WATCH_TERM);
+    if (dict_get_uint64(reply, GF_NAMES_POSITION, &brick->names_position))
+        return;
     if (!dict_get_uint32(reply, GF_NAMES_GAP, &gap))
         names_known_at = max(names_known_at,
                              fuse_ago(fuse_now(), gap) + NAME_TIME);
@@ -145,25 +141,34 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
 }
 
 static void
-fuse_news_answered(fuse_brick_t *brick, int error, dict_t *reply)
+__fuse_news_end_round(void)
+{
+    news.heard = asked;
+    news.from_all = all_answer;
+    for (int scope = 0; scope < GF_SCOPES; scope++) {
+        if (gf_scopes_have(&watching, scope)) {
+            watch_expiry[scope] = asked + granted_term;
+            renewal_time[scope] = asked + granted_term / 3;
+        }
+    }
+}
+
+static void
+fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error, dict_t *reply)
 {
     gf_boolean_t is_last = _gf_false;
-    int scope = 0;
+    gf_boolean_t repeats = _gf_false;
 
     pthread_mutex_lock(&mutex);
     __fuse_news_read(brick, error, reply);
-    if ((is_last = !--pending)) {
-        news.heard = asked;
-        news.from_all = all_answer;
-        others = others_so_far;
-        for (scope = 0; scope < GF_SCOPES; scope++) {
-            if (gf_scopes_have(&watching, scope))
-                watched[scope] = asked;
-        }
-    }
+    if ((is_last = !--pending))
+        __fuse_news_end_round();
+    repeats = is_last && asks_again;
     pthread_mutex_unlock(&mutex);
     if (is_last)
         fuse_wake();
+    if (repeats)
+        fuse_news_ask(this);
 }
 
 static int
@@ -174,7 +179,7 @@ fuse_news_cbk(call_frame_t *frame, void *brick, xlator_t *this, int32_t op_ret,
 
     if (names)
         fuse_names_reported(this, names);
-    fuse_news_answered(brick, op_ret < 0 ? (op_errno ?: EIO) : 0, reply);
+    fuse_news_answered(this, brick, op_ret < 0 ? (op_errno ?: EIO) : 0, reply);
     STACK_DESTROY(frame->root);
     return 0;
 }
@@ -188,6 +193,7 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
 
     if (frame && xdata &&
         !dict_set_static_bin(xdata, GF_WATCHED, &watching, sizeof(watching)) &&
+        !dict_set_static_bin(xdata, GF_EXPIRING, &expiring, sizeof(expiring)) &&
         !dict_set_uint64(xdata, GF_NAMES_POSITION, brick->names_position) &&
         !dict_set_uint64(xdata, GF_NEWS_POSITION, brick->position)) {
         frame->root->op = frame->op = GF_FOP_IPC;
@@ -198,7 +204,7 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
     } else {
         if (frame)
             STACK_DESTROY(frame->root);
-        fuse_news_answered(brick, ENOMEM, NULL);
+        fuse_news_answered(this, brick, ENOMEM, NULL);
     }
     if (xdata)
         dict_unref(xdata);
@@ -224,6 +230,23 @@ __fuse_news_find_bricks(xlator_t *active)
     }
 }
 
+static void
+__fuse_news_begin_round(void)
+{
+    asked = fuse_now();
+    all_answer = _gf_true;
+    asks_again = _gf_false;
+    granted_term = 0;
+    watching = (gf_scopes_t){0};
+    expiring = fuse_expiring_scopes();
+    for (int scope = 0; scope < GF_SCOPES; scope++) {
+        if (asked < use_time[scope] + WATCH_TERM)
+            gf_scopes_add(&watching, scope);
+        if (asked < names_known_at)
+            gf_scopes_add(&expiring, scope);
+    }
+}
+
 /* Starts a round, unless one is under way or the bricks do not know news. */
 void
 fuse_news_ask(xlator_t *this)
@@ -237,18 +260,28 @@ fuse_news_ask(xlator_t *this)
         if (active != top)
             __fuse_news_find_bricks(active);
         count = pending = brick_count;
-        asked = fuse_now();
-        all_answer = _gf_true;
-        watching = others_so_far = (gf_scopes_t){0};
-        for (i = 0; i < GF_SCOPES; i++) {
-            if (asked < watch_until[i])
-                gf_scopes_add(&watching, i);
-        }
+        __fuse_news_begin_round();
     }
     pthread_mutex_unlock(&mutex);
 
     for (i = 0; i < count; i++)
         fuse_news_wind(this, &bricks[i]);
+}
+
+/* The same, but a round that is under way is followed by another. */
+void
+fuse_news_ask_again(xlator_t *this)
+{
+    pthread_mutex_lock(&mutex);
+    asks_again = _gf_true;
+    pthread_mutex_unlock(&mutex);
+    fuse_news_ask(this);
+}
+
+static gf_boolean_t
+__fuse_news_never_come(uint64_t now)
+{
+    return all_changed > now || (top && !brick_count);
 }
 
 /* Whether a request may go on. It does not wait for news that cannot come: the
@@ -260,8 +293,7 @@ __fuse_news_suffice(gf_boolean_t are_fresh, uint64_t since)
 
     if (are_fresh)
         return now >= min(names_known_at, since + NAME_TIME);
-    return pending ? now > asked + NAME_TIME
-                   : all_changed > now || (top && !brick_count);
+    return pending ? now > asked + NAME_TIME : __fuse_news_never_come(now);
 }
 
 /* Whether all names are known that were lost before that time. Asks if not. */
@@ -280,76 +312,23 @@ fuse_news_are_from(xlator_t *this, uint64_t time)
     return suffice;
 }
 
-/* The same for the folders of a scope whose rename had returned by then. */
-gf_boolean_t
-fuse_news_cover(xlator_t *this, int scope, uint64_t time)
-{
-    gf_boolean_t are_fresh = _gf_false;
-    gf_boolean_t suffice = _gf_false;
-
-    pthread_mutex_lock(&mutex);
-    watch_until[scope] = max(watch_until[scope], fuse_now() + WATCH);
-    are_fresh = time < watched[scope] + WATCH;
-    suffice = __fuse_news_suffice(are_fresh, time);
-    pthread_mutex_unlock(&mutex);
-    if (!are_fresh)
-        fuse_news_ask(this);
-    return suffice;
-}
-
-static void
-fuse_news_poll(void *this);
-
-static void
-__fuse_news_poll_later(xlator_t *this)
-{
-    if (!poll_timer && fuse_now() < poll_until)
-        poll_timer = gf_timer_call_after(this->ctx, (struct timespec){0, POLL},
-                                         fuse_news_poll, this);
-}
-
-static void
-fuse_news_poll(void *this)
-{
-    pthread_mutex_lock(&mutex);
-    poll_timer = NULL;
-    __fuse_news_poll_later(this);
-    pthread_mutex_unlock(&mutex);
-    fuse_news_ask(this);
-}
-
-/* Keeps asking for a scope while the kernel caches a name that it gets now. */
-void
+/* Begins or renews the watch of a scope, and does not wait for that. Returns the
+ * time until which other clients' renames surely recall this one's folders. */
+uint64_t
 fuse_news_watch(xlator_t *this, int scope)
 {
-    fuse_private_t *priv = this->private;
     uint64_t now = fuse_now();
-    gf_boolean_t is_new = _gf_false;
+    gf_boolean_t is_due = _gf_false;
+    uint64_t expiry = 0;
 
     pthread_mutex_lock(&mutex);
-    is_new = watch_until[scope] <= now || !poll_timer;
-    poll_until = watch_until[scope] = now + fuse_nanoseconds(priv->entry_timeout);
-    __fuse_news_poll_later(this);
+    use_time[scope] = now;
+    is_due = now >= renewal_time[scope] &&
+             !(pending && gf_scopes_have(&watching, scope));
+    if (now >= names_known_at)
+        expiry = __fuse_news_never_come(now) ? UINT64_MAX : watch_expiry[scope];
     pthread_mutex_unlock(&mutex);
-    if (is_new)
-        fuse_news_ask(this);
-}
-
-/* No rename of a folder that the news have yet to report returns before this. */
-uint64_t
-fuse_news_hold_until(int scope)
-{
-    return __atomic_load_n(&watched[scope], __ATOMIC_RELAXED) + WATCH;
-}
-
-/* Whether another client may rely on news of a scope from before that time. */
-gf_boolean_t
-fuse_others_watch(int scope, uint64_t time)
-{
-    gf_boolean_t may_rely = _gf_true;
-
-    pthread_mutex_lock(&mutex);
-    may_rely = news.heard < time ? pending : gf_scopes_have(&others, scope);
-    pthread_mutex_unlock(&mutex);
-    return may_rely;
+    if (is_due)
+        fuse_news_ask_again(this);
+    return expiry;
 }

@@ -76,8 +76,9 @@ typedef struct fuse_node {
     gf_boolean_t is_removed;        /* a folder, by this machine */
     /* Path walks that began before this may have come by a lost name. */
     uint64_t stale_entry_time;
-    uint64_t misled_before;  /* the same, without the last rename */
-    uint64_t rename_returns; /* at the earliest */
+
+    /* -- fuse-recalls.c: until then, the kernel caches no subfolder's name. */
+    uint64_t contention_expiry;
 
     /* -- The kernel's attributes: fuse-coherence.c and fuse-settle.c */
     uint64_t attr_digest;          /* see fuse_digest() */

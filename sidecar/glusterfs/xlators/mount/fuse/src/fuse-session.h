@@ -162,6 +162,12 @@ fuse_wait(fuse_state_t *state, gf_boolean_t (*is_ready)(fuse_state_t *),
 int
 fuse_waits_start(xlator_t *this);
 
+/* fuse-callers.c */
+void
+fuse_note_caller(fuse_state_t *state, uint64_t nodeid);
+void
+fuse_await_callers(uint64_t nodeid);
+
 /* fuse-requests.c */
 ssize_t
 fuse_read_request(xlator_t *this, struct iovec *parts, struct iobuf **payload);

@@ -8,8 +8,7 @@
 */
 
 /* The part of the news that is about names: which ones were removed or renamed
- * lately, and in which scopes clients rely on the last answer that they got.
- * fuse-paths.c has the other side. */
+ * lately. fuse-names.c has the other side. */
 
 #include <glusterfs/sharing.h>
 
@@ -33,14 +32,13 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static loss_t ring[RING];
 static uint64_t next;
 static uint64_t overwritten; /* the time of the last loss to leave the ring */
-/* The last two clients of each scope, so that one of them is not the asker. */
-static stamp_t watchers[GF_SCOPES][2];
 
 /* Call it after an unlink, rmdir or rename, before the reply. */
 void
 server_names_note(call_frame_t *frame, loc_t *loc)
 {
     loss_t *loss = NULL;
+    uint64_t position = 0;
 
     /* A heal or a rebalance takes no name away that the volume shows. */
     if (frame->root->pid < 0 || !loc->inode || !loc->parent || !loc->name)
@@ -52,25 +50,11 @@ server_names_note(call_frame_t *frame, loc_t *loc)
     gf_uuid_copy(loss->gfid, loc->inode->gfid);
     loss->name = gf_entry_hash(loc->parent->gfid, loc->name);
     loss->by = (stamp_t){server_client_of(frame), server_now()};
+    position = next;
     pthread_mutex_unlock(&mutex);
-}
 
-static void
-__server_swap_scopes(stamp_t asker, gf_scopes_t *own, gf_scopes_t *others)
-{
-    stamp_t *last = NULL;
-    int scope = 0;
-
-    for (scope = 0; scope < GF_SCOPES; scope++) {
-        last = watchers[scope];
-        if (asker.time <= last[last->client == asker.client].time + GF_WATCH_MS)
-            gf_scopes_add(others, scope);
-        if (gf_scopes_have(own, scope)) {
-            if (last->client != asker.client)
-                last[1] = last[0];
-            last[0] = asker;
-        }
-    }
+    if (frame->root->op == GF_FOP_RENAME && IA_ISDIR(loc->inode->ia_type))
+        server_folder_renamed(frame, position);
 }
 
 /* Adds the losses from `position` on. Returns 0, or not 0 without memory. */
@@ -115,26 +99,23 @@ int
 server_names_reply(call_frame_t *frame, uint64_t origin, dict_t *reply)
 {
     dict_t *request = CALL_STATE(frame)->xdata;
-    data_t *own = request ? dict_get_sizen(request, GF_WATCHED) : NULL;
     stamp_t asker = {server_client_of(frame)};
-    gf_scopes_t *others = NULL;
     uint64_t position = 0;
     int ret = 0;
 
-    if (!own || own->len != sizeof(*others) ||
-        dict_get_uint64(request, GF_NAMES_POSITION, &position))
+    if (!request || dict_get_uint64(request, GF_NAMES_POSITION, &position))
         return 0;
-    if (!(others = GF_CALLOC(1, sizeof(*others), gf_common_mt_char)) ||
-        dict_set_bin(reply, GF_WATCHED, others, sizeof(*others))) {
-        GF_FREE(others);
+    pthread_mutex_lock(&mutex);
+    position = position - origin <= next ? position - origin : 0;
+    pthread_mutex_unlock(&mutex);
+
+    /* First, so that each rename is either listed or recalled. */
+    if (server_watch(frame, position, reply))
         return -1;
-    }
 
     pthread_mutex_lock(&mutex);
     asker.time = server_now();
-    position -= origin;
-    __server_swap_scopes(asker, (gf_scopes_t *)own->data, others);
-    ret = __server_list_losses(asker, position <= next ? position : 0, reply) ||
+    ret = __server_list_losses(asker, position, reply) ||
           dict_set_uint64(reply, GF_NAMES_POSITION, origin + next);
     pthread_mutex_unlock(&mutex);
     return ret;

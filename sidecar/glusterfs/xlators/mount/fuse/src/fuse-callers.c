@@ -1,0 +1,120 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* The kernel applies an answer in the caller's thread, once that runs again. A
+ * notification can overtake it, and is then undone. The protocol does not tell
+ * when an answer was applied, so we read in /proc whether the thread has run. */
+
+#include <glusterfs/syscall.h>
+
+#include "fuse-session.h"
+
+#define SLOTS 1021
+/* Processor time in which a thread surely gets past the answer. */
+#define PROGRESS (MILLISECOND / 5)
+
+typedef struct {
+    uint32_t thread;
+    uint64_t nodeid; /* its next request shows that it is done with this one */
+    uint64_t time;
+    uint32_t record; /* of the request */
+    uint64_t unique;
+} fuse_caller_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static fuse_caller_t callers[SLOTS];
+
+/* The request is about to get an answer that concerns this node. */
+void
+fuse_note_caller(fuse_state_t *state, uint64_t nodeid)
+{
+    fuse_in_header_t *finh = state->finh;
+
+    if (!finh->pid)
+        return;
+    pthread_mutex_lock(&mutex);
+    callers[finh->pid % SLOTS] = (fuse_caller_t){finh->pid, nodeid, fuse_now(),
+                                                 finh->padding, finh->unique};
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Returns text, which is empty if the thread has ended. */
+static char *
+fuse_read_proc(uint32_t thread, const char *name, char *text, size_t size)
+{
+    ssize_t length = 0;
+    int fd = -1;
+
+    snprintf(text, size, "/proc/%" PRIu32 "/%s", thread, name);
+    if ((fd = open(text, O_RDONLY | O_CLOEXEC)) >= 0) {
+        length = sys_read(fd, text, size - 1);
+        sys_close(fd);
+    }
+    text[max(length, 0)] = '\0';
+    return text;
+}
+
+/* Returns the processor time of a runnable thread, and 0 for any other. */
+static uint64_t
+fuse_runtime(uint32_t thread)
+{
+    char text[256];
+
+    if (!strstr(fuse_read_proc(thread, "status", text, sizeof(text)),
+                "\nState:\tR"))
+        return 0;
+    return strtoull(fuse_read_proc(thread, "schedstat", text, sizeof(text)), NULL,
+                    10);
+}
+
+/* Waits until it has its answer, and sleeps or has run. Returns whether it is
+ * still runnable. */
+static gf_boolean_t
+fuse_await_caller(fuse_caller_t *caller, uint64_t deadline)
+{
+    uint64_t *unique = &fuse_session->requests[caller->record].header.unique;
+    uint64_t runtime = 0;
+    uint64_t enough = 0;
+
+    while (__atomic_load_n(unique, __ATOMIC_RELAXED) == caller->unique &&
+           fuse_now() < deadline)
+        gf_nanosleep(PROGRESS);
+
+    runtime = fuse_runtime(caller->thread);
+    enough = runtime + PROGRESS;
+    while (runtime && runtime < enough && fuse_now() < deadline) {
+        gf_nanosleep(PROGRESS);
+        runtime = fuse_runtime(caller->thread);
+    }
+    return runtime > 0;
+}
+
+/* It blocks. */
+void
+fuse_await_callers(uint64_t nodeid)
+{
+    uint64_t start = fuse_now();
+    gf_boolean_t is_busy = _gf_false;
+    fuse_caller_t *slot = NULL;
+    fuse_caller_t caller;
+
+    pthread_mutex_lock(&mutex);
+    for (slot = callers; nodeid && slot < callers + SLOTS; slot++) {
+        if (slot->nodeid != nodeid)
+            continue;
+        caller = *slot;
+        pthread_mutex_unlock(&mutex);
+        is_busy = fuse_await_caller(&caller, start + SLACK);
+        pthread_mutex_lock(&mutex);
+        /* One that has turned to other work must not delay each append. */
+        if (slot->time == caller.time && (is_busy || caller.time + SLACK < start))
+            slot->nodeid = 0;
+    }
+    pthread_mutex_unlock(&mutex);
+}

@@ -1,0 +1,293 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Recalls the old name of a renamed folder from the clients that watch its scope.
+ * fuse-recalls.c has the other side.
+ *
+ * The brick prompts them to ask for news. Their next question acknowledges all
+ * names before its position. A watch outlasts its connection, because the kernel's
+ * cache outlasts a client. */
+
+#include <glusterfs/sharing.h>
+#include <glusterfs/timer.h>
+
+#include "server.h"
+#include "server-helpers.h"
+
+/* For watches that end without an acknowledgement. */
+#define TICK_NS (20 * GF_MS_IN_NS)
+
+/* Times are in milliseconds, and positions are those of server-names.c. */
+typedef struct {
+    struct list_head list;
+    uint64_t client;
+    void *connection; /* only to compare: it may be gone */
+    gf_boolean_t acknowledges;
+    gf_boolean_t is_prompted; /* since its last question */
+    uint64_t position;
+    gf_scopes_t expiring;
+    uint64_t question_time;
+    uint64_t scope_times[GF_SCOPES]; /* of the last question for each */
+} watcher_t;
+
+typedef struct {
+    struct list_head list;
+    call_frame_t *frame;
+    fop_ipc_cbk_t answer;
+    uint64_t client;
+    uint32_t scope;
+    uint64_t position;
+    uint64_t start;
+    gf_boolean_t is_watched;
+} recall_t;
+
+extern rpcsvc_cbk_program_t server_cbk_prog;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct list_head watchers = {&watchers, &watchers};
+static struct list_head recalls = {&recalls, &recalls};
+static uint64_t rename_position; /* after the latest rename of a folder */
+static gf_timer_t *timer;
+
+/* Whether it may still rely on an answer from before that time. */
+static gf_boolean_t
+server_watches(watcher_t *watcher, int scope, uint64_t time, uint64_t now)
+{
+    return now <= min(watcher->scope_times[scope], time) +
+                      (watcher->acknowledges ? GF_RECALL_MS : GF_WATCH_MS);
+}
+
+/* Also frees those that have fallen silent. */
+static watcher_t *
+__server_find_watcher(uint64_t client)
+{
+    uint64_t now = server_now();
+    watcher_t *watcher = NULL;
+    watcher_t *match = NULL;
+    watcher_t *next = NULL;
+
+    list_for_each_entry_safe(watcher, next, &watchers, list)
+    {
+        if (watcher->client == client) {
+            match = watcher;
+        } else if (now > watcher->question_time + GF_RECALL_MS) {
+            list_del(&watcher->list);
+            GF_FREE(watcher);
+        }
+    }
+    return match;
+}
+
+static void
+__server_prompt(xlator_t *this, watcher_t *watcher)
+{
+    server_conf_t *conf = this->private;
+    rpc_transport_t *transport = NULL;
+
+    if (!watcher->acknowledges || watcher->is_prompted)
+        return;
+    watcher->is_prompted = _gf_true;
+    pthread_mutex_lock(&conf->mutex);
+    list_for_each_entry(transport, &conf->xprt_list, list)
+    {
+        if (transport->xl_private == watcher->connection)
+            rpcsvc_callback_submit(conf->rpc, transport, &server_cbk_prog,
+                                   GF_CBK_INO_FLUSH, NULL, 0, NULL);
+    }
+    pthread_mutex_unlock(&conf->mutex);
+}
+
+/* Prompts those who have yet to hear of it. Returns whether it must wait. */
+static gf_boolean_t
+__server_pursue(xlator_t *this, recall_t *recall)
+{
+    uint64_t now = server_now();
+    gf_boolean_t waits = _gf_false;
+    watcher_t *watcher = NULL;
+
+    list_for_each_entry(watcher, &watchers, list)
+    {
+        if (watcher->client == recall->client ||
+            !server_watches(watcher, recall->scope, recall->start, now))
+            continue;
+        recall->is_watched = _gf_true;
+        if (watcher->position < recall->position)
+            __server_prompt(this, watcher);
+        waits |= !watcher->acknowledges ||
+                 watcher->position < recall->position ||
+                 gf_scopes_have(&watcher->expiring, recall->scope);
+    }
+    return waits;
+}
+
+static void
+server_answer_recall(xlator_t *this, recall_t *recall)
+{
+    dict_t *reply = recall->is_watched ? dict_new() : NULL;
+
+    if (reply && dict_set_int8(reply, GF_WATCHED, 1))
+        gf_msg_debug(this->name, ENOMEM, "the client gets no hint");
+    recall->answer(recall->frame, NULL, this, 0, 0, reply);
+    if (reply)
+        dict_unref(reply);
+    GF_FREE(recall);
+}
+
+static void
+server_recalls_tick(void *this);
+
+static void
+server_review_recalls(xlator_t *this)
+{
+    struct list_head finished = {&finished, &finished};
+    recall_t *recall = NULL;
+    recall_t *next = NULL;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry_safe(recall, next, &recalls, list)
+    {
+        if (!__server_pursue(this, recall))
+            list_move_tail(&recall->list, &finished);
+    }
+    if (!timer && !list_empty(&recalls))
+        timer = gf_timer_call_after(this->ctx, (struct timespec){0, TICK_NS},
+                                    server_recalls_tick, this);
+    pthread_mutex_unlock(&mutex);
+
+    list_for_each_entry_safe(recall, next, &finished, list)
+        server_answer_recall(this, recall);
+}
+
+static void
+server_recalls_tick(void *this)
+{
+    pthread_mutex_lock(&mutex);
+    timer = NULL;
+    pthread_mutex_unlock(&mutex);
+    server_review_recalls(this);
+}
+
+/* Serves GF_IPC_RECALL. */
+void
+server_recall(call_frame_t *frame, fop_ipc_cbk_t answer)
+{
+    dict_t *request = CALL_STATE(frame)->xdata;
+    xlator_t *this = frame->this;
+    recall_t *recall = NULL;
+    uint32_t scope = 0;
+
+    if (!request || dict_get_uint32(request, GF_RECALL_SCOPE, &scope) ||
+        scope >= GF_SCOPES) {
+        answer(frame, NULL, this, -1, EINVAL, NULL);
+        return;
+    }
+    if (!(recall = GF_MALLOC(sizeof(*recall), gf_common_mt_char))) {
+        answer(frame, NULL, this, -1, ENOMEM, NULL);
+        return;
+    }
+
+    pthread_mutex_lock(&mutex);
+    *recall = (recall_t){.frame = frame,
+                         .answer = answer,
+                         .client = server_client_of(frame),
+                         .scope = scope,
+                         .position = rename_position,
+                         .start = server_now()};
+    list_add_tail(&recall->list, &recalls);
+    pthread_mutex_unlock(&mutex);
+    server_review_recalls(this);
+}
+
+/* A client of 0.3.0 sends no recall, so the others are prompted here. */
+void
+server_folder_renamed(call_frame_t *frame, uint64_t position)
+{
+    watcher_t *renamer = NULL;
+    watcher_t *watcher = NULL;
+
+    pthread_mutex_lock(&mutex);
+    rename_position = max(rename_position, position);
+    renamer = __server_find_watcher(server_client_of(frame));
+    if (renamer && !renamer->acknowledges) {
+        list_for_each_entry(watcher, &watchers, list)
+            __server_prompt(frame->this, watcher);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* For a client of 0.3.0. */
+static int
+__server_list_watched(watcher_t *asker, dict_t *reply)
+{
+    gf_scopes_t *scopes = GF_CALLOC(1, sizeof(*scopes), gf_common_mt_char);
+    uint64_t now = asker->question_time;
+    watcher_t *watcher = NULL;
+
+    if (!scopes || dict_set_bin(reply, GF_WATCHED, scopes, sizeof(*scopes))) {
+        GF_FREE(scopes);
+        return -1;
+    }
+    list_for_each_entry(watcher, &watchers, list)
+    {
+        for (int scope = 0; watcher != asker && scope < GF_SCOPES; scope++) {
+            if (server_watches(watcher, scope, now, now))
+                gf_scopes_add(scopes, scope);
+        }
+    }
+    return 0;
+}
+
+static gf_scopes_t *
+server_get_scopes(call_frame_t *frame, char *key)
+{
+    data_t *value = dict_get(CALL_STATE(frame)->xdata, key);
+
+    return value && value->len == sizeof(gf_scopes_t) ? (void *)value->data : NULL;
+}
+
+static int
+__server_renew_watch(watcher_t *watcher, call_frame_t *frame, dict_t *reply)
+{
+    gf_scopes_t *scopes = server_get_scopes(frame, GF_WATCHED);
+    gf_scopes_t *expiring = server_get_scopes(frame, GF_EXPIRING);
+
+    watcher->connection = frame->root->client;
+    watcher->is_prompted = _gf_false;
+    watcher->question_time = server_now();
+    for (int scope = 0; scopes && scope < GF_SCOPES; scope++) {
+        if (gf_scopes_have(scopes, scope))
+            watcher->scope_times[scope] = watcher->question_time;
+    }
+    if (!(watcher->acknowledges = expiring != NULL))
+        return __server_list_watched(watcher, reply);
+    watcher->expiring = *expiring;
+    return 0;
+}
+
+/* For GF_IPC_NEWS. Returns 0, or not 0 without memory. */
+int
+server_watch(call_frame_t *frame, uint64_t position, dict_t *reply)
+{
+    uint64_t client = server_client_of(frame);
+    watcher_t *watcher = NULL;
+    int ret = -1;
+
+    pthread_mutex_lock(&mutex);
+    if (!(watcher = __server_find_watcher(client)) &&
+        (watcher = GF_CALLOC(1, sizeof(*watcher), gf_common_mt_char)))
+        list_add(&watcher->list, &watchers);
+    if (watcher) {
+        watcher->client = client;
+        watcher->position = position;
+        ret = __server_renew_watch(watcher, frame, reply);
+    }
+    pthread_mutex_unlock(&mutex);
+    server_review_recalls(frame->this);
+    return ret;
+}
