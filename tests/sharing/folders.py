@@ -34,6 +34,8 @@ class Folders:
         a, b = start(0), start(1)
         old, new = "staging/parts/a", "staging/parts/new"
         calls = [
+            ("chdir", "staging"),
+            ("stat", old),
             ("listdir", "staging"),
             ("open", old, os.O_WRONLY | os.O_TRUNC),
             ("open", new, os.O_CREAT),
@@ -48,6 +50,18 @@ class Folders:
             staged(a, b, number)
             with pytest.raises(FileNotFoundError):
                 b.call(*call)
+
+    def test_chdir_misses_the_old_name_while_its_machine_renames_a_sibling(self, start):
+        a, b, neighbour = start(0), start(1), start(1)
+        neighbour.begin("rename_until_it_exists", "sibling", "end")
+        for number in range(20):
+            a.call("mkdir", f"old-{number}")
+            b.stat(f"old-{number}")
+            a.call("rename", f"old-{number}", f"kept-{number}")
+            with pytest.raises(FileNotFoundError):
+                b.call("chdir", f"old-{number}")
+        a.write("end", "")
+        assert neighbour.end() > 0
 
     def test_a_path_leads_to_the_folder_that_now_has_the_name(self, start):
         a, b = start(0), start(1)

@@ -251,6 +251,16 @@ def create_until_it_exists(name, most=sys.maxsize):
     return tries
 
 
+def rename_until_it_exists(folder, name):
+    """Returns how often it has renamed a new folder."""
+    os.mkdir(f"{folder}-0")
+    renames = 0
+    while not exists(name):
+        os.rename(f"{folder}-{renames}", f"{folder}-{renames + 1}")
+        renames += 1
+    return renames
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

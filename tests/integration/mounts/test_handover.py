@@ -184,7 +184,10 @@ def test_a_crash_breaks_only_descriptors_with_locks_or_unsent_writes(holder, sta
         application.pwrite(fd, "synced")
         application.call("fsync", fd)
     application.pwrite(dirty, "not synced")
+    syncer = application.call("open", "dirty", os.O_RDWR)
     assert holder.crash() is None
+    assert error_of(application.call, "fsync", syncer) == errno.EIO
+    application.each([("call", "fsync", fd) for fd in (syncer, clean)])
     application.pwrite(clean, " twice", 6)
     assert application.pread(clean) == "synced twice"
     for fd in (held, dirty):

@@ -10,6 +10,7 @@ from lab import releases, rootfs
 from tests.integration.bare import bare, become_peers, mount, power_on, start_volume
 from tests.integration.sharing.pools import applications
 from tests.sharing import promises
+from tests.sharing.folders import ROUNDS, staged
 from tests.sharing.programs import lines_of
 from tests.sharing.remote import together
 
@@ -62,6 +63,17 @@ class TestAnOldAndANewClient(promises.Locks, promises.Appends):
             pytest.skip("the promises need clients of 0.2.0")
         with applications(pool, (NEW_CLIENTS[0], OLD_CLIENT)) as start:
             yield start
+
+
+@pytest.mark.parametrize(("renamer", "reader"), [(0, 1), (0, 2), (2, 0)], ids=["new", "to old", "from old"])
+def test_the_old_name_of_a_folder_is_gone(start, release, renamer, reader):
+    if release != releases.V0_3_0:
+        pytest.skip("the promise needs 0.3.0")
+    a, b = start(renamer), start(reader)
+    for number in ROUNDS:
+        staged(a, b, number)
+        with pytest.raises(FileNotFoundError):
+            b.call("listdir", "staging")
 
 
 def test_a_new_client_sees_what_an_old_one_has_closed(start):

@@ -170,4 +170,12 @@ typedef struct {
     struct iatt *after;
 } gf_written_t;
 
+/* The same with a gf_write_error_t: write-behind has given such a write up. */
+#define GF_EVENT_WRITE_LOST 0x6c6f7374
+
+typedef struct {
+    struct _inode *inode;
+    int error;
+} gf_write_error_t;
+
 #endif /* _SHARING_H */

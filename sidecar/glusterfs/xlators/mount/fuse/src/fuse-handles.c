@@ -39,6 +39,7 @@ fuse_handle_new(xlator_t *this, fd_t *base)
 {
     fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
     uint64_t node = inode_to_fuse_nodeid(base->inode);
+    uint16_t seen_errors = fuse_errors_sample(node);
 
     pthread_mutex_lock(&mutex);
     fdctx->handle = fuse_take_record(&free_list, &fuse_session->handle_end,
@@ -49,6 +50,7 @@ fuse_handle_new(xlator_t *this, fd_t *base)
         .flags = base->flags,
         .pid = base->pid,
         .open_flags = fdctx->open_flags,
+        .seen_errors = seen_errors,
         .is_direct = fdctx->is_direct};
     pthread_mutex_unlock(&mutex);
     return fdctx->handle;
@@ -96,7 +98,19 @@ fuse_active_fd(fd_t *base)
     return active;
 }
 
-/* -- what a crash would lose */
+/* -- writes that may yet be lost */
+
+/* Under the base's lock. `errors` is the file's count before the change. */
+static void
+__fuse_mark_dirty(fuse_fd_ctx_t *fdctx, uint16_t errors)
+{
+    fuse_handle_record_t *record = &fuse_session->handles[fdctx->handle];
+
+    if (!record->is_dirty)
+        fdctx->errors_when_clean = errors;
+    fdctx->written = fuse_now();
+    record->is_dirty = 1;
+}
 
 /* Before a write is acknowledged. */
 void
@@ -109,8 +123,7 @@ fuse_handle_written(fuse_state_t *state)
     if (base->flags & O_DSYNC)
         return;
     LOCK(&base->lock);
-    fdctx->written = fuse_now();
-    fuse_session->handles[fdctx->handle].is_dirty = 1;
+    __fuse_mark_dirty(fdctx, state->write_errors);
     UNLOCK(&base->lock);
 }
 
@@ -124,29 +137,56 @@ fuse_handle_deferred(xlator_t *this, dict_t *xdata)
     if (!xdata || dict_get_ptr(xdata, GF_DEFERRED, (void **)&base))
         return;
     LOCK(&base->lock);
-    if ((fdctx = __fd_ctx_get_ptr(base, this))) {
-        fdctx->written = fuse_now();
-        fuse_session->handles[fdctx->handle].is_dirty = 1;
-    }
+    if ((fdctx = __fd_ctx_get_ptr(base, this)))
+        __fuse_mark_dirty(
+            fdctx, fuse_errors_count(fuse_session->handles[fdctx->handle].node));
     UNLOCK(&base->lock);
 }
 
-/* After a flush, sync or unlock has succeeded. Returns EIO if earlier writes
- * may be lost all the same. */
+/* The bricks have answered the handle's writes from before that time. Returns an
+ * error if one may be lost: another handle's flush may have given it up. */
 int
-fuse_handle_flushed(fuse_state_t *state)
+fuse_handle_clean(fd_t *base, uint64_t time)
 {
-    fd_t *base = state->resolve.fd;
     fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
     fuse_handle_record_t *record = fuse_handle_record(base);
+    int error = 0;
 
     if (record->is_broken)
         return record->is_dirty ? EIO : 0;
     LOCK(&base->lock);
-    if (fdctx->written < state->began)
+    if (record->is_dirty)
+        error = fuse_error_since(record->node, &fdctx->errors_when_clean);
+    fdctx->close_error = error ?: fdctx->close_error;
+    if (fdctx->written < time)
         record->is_dirty = 0;
     UNLOCK(&base->lock);
-    return 0;
+    return error;
+}
+
+/* After a flush or an unlock has succeeded. Few programs look at the result of an
+ * unlock, so the close repeats its error. */
+int
+fuse_handle_flushed(fuse_state_t *state)
+{
+    fd_t *base = state->resolve.fd;
+    int error = fuse_handle_clean(base, state->began);
+
+    if (!error && state->finh->opcode == FUSE_FLUSH)
+        error = fuse_handle_ctx(base)->close_error;
+    return error;
+}
+
+/* Returns the result of an fsync that has ended with that error, or with 0. */
+int
+fuse_handle_synced(fuse_state_t *state, int error)
+{
+    fd_t *base = state->resolve.fd;
+    int own = fuse_handle_clean(base, error ? 0 : state->began);
+    int any = fuse_errors_check_and_advance(fuse_handle_record(base));
+
+    fuse_handle_ctx(base)->close_error = 0;
+    return error ?: (any ?: own);
 }
 
 /* -- all handles, while no request runs */

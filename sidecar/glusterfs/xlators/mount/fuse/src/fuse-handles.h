@@ -19,6 +19,20 @@
 /* A handle's `base` is its first fd, whatever graph that has. */
 typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
 
+/* fuse-write-errors.c */
+void
+fuse_write_lost(xlator_t *this, inode_t *inode, int error);
+uint16_t
+fuse_errors_count(uint64_t nodeid);
+uint16_t
+fuse_errors_sample(uint64_t nodeid);
+int
+fuse_error_since(uint64_t nodeid, uint16_t *count);
+int
+fuse_errors_check_and_advance(fuse_handle_record_t *handle);
+void
+fuse_errors_inherit(void);
+
 /* fuse-handles.c */
 uint64_t
 fuse_handle_new(xlator_t *this, fd_t *base);
@@ -33,7 +47,11 @@ fuse_handle_written(fuse_state_t *state);
 void
 fuse_handle_deferred(xlator_t *this, dict_t *xdata);
 int
+fuse_handle_clean(fd_t *base, uint64_t time);
+int
 fuse_handle_flushed(fuse_state_t *state);
+int
+fuse_handle_synced(fuse_state_t *state, int error);
 int
 fuse_each_handle(xlator_t *this, fuse_handle_fn_t function);
 int
@@ -92,6 +110,8 @@ fuse_interrupt_lock(xlator_t *this, uint64_t unique);
 /* fuse-release.c */
 void
 fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx);
+void
+fuse_flush_before_release(fuse_state_t *state, fuse_resume_fn_t release);
 
 /* fuse-bridge.c */
 int

@@ -247,6 +247,8 @@ fuse_check_handle(xlator_t *this, fd_t *base)
     fuse_handle_record_t *record = fuse_handle_record(base);
     fd_t *fd = NULL;
 
+    if (record->is_dirty && fuse_session->phase != FUSE_LEFT)
+        fuse_write_lost(this, base->inode, EIO);
     if (record->is_broken || (fuse_session->phase != FUSE_LEFT &&
                               (record->has_locks || record->is_dirty))) {
         fd = fuse_active_fd(base);
@@ -277,6 +279,7 @@ fuse_take_over(xlator_t *this)
             fuse_inherit(this);
         fuse_each_handle(this, fuse_reopen);
     }
+    fuse_errors_inherit();
     fuse_each_handle(this, fuse_check_handle);
     if (fuse_session->agreed.major)
         priv->switched_at = fuse_now();

@@ -16,11 +16,6 @@
 #define REVIEW_TIME ((uint64_t)GF_SEC_IN_NS)
 #define MOST_TASKS 32
 
-typedef struct {
-    fuse_job_t job;
-    uint64_t node;
-} fuse_page_drop_t;
-
 /* Also keeps a listed handle from being released. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list_head locks = {&locks, &locks};
@@ -136,20 +131,10 @@ fuse_forget_locks(fd_t *base)
 /* -- losses */
 
 static void
-fuse_drop_pages(xlator_t *this, fuse_job_t *job)
-{
-    fuse_page_drop_t *drop = caa_container_of(job, fuse_page_drop_t, job);
-
-    fuse_drop_inode(this, drop->node, 0);
-    GF_FREE(drop);
-}
-
-static void
 __fuse_break_handle(xlator_t *this, fd_t *base)
 {
     fuse_handle_record_t *record = fuse_handle_record(base);
     const char *loss = record->has_locks ? "lock" : "writes";
-    fuse_page_drop_t *drop = NULL;
 
     __fuse_forget_locks(base);
     WITH_NODE(node, this, base->inode)
@@ -168,11 +153,7 @@ __fuse_break_handle(xlator_t *this, fd_t *base)
                             fuse_claim_name(&node->member), node->name ?: "");
     }
     /* The kernel reads from its pages without asking. */
-    if ((drop = GF_MALLOC(sizeof(*drop), gf_fuse_mt_node_t))) {
-        *drop = (fuse_page_drop_t){{.run = fuse_drop_pages}, record->node};
-        fuse_enqueue(this, drop->node, &drop->job);
-        fuse_serve_queues();
-    }
+    fuse_drop_pages_later(this, record->node);
 }
 
 void
@@ -197,7 +178,9 @@ fuse_handle_error(fuse_state_t *state)
     /* fstat names no handle. A GETATTR that does is part of a read or a seek. */
     if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
         return 0;
-    return fuse_handle_record(base)->is_broken ? EIO : 0;
+    if (!fuse_handle_record(base)->is_broken)
+        return 0;
+    return opcode == FUSE_FSYNC ? fuse_handle_synced(state, EIO) : EIO;
 }
 
 /* -- holders that make no request */

@@ -24,6 +24,11 @@ typedef struct {
     uint64_t began;
 } fuse_notice_t;
 
+typedef struct {
+    fuse_job_t job;
+    uint64_t node;
+} fuse_page_drop_t;
+
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list_head notices = {&notices, &notices}; /* being sent */
 
@@ -72,6 +77,28 @@ fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from)
     struct fuse_notify_inval_inode_out out = {.ino = nodeid, .off = pages_from};
 
     fuse_notify(this, FUSE_NOTIFY_INVAL_INODE, &out, sizeof(out), NULL, 0);
+}
+
+static void
+fuse_drop_pages(xlator_t *this, fuse_job_t *job)
+{
+    fuse_page_drop_t *drop = caa_container_of(job, fuse_page_drop_t, job);
+
+    fuse_drop_inode(this, drop->node, 0);
+    GF_FREE(drop);
+}
+
+/* For any thread. */
+void
+fuse_drop_pages_later(xlator_t *this, uint64_t nodeid)
+{
+    fuse_page_drop_t *drop = GF_MALLOC(sizeof(*drop), gf_fuse_mt_node_t);
+
+    if (drop) {
+        *drop = (fuse_page_drop_t){{.run = fuse_drop_pages}, nodeid};
+        fuse_enqueue(this, nodeid, &drop->job);
+        fuse_serve_queues();
+    }
 }
 
 /* This one waits for nothing. */

@@ -197,6 +197,8 @@ inode_t *
 fuse_known_inode(uuid_t gfid);
 uint64_t
 fuse_node_looked_up(xlator_t *this, inode_t *inode);
+uint64_t
+fuse_node_hold(uuid_t gfid);
 void
 fuse_node_resolved(xlator_t *this, inode_t *inode);
 void
@@ -221,6 +223,8 @@ gf_boolean_t
 fuse_invalidation_is_stuck(void);
 void
 fuse_drop_inode(xlator_t *this, uint64_t nodeid, off_t pages_from);
+void
+fuse_drop_pages_later(xlator_t *this, uint64_t nodeid);
 void
 fuse_drop_attr(xlator_t *this, uint64_t nodeid);
 void

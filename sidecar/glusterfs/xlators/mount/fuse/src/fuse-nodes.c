@@ -198,6 +198,20 @@ fuse_node_looked_up(xlator_t *this, inode_t *inode)
     return id;
 }
 
+/* Counts a lookup of our own. Returns the node ID, or 0 if the file has none. */
+uint64_t
+fuse_node_hold(uuid_t gfid)
+{
+    fuse_node_t *node = NULL;
+    uint64_t id = 0;
+
+    pthread_mutex_lock(&mutex);
+    if ((node = *__fuse_node_link(gfid)) && (id = node->index.id))
+        fuse_session->nodes[id].lookups++;
+    pthread_mutex_unlock(&mutex);
+    return id;
+}
+
 /* The file has an inode in a new graph. */
 void
 fuse_node_resolved(xlator_t *this, inode_t *inode)

@@ -58,12 +58,9 @@ fuse_settle_handle(xlator_t *this, fd_t *base)
     fuse_handle_record_t *record = fuse_handle_record(base);
     fd_t *fd = fuse_active_fd(base);
 
-    if (record->is_dirty && !record->is_broken) {
-        if (fuse_flush_writes(fd))
-            fuse_break_handle(this, base);
-        else
-            record->is_dirty = 0;
-    }
+    if (record->is_dirty &&
+        (fuse_flush_writes(fd) || fuse_handle_clean(base, fuse_now())))
+        fuse_break_handle(this, base);
     /* Even without news: a lock on what a move has left proves nothing. */
     if (record->has_locks)
         fuse_follow_file(fd);

@@ -21,3 +21,34 @@ fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
     fuse_listing_free(fdctx->listing);
     fuse_handle_free(fdctx->handle);
 }
+
+static int
+fuse_release_flush(void *state)
+{
+    fd_t *fd = fuse_active_fd(((fuse_state_t *)state)->fd);
+
+    fuse_flush_writes(fd);
+    fd_unref(fd);
+    return 0;
+}
+
+static int
+fuse_release_flushed(int ret, call_frame_t *frame, void *data)
+{
+    fuse_state_t *state = data;
+
+    state->wait.done(state);
+    return 0;
+}
+
+/* The kernel writes a mapping's pages after the last flush. Their handle stays
+ * until the bricks have them, or nothing would tell that a crash has lost them. */
+void
+fuse_flush_before_release(fuse_state_t *state, fuse_resume_fn_t release)
+{
+    state->wait.done = release;
+    if (!fuse_handle_record(state->fd)->is_dirty ||
+        synctask_new(state->this->ctx->env, fuse_release_flush,
+                     fuse_release_flushed, NULL, state))
+        release(state);
+}

@@ -64,9 +64,14 @@ fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)
 int
 fuse_flush_writes(fd_t *fd)
 {
-    dict_t *xdata = fuse_keys(GF_NEVER_LOCKED, GF_ONLY_WRITES);
-    int ret = syncop_flush(fuse_top_of(fd), fd, xdata, NULL);
+    dict_t *xdata = NULL;
+    int ret = 0;
 
+    /* An inherited fd that could not be opened again has no writes. */
+    if (fd->inode->table != fuse_top_of(fd)->itable)
+        return 0;
+    xdata = fuse_keys(GF_NEVER_LOCKED, GF_ONLY_WRITES);
+    ret = syncop_flush(fuse_top_of(fd), fd, xdata, NULL);
     if (xdata)
         dict_unref(xdata);
     return ret;

@@ -46,13 +46,19 @@ typedef struct {
     uuid_t claim; /* the GFID of its folder */
     uint32_t type;
     char name[NAME_MAX + 1];
+    /* See fuse-write-errors.c. To 0.3.0, these are padding. */
+    uint16_t write_errors; /* how many; it wraps */
+    uint8_t write_errno;   /* the latest */
+    uint8_t is_error_unseen : 1;
+    uint8_t is_pinned : 1; /* one of the lookups is ours */
 } fuse_node_record_t;
 
 typedef struct {
     uint64_t node; /* 0 if the record is free */
     int32_t flags;
     int32_t pid;
-    uint32_t open_flags;
+    uint16_t open_flags;
+    uint16_t seen_errors; /* of the node's; 0.3.0 writes 0, and ignores it */
     uint8_t is_direct;
     uint8_t is_dirty; /* has writes that no flush has followed */
     uint8_t has_locks;
