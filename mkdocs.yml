@@ -103,6 +103,7 @@ nav:
       - docs/architecture.md
       - docs/invariants.md
       - docs/design/caches.md
+      - docs/design/client.md
       - docs/design/clocks.md
       - docs/design/repairs.md
       - docs/design/upgrades.md
