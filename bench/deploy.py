@@ -6,6 +6,7 @@ import os
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from statistics import median_low
@@ -38,7 +39,7 @@ def report(say: Callable[[str], None]) -> None:
         lab = Lab(state)
         try:
             lab.up(partial(print, file=sys.stderr, flush=True))
-            stack = new_stack(lab, project)
+            stack = replace(new_stack(lab, project), quick=False)
             stack.set(nodeCount=NODES)
             first = cost_of_up(stack)
             again = median_low(cost_of_up(stack) for _ in range(ROUNDS))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -45,8 +46,9 @@ class ControlPlane:
         self._start(OTHERS, say)
 
     def _start(self, names: tuple[str, ...], say: Say) -> None:
+        env = {"GOGC": percent} if (percent := os.environ.get("GOGC")) else {}
         for name in names:
-            self.registry.ensure(name, self.command(name), self.paths.hub, {}, say)
+            self.registry.ensure(name, self.command(name), self.paths.hub, env, say)
 
     def command(self, name: str) -> list[str]:
         """Returns the command line of the named program."""

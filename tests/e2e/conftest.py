@@ -20,11 +20,13 @@ from typing import Any
 import pytest
 
 from lab.cluster import Lab
+from lab.control_plane import API_SERVER
 from lab.settings import NAMESPACE
 from tests.e2e.claims.teams import Team
 from tests.e2e.clients import App, free_machines
-from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, wait_for
+from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, prioritize, wait_for
 from tests.isolation import FAILED
+from tests.pulumi_costs import disable_logs
 
 LAST = ("life", "upgrade")
 
@@ -42,6 +44,9 @@ class Shared:
         if self.stack is None:
             say = partial(print, file=sys.stderr, flush=True)
             self.lab.up(say)
+            disable_logs(self.lab.paths.pulumi_home)
+            if api_server := self.lab.registry.get(API_SERVER):
+                prioritize(api_server.pid)
             if STORAGE_CLASS:
                 self.lab.offer_classes(say)
             self.empty_objects = Stack(self.lab, ROOT).objects()
@@ -52,7 +57,7 @@ class Shared:
         self.lab.down()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")  # an idle lab would slow the tests that follow
 def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shared]:
     made = Shared(tmp_path_factory)
     yield made

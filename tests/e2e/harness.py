@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -22,6 +22,7 @@ from lab.cluster import Lab
 from lab.errors import LabError
 from lab.shutdown import NOT_ENDED
 from tests import waiting
+from tests.pulumi_costs import ONE_CHECKPOINT
 
 ROOT = Path(__file__).resolve().parents[2]
 STORAGE_CLASS = os.environ.get("LAB_STORAGE_CLASS", "")
@@ -44,6 +45,16 @@ def wait_for(what: str, condition: Callable[[], bool], seconds: float = 1200) ->
     return waiting.wait_for(what, condition, seconds)
 
 
+def prioritize(pid: int) -> None:
+    """Gives the process's session four times the usual share of a busy CPU (autogroup, sched(7)).
+
+    These tests run one after the other, so they decide when `make real` ends. With the usual share, Pulumi
+    gets no more than each brick of the tests beside them.
+    """
+    with suppress(OSError):  # the kernel has no autogroups, or the process has ended
+        Path(f"/proc/{pid}/autogroup").write_text("-6")
+
+
 @dataclass(frozen=True)
 class Stack:
     """The product's program on the lab's engine, in a copy of the project so that the checkout's own
@@ -51,10 +62,15 @@ class Stack:
 
     lab: Lab
     project: Path
+    quick: bool = True
+    """Whether a run that should succeed gets priority and saves its state only once. Not for measurements."""
 
     def pulumi(self, *words: str, ok: bool = True) -> str:
         """Returns Pulumi's output. After ten minutes it sends Ctrl-C, which leaves no lock behind."""
-        with self.start(*words) as process:
+        quick = self.quick and ok
+        with self.start(*words, **(ONE_CHECKPOINT if quick else {})) as process:
+            if quick:
+                prioritize(process.pid)
             try:
                 output, _ = process.communicate(timeout=600)
             except subprocess.TimeoutExpired:
@@ -65,14 +81,14 @@ class Stack:
             pytest.fail(f"pulumi {' '.join(words)}: {process.returncode}\n{output[-6000:]}")
         return output
 
-    def start(self, *words: str) -> subprocess.Popen[str]:
+    def start(self, *words: str, **variables: str) -> subprocess.Popen[str]:
         """Starts Pulumi in the background, for a test that interrupts it."""
-        if words[0] not in ("config", "preview"):
+        if words[0] not in ("config", "preview") and words[:2] != ("stack", "output"):
             self._applied.unlink(missing_ok=True)
         return subprocess.Popen(
             ["pulumi", *words],
             cwd=self.project,
-            env={**os.environ, **self.lab.environment()},
+            env={**os.environ, **self.lab.environment(), **variables},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

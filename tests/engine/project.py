@@ -15,6 +15,7 @@ from typing import Any
 
 import yaml
 
+from tests.pulumi_costs import ONE_CHECKPOINT
 from tests.standins.control_plane import output_of
 from tests.standins.workbench import ROOT, Bench, Done
 from tests.waiting import wait_for
@@ -94,6 +95,10 @@ class Project(Bench):
         program.write_text(f'#!/bin/sh\nexec {self.plane.kube} kubectl "$@"\n')
         program.chmod(0o755)
         self.variables["PATH"] = f"{tools}:{self.env['PATH']}"
+
+    def run(self, *argv: str, **variables: str) -> Done:
+        """Runs Pulumi to its end. A test that interrupts it uses `start`, which saves every step."""
+        return super().run(*argv, **ONE_CHECKPOINT | variables)
 
     def go(self, *argv: str) -> Done:
         """Runs `pulumi up` without a preview."""

@@ -179,7 +179,7 @@ def test_an_up_interrupted_after_any_event_is_completed_by_the_next(
     left = chosen()[lane::LANES]
     while left:
         if project is None:
-            project, at = new_project(), START
+            project, at = new_project(), START | {"nodeCount": SCENARIOS[CASES[left[0]][0]][0]}
             project.configure(sampleApp=False, **at)
             project.go().ok()
         # Prefer a case that starts where the last one ended.

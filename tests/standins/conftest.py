@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab.standins.install import install
+from tests.pulumi_costs import disable_logs
 from tests.standins.control_plane import ControlPlane
 from tests.standins.workbench import ROOT, Bench
 
@@ -47,8 +48,7 @@ def installed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> t
     bin_.mkdir()
     (bin_ / "pulumi").symlink_to(programs.pulumi)
     install(home, bin_, ROOT / ".venv/bin/python", programs.language_exec)
-    # A file in place of this folder disables Pulumi's per-run logs, which cost a third of its CPU time.
-    (home / "logs").touch()
+    disable_logs(home)
     return home, bin_
 
 

@@ -116,14 +116,14 @@ class Bench:
     def declare(self, resources: Resources) -> None:
         (self.folder / "resources.json").write_text(json.dumps({"resources": resources}))
 
-    def start(self, *argv: str) -> subprocess.Popen[str]:
+    def start(self, *argv: str, **variables: str) -> subprocess.Popen[str]:
         command: Sequence[str] = ("pulumi", *argv, "--non-interactive")
         if self.plane:
             command = self.plane.inside(*command)
         return subprocess.Popen(
             command,
             cwd=self.folder,
-            env=self.env,
+            env=self.env | variables,
             text=True,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -132,8 +132,8 @@ class Bench:
             start_new_session=True,
         )
 
-    def run(self, *argv: str) -> Done:
-        with self.start(*argv) as process:
+    def run(self, *argv: str, **variables: str) -> Done:
+        with self.start(*argv, **variables) as process:
             text = output_of(process)
         return Done(process.returncode, text)
 
