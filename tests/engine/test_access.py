@@ -12,7 +12,7 @@ from gluster_stack.resources import csi_driver, rbac
 from tests.standins.control_plane import ControlPlane
 from tests.standins.workbench import ROOT
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NEEDED = {
     "sidecar: all": [],

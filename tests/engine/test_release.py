@@ -15,7 +15,7 @@ import pytest
 
 from tests.engine.project import Project
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 FILE = Path(__file__).with_name("first-release.json.gz")
 SETTINGS = {"nodeCount": 2, "spareCount": 1, "snapshotHours": 6}

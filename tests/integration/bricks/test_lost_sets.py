@@ -21,7 +21,7 @@ from tests.integration.copies import await_alike
 from tests.integration.observations import SERVER, all_well, bricks, fill, trouble
 from tests.integration.pool import running
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 FOLDERS = int(os.environ.get("LOST_FOLDERS", "20"))
 MONDAY = datetime(2026, 1, 5, tzinfo=UTC)
 ARBITER = "GLUSTER_SIDECAR_REPLICATION=3 GLUSTER_SIDECAR_ARBITER=true"
@@ -148,7 +148,6 @@ def test_all_that_the_other_set_has_is_usable_again(pool):
     await_alike(pool)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("pool", [2, 3], ids=["all disks", "the arbiter is left"], indirect=True)
 def test_the_only_set_begins_empty_and_a_disk_that_returns_keeps_its_files(pool):
     switch_off(pool, 1, 2)

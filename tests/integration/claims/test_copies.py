@@ -81,6 +81,7 @@ def contents_on(claims, copy, node):
 
 
 @pytest.mark.parametrize("seed", range(10 if THOROUGH else 1))
+@pytest.mark.thorough
 def test_a_copy_follows_random_changes_through_restarts(copy, monkeypatch, seed):
     monkeypatch.setattr(steps, "MOST_TASKS", 4)
     copy_beside_changes(copy.source, copy.draft, seed, partial(change, copy.files))

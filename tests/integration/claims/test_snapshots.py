@@ -82,6 +82,7 @@ def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):
     assert numbers == sorted(set(numbers)), "the writers go on in between"
 
 
+@pytest.mark.thorough
 def test_a_writer_that_ignores_the_hold_delays_a_snapshot_and_does_not_tear_it(claims):
     claim = claims.new(SIZE)
     asked = []

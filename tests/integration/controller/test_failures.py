@@ -154,6 +154,7 @@ def test_a_spare_replaces_a_node_that_stays_down(pool: Pool, unharmed: None) -> 
     pool.want(1, 2, 3, 4, spares=(5,), grace=3600)
 
 
+@pytest.mark.thorough
 def test_a_lost_disk_is_filled_by_a_copy_that_was_just_away(pool: Pool, unharmed: None) -> None:
     """The copy has no partner left to ask. The lost copy's last report shows that it is in sync."""
     all_well(pool)

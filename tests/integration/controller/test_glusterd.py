@@ -133,6 +133,7 @@ def test_a_power_cut_and_return_heals_without_a_command(pool: Pool, sums: dict[s
     assert changes(pool, (1, 2, 3, 4)) == before
 
 
+@pytest.mark.thorough
 def test_teardown_releases_all_members_and_moves_nothing(pool: Pool) -> None:
     spread(pool)
     before = sorted(bricks(pool))

@@ -51,6 +51,7 @@ def in_sync(pool: Pool, node: int) -> bool:
     return f"{host(node)}:" in pool.data("gluster-status")["whole"]
 
 
+@pytest.mark.thorough
 def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no_harm(
     pool: Pool, unharmed: None
 ) -> None:
@@ -87,6 +88,7 @@ def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no
 def test_a_copy_far_behind_is_healed_and_trusted_while_another_set_is_sick(pool: Pool) -> None:
     """A copy is noted as in sync by the state of its own set alone."""
     all_well(pool)
+    wait_for("node 1 leads", lambda: leader(pool) == "1")
     pool.shut_down(4)
     pool.announce(4, ready=False)
     pool.signal(2, "sidecar", signal.SIGSTOP)

@@ -11,7 +11,7 @@ from tests.integration.bare import bare
 from tests.integration.glusterd.lockstep import Twin
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
 def brick(node: int, path: str = "/data/brick") -> str:
@@ -34,7 +34,6 @@ def formed(twin: Twin, *nodes: int, replication: int = 2, arbiter: bool = False)
     assert twin.does(1, do.StartVolume("data")) == "taken"
 
 
-@pytest.mark.thorough
 def test_writes_during_a_power_cut_are_healed(twin: Twin) -> None:
     formed(twin, 1, 2)
     twin.write(6)
@@ -80,7 +79,6 @@ def test_growth_refused_commands_and_a_reverted_removal(twin: Twin) -> None:
     twin.agree(3)
 
 
-@pytest.mark.thorough
 def test_a_node_with_a_lost_disk_rejoins_and_gets_a_new_brick(twin: Twin) -> None:
     formed(twin, 1, 2, 3, 4)
     twin.write(12)
@@ -101,7 +99,6 @@ def test_a_node_with_a_lost_disk_rejoins_and_gets_a_new_brick(twin: Twin) -> Non
     assert not any(waits for _, waits in in_sync.heals)
 
 
-@pytest.mark.thorough
 def test_each_side_of_a_network_partition(twin: Twin) -> None:
     formed(twin, 1, 2, 3, 4)
     twin.write(12)
@@ -119,7 +116,6 @@ def test_each_side_of_a_network_partition(twin: Twin) -> None:
     twin.agree(2)
 
 
-@pytest.mark.thorough
 def test_an_arbiter_and_a_copy_that_moves_to_another_node(twin: Twin) -> None:
     formed(twin, 1, 2, 3, replication=3, arbiter=True)
     twin.write(6)
@@ -142,7 +138,6 @@ def test_an_arbiter_and_a_copy_that_moves_to_another_node(twin: Twin) -> None:
     twin.agree(2)
 
 
-@pytest.mark.thorough
 def test_a_node_detached_while_it_was_down(twin: Twin) -> None:
     formed(twin, 1, 2, 3, 4)
     twin.add(5)
@@ -159,7 +154,6 @@ def test_a_node_detached_while_it_was_down(twin: Twin) -> None:
     twin.agree(5)
 
 
-@pytest.mark.thorough
 def test_two_nodes_with_lost_disks_peer_with_each_other(twin: Twin) -> None:
     formed(twin, 1, 2, 3, 4)
     twin.write(12)

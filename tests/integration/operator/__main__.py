@@ -16,8 +16,6 @@ from .faults import Fault
 from .rig import clock, sandbox, storage
 from .site import SETS_ASIDE, Campaign
 
-LEAST_BATCHES = 2
-
 
 def _options():
     parser = argparse.ArgumentParser(description=__doc__)
@@ -57,7 +55,7 @@ def _search(campaign, options):
             if not options.seek:
                 return False
             campaign.sought.remove(fault.kind)
-        is_over = seed + 1 >= options.seed + LEAST_BATCHES and time.perf_counter() > end
+        is_over = time.perf_counter() > end
         if is_over or options.replay or campaign.sought == set():
             print(f"Seeds {options.seed} to {seed}")
             return not campaign.sought

@@ -20,7 +20,7 @@ from tests.integration.writer import copy_of
 from tests.sharing.promises import FUTURE
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 STALE = 1
 THREE = "GLUSTER_SIDECAR_REPLICATION=3"
@@ -32,13 +32,13 @@ MISSED = (
 EXPECTED = {"changed": "new\n", "created": "new\n", "replaced": "new\n", "sub": None, "sub/moved": "old\n"}
 
 
-@pytest.mark.parametrize("stale", ["runs", pytest.param("boots", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("stale", ["runs", "boots"])
 @pytest.mark.parametrize(
     "environment",
     [
         pytest.param("", id="two"),
-        pytest.param(THREE, id="three", marks=pytest.mark.thorough),
-        pytest.param(f"{THREE} GLUSTER_SIDECAR_ARBITER=true", id="arbiter", marks=pytest.mark.thorough),
+        pytest.param(THREE, id="three"),
+        pytest.param(f"{THREE} GLUSTER_SIDECAR_ARBITER=true", id="arbiter"),
     ],
 )
 def test_the_synced_changes_survive(tmp_path: Path, environment: str, stale: str) -> None:

@@ -108,7 +108,9 @@ def test_a_symbolic_link_is_listed_once(pool: Pool, name: str) -> None:
     assert [os.readlink(file) for file in data_files(folder)] == ["target"] * 2
 
 
-@pytest.mark.parametrize("cut", [SOURCE, COPY], ids=["source", "copy"])
+@pytest.mark.parametrize(
+    "cut", [pytest.param(SOURCE, marks=pytest.mark.thorough), COPY], ids=["source", "copy"]
+)
 def test_a_finished_move_survives_a_power_cut(pool: Pool, name: str, cut: tuple[int, ...]) -> None:
     """The other set has synced everything. Without the patch, a cut of the copy lost the file."""
     file = misplaced(pool, f"{name}file", f"echo data > $F && chmod {MODE:o} $F && sync $F")

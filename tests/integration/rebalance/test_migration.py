@@ -89,6 +89,7 @@ def data_files(folder: Misplaced) -> dict[str, bytes]:
     return found
 
 
+@pytest.mark.thorough
 def test_an_append_after_a_chmod_is_not_lost(folder: Misplaced) -> None:
     """Mode bits tell clients to write to both sets, and the chmod erased them."""
     folder.run(CLIENT, f"head -c {SIZE} /dev/urandom > $F && sync $F")

@@ -63,7 +63,7 @@ def test_a_listing_goes_on_if_its_copy_goes_away(pool: Pool) -> None:
             assert sorted(entry.name for entry in (first, *entries)) == NAMES
 
 
-@pytest.mark.parametrize("away", "ab")
+@pytest.mark.parametrize("away", ["a", pytest.param("b", marks=pytest.mark.thorough)])
 def test_a_file_on_a_set_that_is_away_is_not_reported_as_missing(pool: Pool, away: str) -> None:
     out_of_reach = on_set(pool, away)
     assert 0 < len(out_of_reach) < len(NAMES)
@@ -93,6 +93,7 @@ def test_a_file_that_has_yet_to_move_is_not_created_again_while_its_set_is_away(
         assert name not in on_set(pool, "b")
 
 
+@pytest.mark.thorough
 def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -> None:
     """Guards against a false error: a new set lacks every folder until a lookup or a rebalance."""
     with volume(tmp_path, "ab") as pool, ExitStack() as later:
@@ -106,6 +107,7 @@ def test_a_set_that_lacks_the_folder_does_not_fail_its_listing(tmp_path: Path) -
         assert pool.shell(1, "ls /data/b") == "", "the listing met a set without the folder"
 
 
+@pytest.mark.thorough
 def test_a_stale_copy_that_lacks_the_folder_does_not_shorten_its_listing(tmp_path: Path) -> None:
     """One good copy of three is no quorum, so the stale copy's "No such file" becomes the set's answer."""
     with bare(tmp_path, 1, 2, 3) as pool, ExitStack() as later:
@@ -122,6 +124,7 @@ def test_a_stale_copy_that_lacks_the_folder_does_not_shorten_its_listing(tmp_pat
             os.listdir(f"/proc/self/fd/{folder}")
 
 
+@pytest.mark.thorough
 def test_a_listing_goes_on_if_the_volume_grows_meanwhile(tmp_path: Path) -> None:
     """Fails without fuse-sessions.patch. A position names a brick by a number that growth changes."""
     with volume(tmp_path, "a") as pool, os.scandir(many(pool)) as entries:
