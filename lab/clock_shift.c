@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #define SECOND 1000000000LL
-#define REAL(name)                                                             \
-    ({                                                                         \
-        static typeof(&name) next;                                             \
-        next ?: (next = dlsym(RTLD_NEXT, #name));                              \
+#define REAL(name)                                \
+    ({                                            \
+        static typeof(&name) next;                \
+        next ?: (next = dlsym(RTLD_NEXT, #name)); \
     })
 
 /* The file STEPS_FILE, which grows while the process runs. In nanoseconds. */
@@ -105,41 +105,44 @@ unshifted(const struct timespec *until)
     struct timespec uptime;
 
     clock_gettime(CLOCK_MONOTONIC, &uptime);
-    if (llabs(until->tv_sec - uptime.tv_sec) < llabs(until->tv_sec - time(NULL)))
+    if (llabs(until->tv_sec - uptime.tv_sec) <
+        llabs(until->tv_sec - time(NULL)))
         return *until;
     return plus(*until, -offset_at(INT64_MAX));
 }
 
 #define UNTIL const struct timespec *until
-#define WAIT(name, parameters, ...)                                            \
-    int name parameters                                                        \
-    {                                                                          \
-        struct timespec end = unshifted(until);                                \
-        return REAL(name)(__VA_ARGS__);                                        \
+#define WAIT(name, parameters, ...)             \
+    int name parameters                         \
+    {                                           \
+        struct timespec end = unshifted(until); \
+        return REAL(name)(__VA_ARGS__);         \
     }
 
-WAIT(pthread_cond_timedwait, (pthread_cond_t *cond, pthread_mutex_t *mutex, UNTIL),
-     cond, mutex, &end)
+WAIT(pthread_cond_timedwait,
+     (pthread_cond_t * cond, pthread_mutex_t *mutex, UNTIL), cond, mutex, &end)
 WAIT(pthread_cond_clockwait,
-     (pthread_cond_t *cond, pthread_mutex_t *mutex, clockid_t clock, UNTIL),
+     (pthread_cond_t * cond, pthread_mutex_t *mutex, clockid_t clock, UNTIL),
      cond, mutex, clock, &end)
-WAIT(pthread_mutex_timedlock, (pthread_mutex_t *mutex, UNTIL), mutex, &end)
-WAIT(sem_timedwait, (sem_t *sem, UNTIL), sem, &end)
-WAIT(sem_clockwait, (sem_t *sem, clockid_t clock, UNTIL), sem, clock, &end)
-WAIT(clock_nanosleep, (clockid_t clock, int flags, UNTIL, struct timespec *left),
-     clock, flags, flags & TIMER_ABSTIME ? &end : until, left)
+WAIT(pthread_mutex_timedlock, (pthread_mutex_t * mutex, UNTIL), mutex, &end)
+WAIT(sem_timedwait, (sem_t * sem, UNTIL), sem, &end)
+WAIT(sem_clockwait, (sem_t * sem, clockid_t clock, UNTIL), sem, clock, &end)
+WAIT(clock_nanosleep,
+     (clockid_t clock, int flags, UNTIL, struct timespec *left), clock, flags,
+     flags &TIMER_ABSTIME ? &end : until, left)
 
-/* -- the ctimes of files on a disk, which the kernel took from the true clock */
+/* -- the ctimes of files on a disk, which the kernel took from the true clock
+ */
 
-#define STAT(name, parameters, ...)                                            \
-    int name parameters                                                        \
-    {                                                                          \
-        int result = REAL(name)(__VA_ARGS__);                                  \
-        struct timespec *at = &attr->st_ctim;                                  \
-                                                                               \
-        if (!result && major(attr->st_dev))                                    \
-            *at = plus(*at, offset_at(at->tv_sec * SECOND + at->tv_nsec));     \
-        return result;                                                         \
+#define STAT(name, parameters, ...)                                        \
+    int name parameters                                                    \
+    {                                                                      \
+        int result = REAL(name)(__VA_ARGS__);                              \
+        struct timespec *at = &attr->st_ctim;                              \
+                                                                           \
+        if (!result && major(attr->st_dev))                                \
+            *at = plus(*at, offset_at(at->tv_sec * SECOND + at->tv_nsec)); \
+        return result;                                                     \
     }
 
 STAT(stat64, (const char *path, struct stat64 *attr), path, attr)

@@ -1,7 +1,7 @@
 """Counts how often programs wait for the network (`make bench`, `round-trips`).
 
 The round trip is so long that a system call's time, rounded down to whole round trips, hardly depends on the
-load. So all volumes work at once. Caches and kept locks that expire by time help less at this pace.
+load. So all volumes work at once. Caches and cached locks that expire by time help less at this pace.
 """
 
 from __future__ import annotations

@@ -92,7 +92,7 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
 @pytest.mark.thorough
 @pytest.mark.parametrize("file_system", ["ext4", "xfs"])
 def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
-    """Their files have kept locks and deferred attributes. Each copy loses power, and then both."""
+    """Their files have cached locks and deferred attributes. Each copy loses power, and then both."""
     with running(tmp_path, *COPIES, CLIENT, file_system=file_system, rootfs=image_with_programs()) as pool:
         pool.want(*COPIES, spares=(CLIENT,), grace=3600)
         pool.settled(*COPIES)

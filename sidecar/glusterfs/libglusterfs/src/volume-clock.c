@@ -12,8 +12,8 @@
  *
  * The volume's time is the later of two, and a lookup's reply updates both:
  * - the median of the bricks' clocks;
- * - the floor: the latest stamp of any client, running on a tenth too slowly. So
- *   the volume's time slows down when the median steps back. */
+ * - the floor: the latest stamp of any client, running on a tenth too slowly.
+ * So the volume's time slows down when the median steps back. */
 
 #include <stdlib.h>
 
@@ -247,7 +247,8 @@ gf_clock_needs_lookup(void)
         __median_update(uptime);
         list_for_each_entry(brick, &bricks, list)
         {
-            is_stale |= has_vote(brick, uptime) && uptime > brick->heard + REFRESH;
+            is_stale |= has_vote(brick, uptime) &&
+                        uptime > brick->heard + REFRESH;
         }
     }
     pthread_mutex_unlock(&mutex);

@@ -10,8 +10,8 @@
 #ifndef _BULK_H
 #define _BULK_H
 
-/* What the copier of claims needs: a journal of changes, and many small files in
- * one request. Numbers are big-endian. journal.py and bulk.py in
+/* What the copier of claims needs: a journal of changes, and many small files
+ * in one request. Numbers are big-endian. journal.py and bulk.py in
  * gluster_sidecar/claims/copy_engine have the other side. */
 
 #include <endian.h>
@@ -23,9 +23,9 @@
 
 /* -- the journal */
 
-/* The operation of an ipc. Under GF_JOURNAL, the request has a position, and the
- * reply a gf_journal_t and the bytes from there on. The last record may be cut.
- * Any position but 0 makes the brick keep a journal for a while. */
+/* The operation of an ipc. Under GF_JOURNAL, the request has a position, and
+ * the reply a gf_journal_t and the bytes from there on. The last record may be
+ * cut. Any position but 0 makes the brick keep a journal for a while. */
 #define GF_IPC_JOURNAL 0x6a726e6c
 #define GF_JOURNAL "journal"
 
@@ -54,8 +54,8 @@ typedef struct __attribute__((packed)) {
 
 /* -- files */
 
-/* In the xdata of a folder's setxattr, where no application can put it: create the
- * files in GF_BULK_CREATE, or without that key, sync the brick's disk. */
+/* In the xdata of a folder's setxattr, where no application can put it: create
+ * the files in GF_BULK_CREATE, or without that key, sync the brick's disk. */
 #define GF_BULK "glusterfs.bulk"
 #define GF_BULK_CREATE "glusterfs.bulk-create"
 

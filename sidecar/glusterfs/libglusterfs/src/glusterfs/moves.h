@@ -45,9 +45,9 @@
 
 /* FILL to RETIRE are on the disk before the reply. */
 typedef enum {
-    GF_MOVE_READ,    /* source: hold the file, and return its record */
-    GF_MOVE_FILL,    /* copy: hold the link file, and give it all but the mode */
-    GF_MOVE_MARK,    /* source: mark it as moving */
+    GF_MOVE_READ, /* source: hold the file, and return its record */
+    GF_MOVE_FILL, /* copy: hold the link file, and give it all but the mode */
+    GF_MOVE_MARK, /* source: mark it as moving */
     GF_MOVE_PUBLISH, /* copy: give it the mode. The file has moved. */
     GF_MOVE_RETIRE,  /* source: make it a link file */
     GF_MOVE_UNMARK,  /* copy: remove its marks */

@@ -15,8 +15,8 @@
 /* The clock by which all clients stamp their changes. Times are nanoseconds
  * since the epoch. */
 
-#define GF_NANOSECONDS(seconds, fraction)                                      \
-    ((int64_t)(seconds)*1000000000 + (fraction))
+#define GF_NANOSECONDS(seconds, fraction) \
+    ((int64_t)(seconds) * 1000000000 + (fraction))
 
 /* A time that is further ahead came from a wrong clock, and is not waited for.
  * posix_time_replaces() has the same limit. */

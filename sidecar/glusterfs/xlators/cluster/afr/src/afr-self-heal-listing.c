@@ -124,9 +124,8 @@ afr_listing_compare(xlator_t *this, fd_t *fd, unsigned char *sinks,
         first++;
 
     for (i = 0; i < priv->child_count && (!i || listing->count); i++) {
-        if (afr_listing_read(listing,
-                             priv->children[(first + i) % priv->child_count],
-                             fd))
+        if (afr_listing_read(
+                listing, priv->children[(first + i) % priv->child_count], fd))
             afr_listing_wipe(listing);
     }
 }

@@ -13,7 +13,8 @@
  * lock or mark on its files, because it has only those that no copy has marked,
  * and the sink gets each of them whole or not at all. A change that comes in
  * between cannot lock the file on the sink, and so blames it as usual. The
- * folder's lock keeps the names in place. What is left out is healed by name. */
+ * folder's lock keeps the names in place. What is left out is healed by name.
+ */
 
 #include <glusterfs/refill.h>
 
@@ -64,7 +65,8 @@ afr_refill_copy(xlator_t *this, afr_refill_t *refill)
         return -ENOMEM;
     }
 
-    /* Backwards, because an arbiter's files are too short for any but the first. */
+    /* Backwards, because an arbiter's files are too short for any but the
+     * first. */
     for (i = priv->child_count - 1; i >= 0; i--) {
         if (i != refill->source && i != refill->sink)
             afr_refill_filter(priv->children[i], &refill->loc, &batch,
@@ -91,10 +93,9 @@ afr_refill_is_due(xlator_t *this, afr_refill_t *refill, unsigned char *locked)
     unsigned char *healed = alloca0(count);
     struct afr_reply *replies = alloca0(count * sizeof(*replies));
     int source = -1;
-    int ret = __afr_selfheal_entry_prepare(refill->frame, this,
-                                           refill->loc.inode, locked, sources,
-                                           sinks, healed, replies, &source,
-                                           NULL);
+    int ret = __afr_selfheal_entry_prepare(
+        refill->frame, this, refill->loc.inode, locked, sources, sinks, healed,
+        replies, &source, NULL);
 
     afr_replies_wipe(replies, count);
     return ret >= 0 && source >= 0 && healed[refill->sink] &&

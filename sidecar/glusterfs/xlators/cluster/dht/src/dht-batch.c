@@ -52,15 +52,16 @@ typedef struct {
     file_t files[GF_MOVE_MOST_FILES];
 } batch_t;
 
-#define EACH_FILE(file, batch)                                                 \
-    for (file_t *file = batch->files; file < batch->files + batch->count; file++)
+#define EACH_FILE(file, batch)                                            \
+    for (file_t *file = batch->files; file < batch->files + batch->count; \
+         file++)
 
-#define ASK(batch, answer, cbk, subvol, fop, args...)                          \
-    do {                                                                       \
-        (answer)->barrier = &batch->barrier;                                   \
-        batch->asked++;                                                        \
-        STACK_WIND_COOKIE(batch->frame, cbk, (answer), subvol,                 \
-                          subvol->fops->fop, args);                            \
+#define ASK(batch, answer, cbk, subvol, fop, args...)          \
+    do {                                                       \
+        (answer)->barrier = &batch->barrier;                   \
+        batch->asked++;                                        \
+        STACK_WIND_COOKIE(batch->frame, cbk, (answer), subvol, \
+                          subvol->fops->fop, args);            \
     } while (0)
 
 static void
@@ -195,7 +196,8 @@ dht_batch_request(batch_t *batch, xlator_t *set, xlator_list_t *copy,
     int failed = !xdata || dict_set_int32(xdata, GF_MOVE, step) ||
                  dict_set_str(xdata, GF_MOVE_OTHER, other->name);
 
-    if (step == GF_MOVE_READ ? copy != set->children : dht_is_arbiter(set, copy))
+    if (step == GF_MOVE_READ ? copy != set->children
+                             : dht_is_arbiter(set, copy))
         failed = failed || dict_set_int8(xdata, GF_MOVE_NO_CONTENTS, 1);
     EACH_FILE(file, batch)
     {
@@ -294,7 +296,8 @@ dht_batch_refresh_copies(batch_t *batch)
 
     EACH_FILE(file, batch)
     {
-        for (copy = batch->to->children; file->goes_on && copy; copy = copy->next)
+        for (copy = batch->to->children; file->goes_on && copy;
+             copy = copy->next)
             ASK(batch, &batch->ignored, dht_batch_lookup_cbk, copy->xlator,
                 lookup, &file->loc, NULL);
     }
@@ -334,7 +337,8 @@ dht_batch_add(batch_t *batch, dht_container_t *listed)
     uuid_utoa_r(entry->d_stat.ia_gfid, file->key);
     gf_uuid_copy(file->head.folder, file->folder->inode->gfid);
     snprintf(file->head.name, sizeof(file->head.name), "%s", entry->d_name);
-    if (dht_build_child_loc(batch->from, &file->loc, file->folder, entry->d_name))
+    if (dht_build_child_loc(batch->from, &file->loc, file->folder,
+                            entry->d_name))
         return;
     gf_uuid_copy(file->loc.pargfid, file->head.folder);
     gf_uuid_copy(file->loc.gfid, entry->d_stat.ia_gfid);

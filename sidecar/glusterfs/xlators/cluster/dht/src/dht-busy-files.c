@@ -7,13 +7,14 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Moves a file off a set that leaves, although it is being written or is locked.
+/* Moves a file off a set that leaves, although it is being written or is
+ * locked.
  *
  * Writers wait during the copy, because the mover has AFR's lock of the data.
- * New locks wait too: a guard is on the source, and later on the target. Holders
- * learn of the move, take their locks on the target despite the guard, and release
- * them on the source (afr-held-locks.c). One that comes after the guard has lost
- * its lock, and is told. */
+ * New locks wait too: a guard is on the source, and later on the target.
+ * Holders learn of the move, take their locks on the target despite the guard,
+ * and release them on the source (afr-file-locks.c). One that comes after the
+ * guard has lost its lock, and is told. */
 
 #include "dht-busy-files.h"
 

@@ -10,7 +10,7 @@
 #ifndef _DHT_BUSY_FILES_H
 #define _DHT_BUSY_FILES_H
 
-#include <glusterfs/held-locks.h>
+#include <glusterfs/file-locks.h>
 
 #include "dht-common.h"
 

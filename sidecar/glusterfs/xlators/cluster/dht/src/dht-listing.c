@@ -27,7 +27,8 @@
 #define TAIL 0x3fffffff00000000LL
 /* Allows for the time until a request reaches the last set. */
 #define TRANSIT_MS 2000
-/* How long a listing waits for the graph with a new set, or without an old one. */
+/* How long a listing waits for the graph with a new set, or without an old one.
+ */
 #define JOIN_MS 30000
 #define LEAVE_MS 5000
 
@@ -197,7 +198,8 @@ dht_pass_note_reply(xlator_t *this, dht_pass_t *pass, xlator_t *set, int error,
     return error;
 }
 
-/* -- what has to wait. Each task gets the request, and returns 0 or an error. */
+/* -- what has to wait. Each task gets the request, and returns 0 or an error.
+ */
 
 static int
 dht_await_graph(void *data)
@@ -216,7 +218,8 @@ dht_await_graph(void *data)
     return latest == this->graph ? request->args_cbk.op_errno : ESTALE;
 }
 
-/* A set that lacked the folder at the open may have got files before the pass. */
+/* A set that lacked the folder at the open may have got files before the pass.
+ */
 static int
 dht_open_on_new_sets(void *data)
 {
@@ -234,7 +237,8 @@ dht_open_on_new_sets(void *data)
             continue;
         ret = syncop_opendir(conf->subvolumes[i], &folder, fd, NULL, NULL);
         if (ret >= 0)
-            ((dht_fd_ctx_t *)fd_ctx_get_ptr(fd, this))->lacks_dir[i] = _gf_false;
+            ((dht_fd_ctx_t *)fd_ctx_get_ptr(fd, this))
+                ->lacks_dir[i] = _gf_false;
         else if (!dht_inode_missing(-ret))
             return -ret;
     }
@@ -243,7 +247,8 @@ dht_open_on_new_sets(void *data)
 
 /* Appends the name to the tail, unless its file has been deleted. */
 static int
-dht_pass_find_again(xlator_t *this, dht_pass_t *pass, inode_t *inode, char *text)
+dht_pass_find_again(xlator_t *this, dht_pass_t *pass, inode_t *inode,
+                    char *text)
 {
     char path[GF_UUID_BUF_SIZE + SLEN("<gfid:>")];
     loc_t folder = {.path = path, .inode = inode};
@@ -391,7 +396,8 @@ dht_pass_read_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int op_ret,
         dht_pass_run(dht_build_tail, request);
     } else {
         if (op_ret > 0 && pass->has_ended && !has_tail)
-            pass->end = list_last_entry(&entries->list, gf_dirent_t, list)->d_off;
+            pass->end = list_last_entry(&entries->list, gf_dirent_t, list)
+                            ->d_off;
         call_stub_destroy(request);
         /* ENOENT beside entries says that they are the last. */
         STACK_UNWIND_STRICT(readdirp, frame, op_ret, has_tail ? 0 : op_errno,
@@ -408,7 +414,8 @@ dht_pass_read(call_frame_t *frame, xlator_t *this, fd_t *fd, size_t size,
     uint64_t window = dht_pass_age(pass) + TRANSIT_MS;
     call_stub_t *request = NULL;
 
-    /* The kernel reads until it gets nothing. The empty tail spares a request. */
+    /* The kernel reads until it gets nothing. The empty tail spares a request.
+     */
     if (offset && offset == pass->end)
         offset = TAIL;
     pass->end = pass->has_ended = 0;
@@ -420,7 +427,8 @@ dht_pass_read(call_frame_t *frame, xlator_t *this, fd_t *fd, size_t size,
     pass->graph_wait_ms = 0;
     xdata = xdata ? dict_ref(xdata) : dict_new();
     if (xdata && !dict_set_uint32(xdata, GF_DEPARTED, min(window, UINT32_MAX)))
-        request = fop_readdirp_stub(frame, dht_pass_read, fd, size, offset, xdata);
+        request = fop_readdirp_stub(frame, dht_pass_read, fd, size, offset,
+                                    xdata);
     if (request)
         STACK_WIND_COOKIE(frame, dht_pass_read_cbk, request, this,
                           this->fops->readdirp, fd, size, offset, xdata);
@@ -450,10 +458,11 @@ dht_pass_readdirp(call_frame_t *frame, fd_t *fd, size_t size, off_t offset,
 
     if (pass && !offset)
         dht_pass_begin(pass);
-    if (pass && (offset || !((dht_fd_ctx_t *)fd_ctx_get_ptr(fd, this))->lacks_dir))
+    if (pass &&
+        (offset || !((dht_fd_ctx_t *)fd_ctx_get_ptr(fd, this))->lacks_dir))
         dht_pass_read(frame, this, fd, size, offset, xdata);
-    else if (pass && (request = fop_readdirp_stub(frame, dht_pass_read, fd, size,
-                                                  offset, xdata)))
+    else if (pass && (request = fop_readdirp_stub(frame, dht_pass_read, fd,
+                                                  size, offset, xdata)))
         dht_pass_run(dht_open_on_new_sets, request);
     else
         STACK_UNWIND_STRICT(readdirp, frame, -1, ENOMEM, NULL, NULL);

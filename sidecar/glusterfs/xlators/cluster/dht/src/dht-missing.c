@@ -96,8 +96,8 @@ dht_search_at_once(call_frame_t *frame, xlator_t *this)
     local->search = search;
     local->call_cnt = count;
     for (i = 0; i < count; i++)
-        STACK_WIND_COOKIE(frame, dht_search_cbk, conf->subvolumes[i],
-                          conf->subvolumes[i], conf->subvolumes[i]->fops->lookup,
-                          &local->loc, local->xattr_req);
+        STACK_WIND_COOKIE(
+            frame, dht_search_cbk, conf->subvolumes[i], conf->subvolumes[i],
+            conf->subvolumes[i]->fops->lookup, &local->loc, local->xattr_req);
     return _gf_true;
 }

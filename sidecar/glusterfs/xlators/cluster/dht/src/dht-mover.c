@@ -102,7 +102,8 @@ dht_worker_rests(xlator_t *this, uint64_t began_ms)
 static xlator_t *
 dht_source_of(xlator_t *this, dht_container_t *file)
 {
-    return ((dht_conf_t *)this->private)->local_subvols[file->local_subvol_index];
+    return ((dht_conf_t *)this->private)
+        ->local_subvols[file->local_subvol_index];
 }
 
 /* Returns NULL if the layout is not known. */
@@ -158,7 +159,8 @@ dht_check_room(xlator_t *this, dht_container_t *file, xlator_t *to)
     folder.parent = folder.inode; /* whose layout offers another target */
     ret = __dht_check_free_space(
         this, to, dht_source_of(this, file), &folder, &file->df_entry->d_stat,
-        is_forced ? GF_DHT_MIGRATE_DATA_EVEN_IF_LINK_EXISTS : GF_DHT_MIGRATE_DATA,
+        is_forced ? GF_DHT_MIGRATE_DATA_EVEN_IF_LINK_EXISTS
+                  : GF_DHT_MIGRATE_DATA,
         conf, &is_full, &instead, &error);
     return is_full ? -1 : ret;
 }
@@ -194,7 +196,8 @@ dht_move_some(xlator_t *this)
         if (count == GF_MOVE_MOST_FILES || bytes >= GF_REFILL_BATCH_BYTES)
             break;
         if (dht_source_of(this, file) == from &&
-            dht_target_of(this, file) == to && !dht_is_among(file, files, count)) {
+            dht_target_of(this, file) == to &&
+            !dht_is_among(file, files, count)) {
             files[count++] = file;
             bytes += file->df_entry->d_stat.ia_size;
         }

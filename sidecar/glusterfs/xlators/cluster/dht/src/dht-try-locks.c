@@ -81,11 +81,10 @@ dht_try_round(call_frame_t *frame)
         __atomic_add_fetch(&try->pending, 1, __ATOMIC_ACQ_REL);
         flock.l_type = takes ? lock->type : F_UNLCK;
         if (lock->basename)
-            STACK_WIND_COOKIE(frame, dht_try_cbk, lock, lock->xl,
-                              lock->xl->fops->entrylk, lock->domain, &lock->loc,
-                              lock->basename,
-                              takes ? ENTRYLK_LOCK_NB : ENTRYLK_UNLOCK,
-                              ENTRYLK_WRLCK, NULL);
+            STACK_WIND_COOKIE(
+                frame, dht_try_cbk, lock, lock->xl, lock->xl->fops->entrylk,
+                lock->domain, &lock->loc, lock->basename,
+                takes ? ENTRYLK_LOCK_NB : ENTRYLK_UNLOCK, ENTRYLK_WRLCK, NULL);
         else
             STACK_WIND_COOKIE(frame, dht_try_cbk, lock, lock->xl,
                               lock->xl->fops->inodelk, lock->domain, &lock->loc,
@@ -111,7 +110,8 @@ dht_try_has(dht_try_t *try, dht_lock_t *lock)
     return _gf_false;
 }
 
-/* Calls done with all of the locks, which are released as usual, or with none. */
+/* Calls done with all of the locks, which are released as usual, or with none.
+ */
 void
 dht_try_locks(call_frame_t *asker, dht_lock_wrap_t **wraps, int count,
               dht_tried_t done)

@@ -16,7 +16,7 @@
 
 #include <glusterfs/call-stub.h>
 #include <glusterfs/timer.h>
-#include <glusterfs/timespec.h>
+#include <glusterfs/monotonic.h>
 
 #include "locks.h"
 #include "common.h"
@@ -29,15 +29,6 @@ typedef struct {
     uint64_t until;
 } pl_attempt_t;
 
-static uint64_t
-pl_now(void)
-{
-    struct timespec now;
-
-    timespec_now(&now);
-    return now.tv_sec * (uint64_t)GF_SEC_IN_NS + now.tv_nsec;
-}
-
 void
 __pl_note_flush(pl_inode_t *pl_inode, fd_t *fd)
 {
@@ -46,7 +37,7 @@ __pl_note_flush(pl_inode_t *pl_inode, fd_t *fd)
     list_for_each_entry(lock, &pl_inode->ext_list, list)
     {
         if (!lock->blocked && lock->fd_num == fd_to_fdnum(fd))
-            lock->release_due = pl_now() + RELEASE_TIME;
+            lock->release_due = gf_now_ns() + RELEASE_TIME;
     }
 }
 
@@ -85,7 +76,7 @@ pl_poll(void *data)
     call_stub_t *stub = attempt->stub;
     uint64_t due = pl_release_due(stub->frame, stub->args.fd, &stub->args.lock);
 
-    if (pl_now() < min(due, attempt->until) &&
+    if (gf_now_ns() < min(due, attempt->until) &&
         gf_timer_call_after(stub->frame->this->ctx, (struct timespec){0, POLL},
                             pl_poll, attempt))
         return;
@@ -103,7 +94,7 @@ pl_lk_after_releases(call_frame_t *frame, xlator_t *this, fd_t *fd, int32_t cmd,
     if ((cmd == F_SETLK || cmd == F_GETLK) && flock->l_type != F_UNLCK)
         due = pl_release_due(frame, fd, flock);
 
-    if (due > pl_now() &&
+    if (due > gf_now_ns() &&
         (attempt = GF_MALLOC(sizeof(*attempt), gf_common_mt_char)) &&
         (attempt->stub = fop_lk_stub(frame, pl_lk, fd, cmd, flock, xdata))) {
         attempt->until = due;

@@ -8,10 +8,10 @@
 */
 
 /* Locks that a client takes again, and the guards of files that move to another
- * replica set. held-locks.h has the kinds, and dht-busy-files.c the steps. */
+ * replica set. file-locks.h has the kinds, and dht-busy-files.c the steps. */
 
 #include <glusterfs/call-stub.h>
-#include <glusterfs/held-locks.h>
+#include <glusterfs/file-locks.h>
 
 #include "locks.h"
 #include "common.h"

@@ -50,7 +50,8 @@ pl_report_wait(pl_report_t *report, pl_inode_t *pl_inode, time_t since,
                 name ?: "", '\0');
 }
 
-/* Looks in that domain, or in all. Prefers another client to the waiting one. */
+/* Looks in that domain, or in all. Prefers another client to the waiting one.
+ */
 static const char *
 pl_inodelk_holder(pl_inode_t *pl_inode, pl_dom_list_t *only, void *client)
 {
@@ -105,11 +106,11 @@ pl_report_inode(pl_report_t *report, pl_inode_t *pl_inode)
         list_for_each_entry(lock, &dom->blocked_inodelks, blocked_locks)
         {
             any = _gf_true;
-            pl_report_wait(report, pl_inode, lock->blkd_time,
-                           lock->connection_id,
-                           pl_inodelk_holder(pl_inode, dom, lock->client)
-                               ?: pl_inodelk_holder(pl_inode, NULL, lock->client),
-                           NULL);
+            pl_report_wait(
+                report, pl_inode, lock->blkd_time, lock->connection_id,
+                pl_inodelk_holder(pl_inode, dom, lock->client)
+                    ?: pl_inodelk_holder(pl_inode, NULL, lock->client),
+                NULL);
         }
         list_for_each_entry(entry, &dom->blocked_entrylks, blocked_locks)
         {

@@ -36,7 +36,8 @@ gl_timespec_get(struct timespec *ts)
 static int64_t
 utime_nanoseconds(int64_t seconds, uint32_t fraction)
 {
-    return GF_NANOSECONDS(max(min(seconds, INT64_MAX / SECOND - 1), 0), fraction);
+    return GF_NANOSECONDS(max(min(seconds, INT64_MAX / SECOND - 1), 0),
+                          fraction);
 }
 
 /* Returns a frame for a request of our own, or NULL. The caller wipes loc. */
@@ -55,9 +56,9 @@ utime_own_frame(call_frame_t *frame, uuid_t gfid, loc_t *loc)
 }
 
 static int32_t
-utime_refreshed(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
-                int32_t op_errno, inode_t *inode, struct iatt *attr,
-                dict_t *xdata, struct iatt *parent)
+utime_refreshed(call_frame_t *frame, void *cookie, xlator_t *this,
+                int32_t op_ret, int32_t op_errno, inode_t *inode,
+                struct iatt *attr, dict_t *xdata, struct iatt *parent)
 {
     STACK_DESTROY(frame->root);
     return 0;
@@ -75,12 +76,13 @@ utime_refresh_clock(call_frame_t *frame)
     if (!gf_clock_needs_lookup())
         return;
     if ((own = utime_own_frame(frame, root, &loc)))
-        STACK_WIND(own, utime_refreshed, child, child->fops->lookup, &loc, NULL);
+        STACK_WIND(own, utime_refreshed, child, child->fops->lookup, &loc,
+                   NULL);
     loc_wipe(&loc);
 }
 
-/* Returns the MDATA flags of the times that need a new stamp, or 0. It puts that
- * stamp into the frame and the attributes. */
+/* Returns the MDATA flags of the times that need a new stamp, or 0. It puts
+ * that stamp into the frame and the attributes. */
 int
 utime_hidden_times(call_frame_t *frame, struct iatt *attr, int mtime_flag)
 {
@@ -121,9 +123,9 @@ utime_hidden_times(call_frame_t *frame, struct iatt *attr, int mtime_flag)
 
 /* The change itself is made, so it succeeds whatever becomes of its stamp. */
 static int32_t
-utime_restamped(call_frame_t *frame, void *reply, xlator_t *this, int32_t op_ret,
-                int32_t op_errno, struct iatt *before, struct iatt *after,
-                dict_t *xdata)
+utime_restamped(call_frame_t *frame, void *reply, xlator_t *this,
+                int32_t op_ret, int32_t op_errno, struct iatt *before,
+                struct iatt *after, dict_t *xdata)
 {
     if (op_ret < 0 && op_errno != ENOENT && op_errno != ESTALE)
         gf_log(this->name, GF_LOG_WARNING,
@@ -136,7 +138,8 @@ utime_restamped(call_frame_t *frame, void *reply, xlator_t *this, int32_t op_ret
 
 /* Sends the frame's stamp, and then resumes the reply. */
 int
-utime_restamp(call_frame_t *frame, struct iatt *attr, int times, call_stub_t *reply)
+utime_restamp(call_frame_t *frame, struct iatt *attr, int times,
+              call_stub_t *reply)
 {
     xlator_t *child = FIRST_CHILD(frame->this);
     struct iatt nothing = {0};
@@ -145,8 +148,9 @@ utime_restamp(call_frame_t *frame, struct iatt *attr, int times, call_stub_t *re
 
     if (own) {
         own->root->flags = times;
-        STACK_WIND_COOKIE(own, utime_restamped, reply, child, child->fops->setattr,
-                          &loc, &nothing, ONLY_STAMP, NULL);
+        STACK_WIND_COOKIE(own, utime_restamped, reply, child,
+                          child->fops->setattr, &loc, &nothing, ONLY_STAMP,
+                          NULL);
     } else {
         call_resume(reply);
     }

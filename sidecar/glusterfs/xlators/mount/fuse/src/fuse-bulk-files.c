@@ -29,8 +29,8 @@ typedef struct {
 /* -- reading: lookups side by side, below all caches */
 
 static int
-fuse_bulk_looked_up(call_frame_t *frame, void *cookie, xlator_t *this, int op_ret,
-                    int op_errno, inode_t *inode, struct iatt *attr,
+fuse_bulk_looked_up(call_frame_t *frame, void *cookie, xlator_t *this,
+                    int op_ret, int op_errno, inode_t *inode, struct iatt *attr,
                     dict_t *xdata, struct iatt *folder)
 {
     fuse_lookup_t *lookup = cookie;
@@ -111,7 +111,8 @@ fuse_bulk_append_file(fuse_bulk_t *call, fuse_lookup_t *lookup)
     fuse_bulk_append(call, lookup->loc.name, name_length);
     if (IA_ISREG(attr->ia_type)) {
         dict_foreach(lookup->xdata, fuse_bulk_append_xattr, call);
-        file.xattrs_length = htobe32(call->length - start - gf_bulk_length(&file));
+        file.xattrs_length = htobe32(call->length - start -
+                                     gf_bulk_length(&file));
         contents = dict_get_sizen(lookup->xdata, GF_CONTENT_KEY);
     }
     if (contents && contents->len == attr->ia_size) {
@@ -151,7 +152,8 @@ fuse_bulk_read(fuse_bulk_t *call)
 }
 
 /* -- creating: one change of the folder on each set, with AFR's lock and mark.
- * It needs all copies. After a failure the mark stays, so the folder is healed. */
+ * It needs all copies. After a failure the mark stays, so the folder is healed.
+ */
 
 typedef struct {
     xlator_t *bricks[MOST_COPIES];
@@ -161,11 +163,11 @@ typedef struct {
     default_args_cbk_t replies[MOST_COPIES];
 } fuse_copies_t;
 
-#define ON_ALL(copies, call, fop, args...)                                     \
-    (cluster_##fop((copies)->bricks, (copies)->all, (copies)->count,           \
-                   (copies)->replies, (copies)->succeeded, (call)->frame, THIS, \
-                   &(call)->state->loc, args) == (copies)->count               \
-         ? 0                                                                   \
+#define ON_ALL(copies, call, fop, args...)                                \
+    (cluster_##fop((copies)->bricks, (copies)->all, (copies)->count,      \
+                   (copies)->replies, (copies)->succeeded, (call)->frame, \
+                   THIS, &(call)->state->loc, args) == (copies)->count    \
+         ? 0                                                              \
          : -EIO)
 
 static int
@@ -178,7 +180,8 @@ fuse_bulk_mark(fuse_bulk_t *call, fuse_copies_t *copies, int change)
     if (!mark)
         return -ENOMEM;
     ret = dict_set_static_bin(mark, GF_AFR_DIRTY, counts, sizeof(counts))
-              ?: ON_ALL(copies, call, xattrop, GF_XATTROP_ADD_ARRAY, mark, NULL);
+              ?: ON_ALL(copies, call, xattrop, GF_XATTROP_ADD_ARRAY, mark,
+                        NULL);
     dict_unref(mark);
     return ret;
 }
@@ -191,7 +194,8 @@ fuse_bulk_create_on(fuse_bulk_t *call, xlator_t *set, dict_t *request)
     int ret = 0;
 
     if (!set->children)
-        return syncop_setxattr(set, &state->loc, request, 0, state->xdata, NULL);
+        return syncop_setxattr(set, &state->loc, request, 0, state->xdata,
+                               NULL);
     for (xlator_list_t *copy = set->children; copy; copy = copy->next) {
         if (copies.count == MOST_COPIES || !copy->xlator->is_connected)
             return -ENOTCONN;
@@ -223,7 +227,8 @@ fuse_bulk_set_of(fuse_bulk_t *call, const char *name)
     if (!call->dht->children->next)
         return FIRST_CHILD(call->dht);
     snprintf(key, sizeof(key), SET_OF_NAME "%s", name);
-    if (!syncop_getxattr(call->dht, &call->state->loc, &reply, key, NULL, NULL) &&
+    if (!syncop_getxattr(call->dht, &call->state->loc, &reply, key, NULL,
+                         NULL) &&
         !dict_get_str(reply, key, &set_name))
         set = xlator_search_by_name(call->dht, set_name);
     if (reply)
@@ -253,7 +258,8 @@ fuse_bulk_create(fuse_bulk_t *call)
     if (!(request = dict_new()))
         return -ENOMEM;
     set_lk_owner_from_ptr(&owner->lk_owner, owner);
-    for (xlator_list_t *set = call->dht->children; set && !ret; set = set->next) {
+    for (xlator_list_t *set = call->dht->children; set && !ret;
+         set = set->next) {
         for (int i = 0; i < count; i++) {
             if (sets[i] == set->xlator)
                 fuse_bulk_append(call, files[i], gf_bulk_length(files[i]));

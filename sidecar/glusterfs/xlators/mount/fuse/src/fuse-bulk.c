@@ -14,8 +14,8 @@
  *   get room/                    "SIZE FREE" in bytes, a line for each set
  *   get journal/BRICK/POSITION   see bulk.h
  *   get sync/BRICK               nothing, once its disk has all
- *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known and fits
- *   set create/                  creates such files */
+ *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known and
+ * fits set create/                  creates such files */
 
 #include "fuse-bulk.h"
 
@@ -62,7 +62,8 @@ fuse_bulk_bricks(fuse_bulk_t *call)
 static int
 fuse_bulk_room(fuse_bulk_t *call)
 {
-    loc_t root = {.path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
+    loc_t root = {
+        .path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
     struct statvfs room;
     int ret = 0;
 
@@ -110,13 +111,14 @@ fuse_bulk_journal(fuse_bulk_t *call)
 static int
 fuse_bulk_sync(fuse_bulk_t *call)
 {
-    loc_t root = {.path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
+    loc_t root = {
+        .path = "/", .inode = call->state->itable->root, .gfid[15] = 1};
     xlator_t *brick = fuse_bulk_brick(call);
 
     if (!brick)
         return -ENOTCONN;
-    return syncop_setxattr(brick, &root, call->state->xdata, 0, call->state->xdata,
-                           NULL);
+    return syncop_setxattr(brick, &root, call->state->xdata, 0,
+                           call->state->xdata, NULL);
 }
 
 static const struct {
@@ -199,7 +201,8 @@ fuse_bulk_serves(fuse_state_t *state)
         return _gf_false;
     if (!fuse_bulk_is_allowed(state))
         error = EOPNOTSUPP;
-    else if (state->finh->opcode == FUSE_GETXATTR && state->size < GF_BULK_BYTES)
+    else if (state->finh->opcode == FUSE_GETXATTR &&
+             state->size < GF_BULK_BYTES)
         error = ERANGE;
     else
         call = GF_CALLOC(1, sizeof(*call), gf_fuse_mt_char);
@@ -210,8 +213,8 @@ fuse_bulk_serves(fuse_state_t *state)
     }
     call->state = state;
     if (!(call->frame = create_frame(state->this, state->pool)) ||
-        synctask_new(state->this->ctx->env, fuse_bulk_run, fuse_bulk_answer, NULL,
-                     call))
+        synctask_new(state->this->ctx->env, fuse_bulk_run, fuse_bulk_answer,
+                     NULL, call))
         fuse_bulk_answer(-ENOMEM, NULL, call);
     return _gf_true;
 }

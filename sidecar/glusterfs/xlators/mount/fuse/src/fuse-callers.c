@@ -9,7 +9,8 @@
 
 /* The kernel applies an answer in the caller's thread, once that runs again. A
  * notification can overtake it, and is then undone. The protocol does not tell
- * when an answer was applied, so we read in /proc whether the thread has run. */
+ * when an answer was applied, so we read in /proc whether the thread has run.
+ */
 
 #include <glusterfs/syscall.h>
 
@@ -39,7 +40,7 @@ fuse_note_caller(fuse_state_t *state, uint64_t nodeid)
     if (!finh->pid)
         return;
     pthread_mutex_lock(&mutex);
-    callers[finh->pid % SLOTS] = (fuse_caller_t){finh->pid, nodeid, fuse_now(),
+    callers[finh->pid % SLOTS] = (fuse_caller_t){finh->pid, nodeid, gf_now_ns(),
                                                  finh->padding, finh->unique};
     pthread_mutex_unlock(&mutex);
 }
@@ -69,8 +70,8 @@ fuse_runtime(uint32_t thread)
     if (!strstr(fuse_read_proc(thread, "status", text, sizeof(text)),
                 "\nState:\tR"))
         return 0;
-    return strtoull(fuse_read_proc(thread, "schedstat", text, sizeof(text)), NULL,
-                    10);
+    return strtoull(fuse_read_proc(thread, "schedstat", text, sizeof(text)),
+                    NULL, 10);
 }
 
 /* Waits until it has its answer, and sleeps or has run. Returns whether it is
@@ -83,12 +84,12 @@ fuse_await_caller(fuse_caller_t *caller, uint64_t deadline)
     uint64_t enough = 0;
 
     while (__atomic_load_n(unique, __ATOMIC_RELAXED) == caller->unique &&
-           fuse_now() < deadline)
+           gf_now_ns() < deadline)
         gf_nanosleep(PROGRESS);
 
     runtime = fuse_runtime(caller->thread);
     enough = runtime + PROGRESS;
-    while (runtime && runtime < enough && fuse_now() < deadline) {
+    while (runtime && runtime < enough && gf_now_ns() < deadline) {
         gf_nanosleep(PROGRESS);
         runtime = fuse_runtime(caller->thread);
     }
@@ -99,7 +100,7 @@ fuse_await_caller(fuse_caller_t *caller, uint64_t deadline)
 void
 fuse_await_callers(uint64_t nodeid)
 {
-    uint64_t start = fuse_now();
+    uint64_t start = gf_now_ns();
     gf_boolean_t is_busy = _gf_false;
     fuse_caller_t *slot = NULL;
     fuse_caller_t caller;
@@ -113,7 +114,8 @@ fuse_await_callers(uint64_t nodeid)
         is_busy = fuse_await_caller(&caller, start + SLACK);
         pthread_mutex_lock(&mutex);
         /* One that has turned to other work must not delay each append. */
-        if (slot->time == caller.time && (is_busy || caller.time + SLACK < start))
+        if (slot->time == caller.time &&
+            (is_busy || caller.time + SLACK < start))
             slot->nodeid = 0;
     }
     pthread_mutex_unlock(&mutex);

@@ -7,9 +7,10 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Checks a file on the bricks, past all caches: with each open, after each lock,
- * and once in attribute-timeout while the file is read. The kernel then drops
- * what differs. The check is a lookup, so AFR also learns which copies are good.
+/* Checks a file on the bricks, past all caches: with each open, after each
+ * lock, and once in attribute-timeout while the file is read. The kernel then
+ * drops what differs. The check is a lookup, so AFR also learns which copies
+ * are good.
  */
 
 #include "fuse-coherence.h"
@@ -28,15 +29,15 @@ fuse_check_nameless(fuse_state_t *state)
     {
         state->check.name_lost = fuse_dentry_is_cached(node, state->began);
         if (fuse_node_has_name(node, loc->parent, loc->name))
-            node->entry_loss_time = fuse_now();
+            node->entry_loss_time = gf_now_ns();
     }
     loc_wipe(loc);
     loc->inode = inode;
     fuse_check_wind(state);
 }
 
-/* A brick serves checks that overlap in any order, and we trust the one that was
- * sent last. Returns whether a growing file would then seem to shrink. */
+/* A brick serves checks that overlap in any order, and we trust the one that
+ * was sent last. Returns whether a growing file would then seem to shrink. */
 static gf_boolean_t
 fuse_check_is_reordered(fuse_state_t *state, uint64_t size)
 {
@@ -47,11 +48,12 @@ fuse_check_is_reordered(fuse_state_t *state, uint64_t size)
     {
         if (began < node->last_answer.start) {
             is_reordered = size > node->last_answer.size;
-        } else if (began < node->last_answer.end && size < node->last_answer.size) {
+        } else if (began < node->last_answer.end &&
+                   size < node->last_answer.size) {
             is_reordered = _gf_true;
         } else {
             node->last_answer.start = began;
-            node->last_answer.end = fuse_now();
+            node->last_answer.end = gf_now_ns();
             node->last_answer.size = size;
         }
     }
@@ -77,7 +79,7 @@ fuse_check_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
     if (op_ret < 0 && check->loc.name) {
         fuse_check_nameless(state);
     } else if (op_ret >= 0 && fuse_check_is_reordered(state, attr->ia_size)) {
-        check->began = fuse_now();
+        check->began = gf_now_ns();
         fuse_check_wind(state);
     } else {
         if (op_ret < 0) {
@@ -149,7 +151,7 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
     uuid_t pargfid = {0};
 
     check->done = done;
-    check->began = fuse_now();
+    check->began = gf_now_ns();
     loc->inode = inode_ref(state->fd ? state->fd->inode : state->loc.inode);
 
     check->version = (uintptr_t)loc->inode;
@@ -195,7 +197,8 @@ fuse_check_is_due(fuse_state_t *state)
     return due;
 }
 
-/* Whether a READ must let AFR look at the copies. Direct I/O sends no GETATTR. */
+/* Whether a READ must let AFR look at the copies. Direct I/O sends no GETATTR.
+ */
 gf_boolean_t
 fuse_refresh_is_due(fuse_state_t *state)
 {
@@ -236,8 +239,8 @@ fuse_known_quiet(fuse_state_t *state)
 /* Larger files get a check: it tells the version, without which a later one
  * would drop their pages. */
 #define SMALL (1024 * 1024)
-/* rsync opens its new file again to set the mode. Later opens are for reading, and
- * their check brings the contents. */
+/* rsync opens its new file again to set the mode. Later opens are for reading,
+ * and their check brings the contents. */
 #define JUST_NOW (200 * MILLISECOND)
 
 static gf_boolean_t
@@ -249,7 +252,7 @@ fuse_needs_no_check(fuse_node_t *node)
            !node->is_attr_unstable && node->i_size <= SMALL &&
            node->lookup_time >= lease->since &&
            (!node->has_pages || node->pages_valid_time >= lease->since ||
-            fuse_now() < node->create_time + JUST_NOW);
+            gf_now_ns() < node->create_time + JUST_NOW);
 }
 
 /* Returns for how many milliseconds the bricks must know of no change, so that
@@ -281,7 +284,8 @@ fuse_open_confirmed(fuse_state_t *state)
 
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        suffices = fuse_now() < state->began + SLACK && fuse_needs_no_check(node);
+        suffices = gf_now_ns() < state->began + SLACK &&
+                   fuse_needs_no_check(node);
         if (suffices) {
             node->has_pages = _gf_true;
             node->pages_valid_time = max(node->pages_valid_time, state->began);

@@ -76,16 +76,18 @@ static _Atomic uint64_t read_at;
 void
 fuse_note_bulk_read(void)
 {
-    read_at = fuse_now();
+    read_at = gf_now_ns();
 }
 
 /* A controller that copies a claim must see each change at once. Files are
- * checked when they are opened, so the kernel may cache them. It may cache folders
- * only while the controller looks names up in batches, past that cache. */
+ * checked when they are opened, so the kernel may cache them. It may cache
+ * folders only while the controller looks names up in batches, past that cache.
+ */
 gf_boolean_t
 fuse_is_uncached(xlator_t *this, ia_type_t type)
 {
     return ((fuse_private_t *)this->private)->claims == FUSE_CLAIMS_MANAGED &&
            !IA_ISREG(type) &&
-           !(IA_ISDIR(type) && read_at && fuse_now() < read_at + BATCHING_TIME);
+           !(IA_ISDIR(type) && read_at &&
+             gf_now_ns() < read_at + BATCHING_TIME);
 }

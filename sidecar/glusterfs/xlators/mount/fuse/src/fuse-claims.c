@@ -9,11 +9,11 @@
 
 /* Keeps each claim within its limit, and holds its changes for a snapshot.
  *
- * A claim uses NAME_BYTES for each name, and the length of each file. The client
- * charges a request before it is sent. So all copies get it or none does, and
- * heals and rebalances are not concerned. Clients learn of each other's charges
- * through the claim's meter. The controller corrects the sum by counting the
- * files, so a charge that is lost or wrong does not last.
+ * A claim uses NAME_BYTES for each name, and the length of each file. The
+ * client charges a request before it is sent. So all copies get it or none
+ * does, and heals and rebalances are not concerned. Clients learn of each
+ * other's charges through the claim's meter. The controller corrects the sum by
+ * counting the files, so a charge that is lost or wrong does not last.
  *
  * Several machines may extend one file, and each knows only an old length. So
  * growth is only reserved, on this machine, until a brick says what it was.
@@ -31,7 +31,8 @@
 #define STALE_AGE MILLISECONDS(1000)
 /* but no longer than this: the meter may be on a set that hangs. */
 #define PATIENCE MILLISECONDS(1000)
-/* Charges are sent after this time, or with the next reading if they are many. */
+/* Charges are sent after this time, or with the next reading if they are many.
+ */
 #define SEND_AGE MILLISECONDS(1000)
 #define SEND_BYTES (16 * GF_UNIT_MB)
 /* A hold that the controller does not renew ends by itself. */
@@ -49,8 +50,9 @@ typedef struct fuse_claim {
     int error;        /* why there has never been a reading, or 0 */
     uint64_t read_at; /* when the last finished exchange began */
     uint64_t held_at;
-    uint64_t short_since; /* when a request first waited for more than is backed */
-    int64_t wanted;       /* by such requests, and not sent yet */
+    uint64_t
+        short_since; /* when a request first waited for more than is backed */
+    int64_t wanted;  /* by such requests, and not sent yet */
 
     fuse_counters_t unsent;
     uint64_t sent_at;
@@ -232,7 +234,8 @@ __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
         member->names-- > 1)
         return;
 
-    /* A write that this request has overtaken may be counted as kept already. */
+    /* A write that this request has overtaken may be counted as kept already.
+     */
     charged = member->size - min(member->reserved + member->kept, member->size);
     claim->unsent.freed += charged;
     member->is_deleted = _gf_true;
@@ -284,7 +287,7 @@ fuse_claim_exchange(void *opaque)
     pthread_mutex_lock(&mutex);
     if (!ret) {
         if (reading.hold != claim->reading.hold)
-            claim->held_at = fuse_now();
+            claim->held_at = gf_now_ns();
         if (!reading.backed ||
             reading.backed > __fuse_claim_used(claim) + SEND_BYTES)
             claim->short_since = 0;
@@ -315,7 +318,7 @@ __fuse_claim_ask(fuse_claim_t *claim)
 {
     if (claim->asked_at)
         return;
-    claim->asked_at = fuse_now();
+    claim->asked_at = gf_now_ns();
     if (synctask_new(THIS->ctx->env, fuse_claim_exchange, fuse_claim_exchanged,
                      NULL, claim)) {
         claim->read_at = claim->asked_at;
@@ -327,11 +330,11 @@ __fuse_claim_ask(fuse_claim_t *claim)
 void
 fuse_claims_flush(xlator_t *this)
 {
-    uint64_t until = fuse_now() + PATIENCE;
+    uint64_t until = gf_now_ns() + PATIENCE;
     fuse_claim_t *claim = NULL;
     gf_boolean_t are_sent = _gf_false;
 
-    while (!are_sent && fuse_now() < until) {
+    while (!are_sent && gf_now_ns() < until) {
         are_sent = _gf_true;
         pthread_mutex_lock(&mutex);
         list_for_each_entry(claim, &claims, list)
@@ -375,12 +378,13 @@ static gf_boolean_t
 __fuse_must_wait(fuse_request_t *request)
 {
     fuse_claim_t *claim = request->member->claim;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     gf_boolean_t is_held = (claim->reading.hold &&
                             now < claim->held_at + HOLD_TIME &&
                             fuse_is_change(request->finh)) ||
                            __fuse_awaits_room(request, now);
-    /* Before a refusal, see whether the claim has grown or others have freed. */
+    /* Before a refusal, see whether the claim has grown or others have freed.
+     */
     gf_boolean_t is_due = __fuse_growth(request->finh, request->member) >
                                   __fuse_claim_room(claim)
                               ? claim->read_at < request->arrived
@@ -421,7 +425,7 @@ fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
 
     if (!(request.member = fuse_request_member(this, finh)))
         return _gf_false;
-    request.arrived = fuse_now();
+    request.arrived = gf_now_ns();
 
     pthread_mutex_lock(&mutex);
     if (__fuse_must_wait(&request) && (request.kept = iobref_new()) &&
@@ -449,7 +453,7 @@ __fuse_claim_tend(fuse_claim_t *claim, struct list_head *ready)
         if (!__fuse_must_wait(request))
             list_move_tail(&request->list, ready);
     }
-    if (has_unsent && fuse_now() >= claim->sent_at + SEND_AGE)
+    if (has_unsent && gf_now_ns() >= claim->sent_at + SEND_AGE)
         __fuse_claim_ask(claim);
     return claim->refs || claim->asked_at || has_unsent;
 }
@@ -552,7 +556,8 @@ fuse_claim_charge(fuse_state_t *state)
 }
 
 /* Gives back what the request has freed, or its charge if it has failed. A
- * success is settled before the answer, so that the next request has the room. */
+ * success is settled before the answer, so that the next request has the room.
+ */
 void
 fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
 {
@@ -574,7 +579,7 @@ fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
     pthread_mutex_lock(&mutex);
     claim = member->claim;
     member->resizing--;
-    member->resized = fuse_now();
+    member->resized = gf_now_ns();
     if (!succeeded && fuse_adds_name(finh)) {
         claim->unsent.freed += bytes;
     } else if (!succeeded) {
@@ -604,7 +609,8 @@ fuse_claim_answered(fuse_state_t *state, struct iatt *before,
 {
     if (state->charge.member && before && after && after->ia_type) {
         pthread_mutex_lock(&mutex);
-        __fuse_answered(state->charge.member, fuse_weight(state), before, after);
+        __fuse_answered(state->charge.member, fuse_weight(state), before,
+                        after);
         pthread_mutex_unlock(&mutex);
     }
     fuse_claim_settle(state, _gf_true);
@@ -622,7 +628,8 @@ fuse_claim_written(xlator_t *this, gf_written_t *written)
 
     pthread_mutex_lock(&mutex);
     if (member->claim)
-        __fuse_answered(member, written->bytes, written->before, written->after);
+        __fuse_answered(member, written->bytes, written->before,
+                        written->after);
     pthread_mutex_unlock(&mutex);
 }
 
@@ -763,7 +770,7 @@ fuse_claim_reopened(xlator_t *this, inode_t *inode, struct iatt *attr)
 
     if (!member || !member->claim || !IA_ISREG(inode->ia_type))
         return;
-    fuse_claim_learn(this, inode, attr, fuse_now(), _gf_false);
+    fuse_claim_learn(this, inode, attr, gf_now_ns(), _gf_false);
     pthread_mutex_lock(&mutex);
     if (!attr->ia_nlink && !member->is_deleted) {
         member->is_deleted = _gf_true;

@@ -18,12 +18,14 @@
  * the claim's meter: an empty file with these attributes. */
 #define FUSE_CLAIMS_FOLDER ".gluster-claims"
 #define FUSE_METER "meter"
-/* "LIMIT BASE HOLD [BACKED NO_NAMES]" in decimal, written by the claims' controller. */
+/* "LIMIT BASE HOLD [BACKED NO_NAMES]" in decimal, written by the claims'
+ * controller. */
 #define FUSE_METER_TERMS "user.claim.terms"
 /* Two big-endian numbers of 64 bits to which the clients add: the bytes that
  * they have taken and freed. Their difference plus BASE is the usage. */
 #define FUSE_METER_COUNTERS "user.claim.counters"
-/* The bytes in decimal for which a request waits, because they exceed BACKED. */
+/* The bytes in decimal for which a request waits, because they exceed BACKED.
+ */
 #define FUSE_METER_WANTED "user.claim.wanted"
 
 typedef struct {
@@ -34,7 +36,7 @@ typedef struct {
 typedef struct {
     int64_t limit;
     int64_t base;
-    uint64_t hold; /* while it is not 0, changes wait */
+    uint64_t hold;  /* while it is not 0, changes wait */
     int64_t backed; /* unless 0: beyond this usage, the trash must make room */
     int no_names;   /* the other claims need the free inodes */
     fuse_counters_t counters;

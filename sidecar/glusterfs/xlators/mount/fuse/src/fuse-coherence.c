@@ -41,7 +41,7 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
                const char *name, struct iatt *attr)
 {
     fuse_private_t *priv = state->this->private;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     uint64_t expiry = now + fuse_nanoseconds(priv->entry_timeout);
     uint64_t limit = expiry;
     double seconds = 0;
@@ -62,7 +62,8 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             continue;
         /* This answer has overtaken the news of a rename. */
         if (fuse_dentry_is_cached(node, now) && IA_ISDIR(inode->ia_type) &&
-            node->name && !node->is_loss_reported && !fuse_node_has_name(node, parent, name)) {
+            node->name && !node->is_loss_reported &&
+            !fuse_node_has_name(node, parent, name)) {
             fuse_mark_dentry_stale(state->this, inode, node, now);
             fuse_serve_queues();
         }
@@ -110,9 +111,9 @@ fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
             fuse_node_save(node);
             /* The kernel moves the name after the answer. */
             if (node->lease.name)
-                node->lease.grant_time = fuse_now();
+                node->lease.grant_time = gf_now_ns();
         } else {
-            node->entry_loss_time = fuse_now();
+            node->entry_loss_time = gf_now_ns();
             node->entry_expiry = 0;
             node->lease.name = _gf_false;
             node->lease.is_revoked = _gf_true;
@@ -164,7 +165,7 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     WITH_NODE(node, state->this, inode)
     {
         finds = !node->is_rename_noticed &&
-                fuse_dentry_is_cached(node, fuse_now()) &&
+                fuse_dentry_is_cached(node, gf_now_ns()) &&
                 !fuse_node_has_name(node, loc->parent, loc->name);
         node->is_rename_noticed |= finds;
         node->lease.is_revoked |= finds && node->lease.inode;
@@ -222,7 +223,7 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
     gf_boolean_t is_pinned = _gf_false;
     uint64_t real_size = attr->ia_size;
     uint64_t timeout = fuse_nanoseconds(priv->attribute_timeout);
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     uint64_t until = now;
     uint64_t digest = 0;
 
@@ -303,7 +304,8 @@ fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr)
     return is_removed;
 }
 
-/* Gives the mode after a write without privileges. Returns whether it is new. */
+/* Gives the mode after a write without privileges. Returns whether it is new.
+ */
 gf_boolean_t
 fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode)
 {
@@ -320,8 +322,8 @@ fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode)
     return is_new;
 }
 
-/* Whether the kernel will keep the attributes for more than the usual second, or
- * the pages because the bricks cannot tell what has changed. */
+/* Whether the kernel will keep the attributes for more than the usual second,
+ * or the pages because the bricks cannot tell what has changed. */
 gf_boolean_t
 fuse_caches_for_long(xlator_t *this, inode_t *inode)
 {
@@ -329,7 +331,7 @@ fuse_caches_for_long(xlator_t *this, inode_t *inode)
 
     WITH_NODE(node, this, inode)
     {
-        is_long = node->attr_expiry > fuse_now() + SLACK;
+        is_long = node->attr_expiry > gf_now_ns() + SLACK;
     }
     return is_long || fuse_news().are_unknown;
 }

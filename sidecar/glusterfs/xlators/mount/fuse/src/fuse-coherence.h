@@ -29,7 +29,8 @@ fuse_names_init(void (*folder_expired)(xlator_t *this));
 uint64_t
 fuse_name_last_lost(inode_t *parent, const char *name);
 void
-fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time);
+fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node,
+                       uint64_t time);
 void
 fuse_names_reported(xlator_t *this, data_t *reports);
 gf_boolean_t
@@ -53,7 +54,8 @@ fuse_news_watch(xlator_t *this, int scope);
 
 /* fuse-recalls.c */
 uint64_t
-fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent, const char *name);
+fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent,
+                         const char *name);
 void
 fuse_finish_rename(fuse_state_t *state);
 

@@ -13,7 +13,7 @@
 /* What all layers use. docs/design/client.md has the map of the layers. */
 
 #include <glusterfs/sharing.h>
-#include <glusterfs/timespec.h>
+#include <glusterfs/monotonic.h>
 
 #include "fuse-bridge.h"
 
@@ -22,16 +22,6 @@
 
 /* By default, a name without a lease has left all caches after this time. */
 #define NAME_TIME (2 * (uint64_t)GF_SEC_IN_NS + SLACK)
-
-/* Nanoseconds of the monotonic clock. */
-static inline uint64_t
-fuse_now(void)
-{
-    struct timespec now;
-
-    timespec_now(&now);
-    return now.tv_sec * (uint64_t)GF_SEC_IN_NS + now.tv_nsec;
-}
 
 #define MILLISECOND ((uint64_t)GF_MS_IN_NS)
 
@@ -59,8 +49,8 @@ fuse_cond_init(pthread_cond_t *cond)
     pthread_condattr_destroy(&attr);
 }
 
-/* An inode of the file that a request is about. It may be of an older graph than
- * state->fd and state->loc. */
+/* An inode of the file that a request is about. It may be of an older graph
+ * than state->fd and state->loc. */
 static inline inode_t *
 fuse_kernel_inode(fuse_state_t *state)
 {

@@ -10,7 +10,7 @@
 /* The files and folders that the kernel has open. A handle is the number of a
  * record, which says how to open it again and whether that loses anything. */
 
-#include <glusterfs/kept-locks.h>
+#include <glusterfs/cached-locks.h>
 
 #include "fuse-handles.h"
 
@@ -108,7 +108,7 @@ __fuse_mark_dirty(fuse_fd_ctx_t *fdctx, uint16_t errors)
 
     if (!record->is_dirty)
         fdctx->errors_when_clean = errors;
-    fdctx->written = fuse_now();
+    fdctx->written = gf_now_ns();
     record->is_dirty = 1;
 }
 
@@ -139,12 +139,13 @@ fuse_handle_deferred(xlator_t *this, dict_t *xdata)
     LOCK(&base->lock);
     if ((fdctx = __fd_ctx_get_ptr(base, this)))
         __fuse_mark_dirty(
-            fdctx, fuse_errors_count(fuse_session->handles[fdctx->handle].node));
+            fdctx,
+            fuse_errors_count(fuse_session->handles[fdctx->handle].node));
     UNLOCK(&base->lock);
 }
 
-/* The bricks have answered the handle's writes from before that time. Returns an
- * error if one may be lost: another handle's flush may have given it up. */
+/* The bricks have answered the handle's writes from before that time. Returns
+ * an error if one may be lost: another handle's flush may have given it up. */
 int
 fuse_handle_clean(fd_t *base, uint64_t time)
 {
@@ -164,8 +165,8 @@ fuse_handle_clean(fd_t *base, uint64_t time)
     return error;
 }
 
-/* After a flush or an unlock has succeeded. Few programs look at the result of an
- * unlock, so the close repeats its error. */
+/* After a flush or an unlock has succeeded. Few programs look at the result of
+ * an unlock, so the close repeats its error. */
 int
 fuse_handle_flushed(fuse_state_t *state)
 {

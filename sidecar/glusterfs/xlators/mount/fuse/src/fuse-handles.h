@@ -12,7 +12,7 @@
 
 /* Layer 5: open files and folders, with their locks and listings. */
 
-#include <glusterfs/held-locks.h>
+#include <glusterfs/file-locks.h>
 
 #include "fuse-coherence.h"
 
@@ -77,7 +77,7 @@ fuse_listings_offer(xlator_t *this);
 int
 fuse_listing_inherit(xlator_t *this, fd_t *base);
 
-/* fuse-held-locks.c */
+/* fuse-file-locks.c */
 gf_boolean_t
 fuse_holds_range(fuse_state_t *state);
 void

@@ -10,10 +10,9 @@
 /* Passes a session from one client to the next. Both follow its phase:
  *
  *   WANTED   The successor has reached the bricks.
- *   OFFERED  The server has paused, sent all that it held back, and recorded its
- *            locks and listings.
- *   READY    The successor has opened all files, and holds the locks too.
- *   LEFT     The server has released its locks, and ends.
+ *   OFFERED  The server has paused, sent all that it held back, and recorded
+ * its locks and listings. READY    The successor has opened all files, and
+ * holds the locks too. LEFT     The server has released its locks, and ends.
  *
  * Until READY, the server can go back to SERVING, and has lost nothing. So the
  * successor changes no record before it serves. If it finds the server dead, it
@@ -22,8 +21,8 @@
 #include "fuse-maintenance.h"
 
 #define SECONDS(n) ((n) * (uint64_t)GF_SEC_IN_NS)
-/* For running requests. It doubles with each refusal, or a machine that is never
- * quiet would never be upgraded. */
+/* For running requests. It doubles with each refusal, or a machine that is
+ * never quiet would never be upgraded. */
 #define FIRST_PATIENCE SECONDS(2)
 #define LAST_PATIENCE SECONDS(16)
 #define OFFER_TIME SECONDS(20)
@@ -79,11 +78,11 @@ fuse_offer(xlator_t *this)
     if (fuse_locks_offer() || fuse_listings_offer(this))
         return "too many locks or listings are open";
 
-    until = fuse_now() + OFFER_TIME +
+    until = gf_now_ns() + OFFER_TIME +
             fuse_session->handle_end * OFFER_TIME_PER_HANDLE;
     fuse_session->phase = FUSE_OFFERED;
     while (fuse_session->phase == FUSE_OFFERED && fuse_successor_lives() &&
-           fuse_now() < until)
+           gf_now_ns() < until)
         gf_nanosleep(MILLISECOND);
     if (fuse_session->phase != FUSE_READY || !fuse_successor_lives())
         return "the new client has not opened the files in time";
@@ -105,11 +104,11 @@ fuse_leave_handle(xlator_t *this, fd_t *base)
 void
 fuse_linger(xlator_t *this, uint64_t time)
 {
-    uint64_t until = fuse_now() + time;
+    uint64_t until = gf_now_ns() + time;
 
     do {
         gf_nanosleep(20 * MILLISECOND);
-    } while (this->ctx->pool->cnt && fuse_now() < until);
+    } while (this->ctx->pool->cnt && gf_now_ns() < until);
 }
 
 /* Returns only if this client goes on. */
@@ -282,7 +281,7 @@ fuse_take_over(xlator_t *this)
     fuse_errors_inherit();
     fuse_each_handle(this, fuse_check_handle);
     if (fuse_session->agreed.major)
-        priv->switched_at = fuse_now();
+        priv->switched_at = gf_now_ns();
     fuse_session->phase = FUSE_SERVING;
     pthread_mutex_unlock(&fuse_session->successor);
 }

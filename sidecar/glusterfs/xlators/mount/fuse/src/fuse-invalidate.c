@@ -41,7 +41,7 @@ fuse_invalidation_is_stuck(void)
     pthread_mutex_lock(&mutex);
     if (!list_empty(&notices))
         is_stuck = list_first_entry(&notices, fuse_notice_t, list)->began <
-                   fuse_now() - STUCK_TIME;
+                   gf_now_ns() - STUCK_TIME;
     pthread_mutex_unlock(&mutex);
     return is_stuck;
 }
@@ -54,7 +54,7 @@ fuse_notify(xlator_t *this, int code, void *body, size_t size, char *rest,
     struct fuse_out_header header = {.error = code};
     struct iovec parts[] = {
         {&header, sizeof(header)}, {body, size}, {rest, rest_size}};
-    fuse_notice_t notice = {.began = fuse_now()};
+    fuse_notice_t notice = {.began = gf_now_ns()};
 
     pthread_mutex_lock(&mutex);
     list_add_tail(&notice.list, &notices);
@@ -112,7 +112,8 @@ fuse_drop_attr(xlator_t *this, uint64_t nodeid)
 void
 fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents)
 {
-    struct fuse_notify_store_out out = {.nodeid = nodeid, .size = contents->len};
+    struct fuse_notify_store_out out = {.nodeid = nodeid,
+                                        .size = contents->len};
 
     fuse_notify(this, FUSE_NOTIFY_STORE, &out, sizeof(out), contents->data,
                 contents->len);
@@ -143,7 +144,7 @@ fuse_expire_dentry(xlator_t *this, uint64_t parent, char *name)
     };
 
     if (priv->proto_minor < 38 &&
-        fuse_name_is_mounted(parent, name, fuse_now() - SLACK))
+        fuse_name_is_mounted(parent, name, gf_now_ns() - SLACK))
         gf_nanosleep(min(fuse_nanoseconds(priv->entry_timeout), NAME_TIME));
     else
         fuse_notify(this, FUSE_NOTIFY_INVAL_ENTRY, &out, sizeof(out), name,

@@ -59,7 +59,7 @@ fuse_lease_inherit(fuse_node_t *node, inode_t *inode)
     if (!is_watched || !IA_ISREG(inode->ia_type))
         return;
     node->lease = (fuse_lease_t){.inode = inode_ref(inode),
-                                 .grant_time = fuse_now(),
+                                 .grant_time = gf_now_ns(),
                                  .name = node->name != NULL,
                                  .attr = _gf_true,
                                  .is_revoked = _gf_true};
@@ -75,7 +75,7 @@ fuse_lease_grant(fuse_state_t *state, fuse_node_t *node, inode_t *inode)
     fuse_private_t *priv = state->this->private;
     fuse_lease_t *lease = &node->lease;
     uint64_t since = state->began - min(state->began, QUIET);
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     if (!is_watched || !IA_ISREG(inode->ia_type) ||
         inode->table != priv->active_subvol->itable ||
@@ -123,19 +123,21 @@ fuse_lease_expire_name(xlator_t *this, fuse_job_t *job)
     uint64_t renamed = 0;
 
     pthread_mutex_lock(&node->lock);
-    while (node->lease.name && node->name && renamed != node->lease.grant_time) {
+    while (node->lease.name && node->name &&
+           renamed != node->lease.grant_time) {
         renamed = node->lease.grant_time;
         parent = node->parent;
         snprintf(name, sizeof(name), "%s", node->name);
         pthread_mutex_unlock(&node->lock);
 
-        if (fuse_now() < renamed + GRACE)
+        if (gf_now_ns() < renamed + GRACE)
             gf_nanosleep(GRACE);
         fuse_expire_dentry(this, parent, name);
         pthread_mutex_lock(&node->lock);
     }
     /* A path walk may have passed the name an instant ago. */
-    node->entry_expiry = max(node->entry_expiry, node->lease.name ? fuse_now() : 0);
+    node->entry_expiry = max(node->entry_expiry,
+                             node->lease.name ? gf_now_ns() : 0);
     fuse_lease_end(node);
 }
 
@@ -147,7 +149,8 @@ fuse_lease_review(xlator_t *this, fuse_node_t *node, uint64_t now,
     fuse_lease_t *lease = &node->lease;
 
     pthread_mutex_lock(&node->lock);
-    if (now > lease->grant_time + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
+    if (now >
+        lease->grant_time + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS + SLACK)
         lease->name = lease->attr = _gf_false;
 
     if ((lease->name || lease->attr) &&
@@ -198,7 +201,7 @@ fuse_lease_thread(void *this)
         pthread_mutex_unlock(&mutex);
 
         heard = fuse_news().heard;
-        now = fuse_now();
+        now = gf_now_ns();
         list_for_each_entry_safe(node, next, &reviewed, lease.list)
             fuse_lease_review(this, node, now,
                               surplus-- > 0 || now > heard + GRACE);
@@ -207,8 +210,8 @@ fuse_lease_thread(void *this)
     return NULL;
 }
 
-/* Other timeouts than the default are the user's choice. Before 7.38, the kernel
- * can only drop a name, which also unmounts what is mounted on it. */
+/* Other timeouts than the default are the user's choice. Before 7.38, the
+ * kernel can only drop a name, which also unmounts what is mounted on it. */
 void
 fuse_leases_start(xlator_t *this)
 {

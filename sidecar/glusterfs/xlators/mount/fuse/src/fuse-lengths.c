@@ -9,10 +9,10 @@
 
 /* How the kernel learns that a file has grown while its pages are being read.
  *
- * Given a new length in an answer's attributes, it first takes that length, then
- * clears the last page from there on, and only then drops the pages. Readers see
- * zeros meanwhile. So attributes carry no growth: fuse_drop() drops the pages
- * first, and then raises the length. */
+ * Given a new length in an answer's attributes, it first takes that length,
+ * then clears the last page from there on, and only then drops the pages.
+ * Readers see zeros meanwhile. So attributes carry no growth: fuse_drop() drops
+ * the pages first, and then raises the length. */
 
 #include "fuse-coherence.h"
 
@@ -33,8 +33,8 @@ fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
     return node->readers && attr->ia_size > node->i_size;
 }
 
-/* Whether only a check may give the kernel this length. A shorter one may be that
- * of an overtaken answer, and `tail -f` would start again. */
+/* Whether only a check may give the kernel this length. A shorter one may be
+ * that of an overtaken answer, and `tail -f` would start again. */
 gf_boolean_t
 fuse_length_needs_check(fuse_state_t *state, struct iatt *attr)
 {
@@ -59,11 +59,12 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
                              attr->ia_size == node->attr.ia_size;
 
     return fuse_node_exposes_zeros(node, attr) ||
-           (node->readers && attr->ia_size < fuse_due_length(node) && !is_proven);
+           (node->readers && attr->ia_size < fuse_due_length(node) &&
+            !is_proven);
 }
 
-/* The kernel never ignores the answer to a SETATTR or a LINK. So these repeat its
- * length, which must then stay for a moment. Returns whether it does so. */
+/* The kernel never ignores the answer to a SETATTR or a LINK. So these repeat
+ * its length, which must then stay for a moment. Returns whether it does so. */
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
@@ -74,8 +75,8 @@ fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
     node->pin.thread = state->finh->pid;
     fuse_note_caller(state, node->index.id);
     /* To take a growth that is under way, the caller also waits for READs. */
-    node->pin.expiry = fuse_now() +
-                      (attr->ia_size > node->i_size ? SLACK : PIN_TIME);
+    node->pin.expiry = gf_now_ns() +
+                       (attr->ia_size > node->i_size ? SLACK : PIN_TIME);
     return _gf_true;
 }
 
@@ -90,8 +91,8 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
     node->growth.length = 0;
 }
 
-/* Returns whether state->drop.length must wait for a pin. The next pin carries it,
- * so it cannot starve. */
+/* Returns whether state->drop.length must wait for a pin. The next pin carries
+ * it, so it cannot starve. */
 static gf_boolean_t
 fuse_announce_length(fuse_state_t *state)
 {
@@ -106,20 +107,20 @@ fuse_announce_length(fuse_state_t *state)
             state->drop.length = 0;
         if (state->drop.length > fuse_due_length(node)) {
             node->growth.length = state->drop.length;
-            node->growth.time = fuse_now();
+            node->growth.time = gf_now_ns();
         }
         if (holds_inode_lock || (finh->pid && finh->pid == node->pin.thread))
             node->pin.expiry = 0;
         waits = state->drop.length > node->pin.length &&
-                fuse_now() < node->pin.expiry;
+                gf_now_ns() < node->pin.expiry;
     }
     return waits;
 }
 
-/* read() takes a page, and then looks at the length. If it is preempted in between,
- * it keeps the dropped page, and would copy its zeros. The drop provokes that,
- * because the reader wakes it by unlocking the page. So growth waits for the
- * caller of this READ or GETATTR. */
+/* read() takes a page, and then looks at the length. If it is preempted in
+ * between, it keeps the dropped page, and would copy its zeros. The drop
+ * provokes that, because the reader wakes it by unlocking the page. So growth
+ * waits for the caller of this READ or GETATTR. */
 void
 fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node)
 {
@@ -127,8 +128,8 @@ fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node)
         fuse_note_caller(state, state->finh->nodeid);
 }
 
-/* Gives the kernel state->drop.length, or clears that if a truncation has overtaken
- * it. It blocks. */
+/* Gives the kernel state->drop.length, or clears that if a truncation has
+ * overtaken it. It blocks. */
 void
 fuse_raise_length(fuse_state_t *state)
 {
@@ -152,7 +153,7 @@ fuse_contents_changed(fuse_state_t *state, off_t end)
     {
         if (end > node->i_size) {
             node->i_size = end;
-            node->growth.time = fuse_now();
+            node->growth.time = gf_now_ns();
         }
         node->was_changed = _gf_true;
     }

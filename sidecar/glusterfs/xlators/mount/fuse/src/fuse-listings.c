@@ -10,9 +10,9 @@
 /* Lists each name of a folder once, whatever happens to the bricks meanwhile.
  *
  * A position in the graph means something only to one copy in one graph. So a
- * handle keeps the entries that it has listed, and the kernel's offsets are hashes
- * of their names. When the position is lost, the folder is read from its start,
- * and the known names are skipped. */
+ * handle keeps the entries that it has listed, and the kernel's offsets are
+ * hashes of their names. When the position is lost, the folder is read from its
+ * start, and the known names are skipped. */
 
 #include "fuse-handles.h"
 
@@ -33,8 +33,8 @@ typedef struct fuse_listing {
 
 static _Atomic size_t offered; /* bytes */
 
-#define EACH_ENTRY(entry, start, end)                                          \
-    for (struct fuse_dirent *entry = (void *)(start); (char *)entry < (end);   \
+#define EACH_ENTRY(entry, start, end)                                        \
+    for (struct fuse_dirent *entry = (void *)(start); (char *)entry < (end); \
          entry = (void *)entry + FUSE_DIRENT_SIZE(entry))
 
 void
@@ -196,7 +196,7 @@ fuse_readdir_cached(fuse_state_t *state, fuse_listing_t *listing, char *start)
 /* Keeps the new entries that fit the answer, and frees the others. */
 static int
 fuse_readdir_store(fuse_state_t *state, fuse_listing_t *listing,
-               gf_dirent_t *entries)
+                   gf_dirent_t *entries)
 {
     fuse_private_t *priv = state->this->private;
     gf_dirent_t *entry = NULL;
@@ -229,7 +229,8 @@ fuse_readdir_store(fuse_state_t *state, fuse_listing_t *listing,
 static void
 fuse_readdir_continue(fuse_state_t *state);
 
-/* The folder may have been opened while the only copy that runs now was away. */
+/* The folder may have been opened while the only copy that runs now was away.
+ */
 static int
 fuse_readdir_reopen(void *data)
 {

@@ -10,8 +10,8 @@
 /* The calls that test, take and release locks.
  *
  * A call can wait on a brick for days, and must not hold up a graph switch or a
- * hand-over. So the brick is asked to end the wait, as for a signal, and the call
- * is parked. So is one whose file is moving to another replica set. */
+ * hand-over. So the brick is asked to end the wait, as for a signal, and the
+ * call is parked. So is one whose file is moving to another replica set. */
 
 #include <glusterfs/call-stub.h>
 
@@ -217,7 +217,7 @@ __fuse_prepare_cancel(fuse_state_t *state, struct list_head *cancels)
         list_add(&stub->list, cancels);
     else
         STACK_DESTROY(frame->root);
-    state->call.cancelled = fuse_now();
+    state->call.cancelled = gf_now_ns();
 }
 
 /* Ends all waits, or those that were interrupted. Call it again and again.
@@ -235,7 +235,7 @@ fuse_end_lock_waits(gf_boolean_t ends_all)
     {
         if (state->call.is_waiting &&
             (ends_all || state->call.is_interrupted) &&
-            fuse_now() > state->call.cancelled + CANCEL_AGAIN)
+            gf_now_ns() > state->call.cancelled + CANCEL_AGAIN)
             __fuse_prepare_cancel(state, &cancels);
     }
     pthread_mutex_unlock(&mutex);

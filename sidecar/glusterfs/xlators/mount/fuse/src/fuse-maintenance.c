@@ -80,7 +80,7 @@ fuse_switch_graph(xlator_t *this, xlator_t *top)
     fuse_first_lookup(this);
     fuse_each_handle(this, fuse_move_handle);
     former->switched = 1;
-    priv->switched_at = fuse_now();
+    priv->switched_at = gf_now_ns();
 
     fuse_set_switching(priv, _gf_false);
     fuse_news_ask(this);
@@ -124,14 +124,16 @@ fuse_maintenance_thread(void *data)
     fuse_session_report("serving");
     for (;;) {
         top = fuse_next_graph(priv);
-        if (top && top->graph->id > (pending ?: priv->active_subvol)->graph->id) {
+        if (top &&
+            top->graph->id > (pending ?: priv->active_subvol)->graph->id) {
             fuse_skip_graph(pending);
             pending = top;
-            since = fuse_now();
+            since = gf_now_ns();
         } else {
             fuse_skip_graph(top);
         }
-        if (pending && !fuse_misses_brick(pending, priv->active_subvol, since)) {
+        if (pending &&
+            !fuse_misses_brick(pending, priv->active_subvol, since)) {
             fuse_switch_graph(this, pending);
             pending = NULL;
         } else if (fuse_session->phase == FUSE_WANTED) {

@@ -67,8 +67,8 @@ fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
         return -EIO;
     memcpy(text, terms->data, terms->len);
     if (sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNd64 " %d",
-               &reading->limit, &reading->base, &reading->hold, &reading->backed,
-               &reading->no_names) < 3)
+               &reading->limit, &reading->base, &reading->hold,
+               &reading->backed, &reading->no_names) < 3)
         return -EIO;
 
     if (counters && counters->len == sizeof(numbers))

@@ -10,10 +10,11 @@
 /* Keeps the kernel from dropping a name that a mount depends on.
  *
  * It drops a name if the lookup fails, or if we tell it to. That detaches all
- * mounts on the name and below it, in all namespaces. And a mount that shows the
- * name, as a subPath does, can no longer be passed to a container.
+ * mounts on the name and below it, in all namespaces. And a mount that shows
+ * the name, as a subPath does, can no longer be passed to a container.
  *
- * The kernel does not say which names those are, so they are read from /proc. */
+ * The kernel does not say which names those are, so they are read from /proc.
+ */
 
 #include <search.h>
 
@@ -21,7 +22,8 @@
 
 #include "fuse-node.h"
 
-/* Pruning can go on for hours, so it rests this many times as long as it scans. */
+/* Pruning can go on for hours, so it rests this many times as long as it scans.
+ */
 #define REST 10
 
 /* A line of mountinfo. */
@@ -136,8 +138,8 @@ __fuse_read_table(FILE *table, void **first_lines)
 
     if (getline(&line, &room, table) > 0 && fuse_set_add(first_lines, line)) {
         do {
-            fuse_mounts_add(strstr(line, " - fuse.glusterfs ") ? &ours : &others,
-                            line);
+            fuse_mounts_add(
+                strstr(line, " - fuse.glusterfs ") ? &ours : &others, line);
         } while (getline(&line, &room, table) > 0);
     }
     for (fuse_mount_t *mount = ours; mount; mount = mount->next) {
@@ -162,7 +164,7 @@ __fuse_scan_mounts(void)
 
     if (!processes)
         return;
-    scan_began = fuse_now();
+    scan_began = gf_now_ns();
     tdestroy(paths, free);
     paths = NULL;
     while ((entry = sys_readdir(processes, scratch))) {
@@ -174,7 +176,7 @@ __fuse_scan_mounts(void)
     }
     tdestroy(first_lines, free);
     sys_closedir(processes);
-    rest_ends = fuse_now() + REST * (fuse_now() - scan_began);
+    rest_ends = gf_now_ns() + REST * (gf_now_ns() - scan_began);
 }
 
 /* Knows of all mounts that were made before that time. Not for a thread that
@@ -203,7 +205,7 @@ fuse_would_unmount(fuse_invalidate_node_t *notice)
 {
     struct fuse_out_header *header = (void *)notice->inval_buf;
     struct fuse_notify_inval_entry_out *entry = (void *)(header + 1);
-    int64_t rest = rest_ends - fuse_now();
+    int64_t rest = rest_ends - gf_now_ns();
 
     if (header->error != FUSE_NOTIFY_INVAL_ENTRY)
         return _gf_false;
@@ -228,7 +230,7 @@ fuse_spare_mounts(fuse_state_t *state)
 {
     const char *name = state->resolve.bname;
 
-    if (fuse_name_is_mounted(state->finh->nodeid, name, fuse_now())) {
+    if (fuse_name_is_mounted(state->finh->nodeid, name, gf_now_ns())) {
         gf_log(state->this->name, GF_LOG_WARNING,
                "a mount depends on %s, so its lookup gets ENOMEM for: %s", name,
                strerror(state->resolve.op_errno));

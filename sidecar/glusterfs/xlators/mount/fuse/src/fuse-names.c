@@ -66,12 +66,13 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
 
 /* The locked node's name has led elsewhere since that time. */
 void
-fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node, uint64_t time)
+fuse_mark_dentry_stale(xlator_t *this, inode_t *inode, fuse_node_t *node,
+                       uint64_t time)
 {
     fuse_expiry_t *expiry = NULL;
 
     node->is_loss_reported = _gf_true;
-    node->entry_loss_time = fuse_now();
+    node->entry_loss_time = gf_now_ns();
     if (!fuse_dentry_is_cached(node, time))
         return;
 
@@ -104,7 +105,7 @@ fuse_name_reported(xlator_t *this, gf_lost_name_t *report, uint64_t time)
 
     /* Until now, md-cache may have answered with it. */
     pthread_mutex_lock(&mutex);
-    lost[name % PLACES] = fuse_now();
+    lost[name % PLACES] = gf_now_ns();
     pthread_mutex_unlock(&mutex);
 
     if (!(inode = fuse_known_inode(report->gfid)))
@@ -123,7 +124,7 @@ void
 fuse_names_reported(xlator_t *this, data_t *reports)
 {
     /* A brick's times are whole milliseconds. */
-    uint64_t now = fuse_now() + MILLISECOND;
+    uint64_t now = gf_now_ns() + MILLISECOND;
     gf_lost_name_t report;
     size_t at = 0;
 
@@ -141,7 +142,7 @@ fuse_names_are_expired(int scope, uint64_t time, uint64_t nodeid)
 {
     fuse_expiry_t *expiry = NULL;
     gf_boolean_t remains = _gf_false;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     pthread_mutex_lock(&mutex);
     list_for_each_entry(expiry, &expiries, list)
@@ -161,7 +162,7 @@ fuse_expiring_scopes(void)
 {
     fuse_expiry_t *expiry = NULL;
     gf_scopes_t scopes = {0};
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     pthread_mutex_lock(&mutex);
     list_for_each_entry(expiry, &expiries, list)

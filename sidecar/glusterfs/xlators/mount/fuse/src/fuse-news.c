@@ -85,8 +85,8 @@ fuse_news(void)
 
     pthread_mutex_lock(&mutex);
     copy = news;
-    copy.are_unknown = all_changed > fuse_now();
-    copy.are_late = pending && fuse_now() > asked + LATE;
+    copy.are_unknown = all_changed > gf_now_ns();
+    copy.are_late = pending && gf_now_ns() > asked + LATE;
     pthread_mutex_unlock(&mutex);
     return copy;
 }
@@ -104,13 +104,13 @@ __fuse_news_read_names(fuse_brick_t *brick, dict_t *reply)
         return;
     if (!dict_get_uint32(reply, GF_NAMES_GAP, &gap))
         names_known_at = max(names_known_at,
-                             fuse_ago(fuse_now(), gap) + NAME_TIME);
+                             fuse_ago(gf_now_ns(), gap) + NAME_TIME);
 }
 
 static void
 __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
 {
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     data_t *data = reply ? dict_get_sizen(reply, GF_NEWS) : NULL;
     gf_news_t one;
     uint32_t gap = 0;
@@ -154,7 +154,8 @@ __fuse_news_end_round(void)
 }
 
 static void
-fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error, dict_t *reply)
+fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error,
+                   dict_t *reply)
 {
     gf_boolean_t is_last = _gf_false;
     gf_boolean_t repeats = _gf_false;
@@ -175,7 +176,8 @@ static int
 fuse_news_cbk(call_frame_t *frame, void *brick, xlator_t *this, int32_t op_ret,
               int32_t op_errno, dict_t *reply)
 {
-    data_t *names = op_ret >= 0 && reply ? dict_get_sizen(reply, GF_NAMES) : NULL;
+    data_t *names = op_ret >= 0 && reply ? dict_get_sizen(reply, GF_NAMES)
+                                         : NULL;
 
     if (names)
         fuse_names_reported(this, names);
@@ -210,14 +212,15 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
         dict_unref(xdata);
 }
 
-/* Finds no brick in a graph that has storage of its own, so nothing is heard. */
+/* Finds no brick in a graph that has storage of its own, so nothing is heard.
+ */
 static void
 __fuse_news_find_bricks(xlator_t *active)
 {
     xlator_t *each = NULL;
 
     if (top)
-        all_changed = max(all_changed, fuse_now());
+        all_changed = max(all_changed, gf_now_ns());
     GF_FREE(bricks);
     bricks = GF_CALLOC(active->graph->xl_count, sizeof(*bricks),
                        gf_fuse_mt_node_t);
@@ -233,7 +236,7 @@ __fuse_news_find_bricks(xlator_t *active)
 static void
 __fuse_news_begin_round(void)
 {
-    asked = fuse_now();
+    asked = gf_now_ns();
     all_answer = _gf_true;
     asks_again = _gf_false;
     granted_term = 0;
@@ -256,7 +259,7 @@ fuse_news_ask(xlator_t *this)
     int i = 0;
 
     pthread_mutex_lock(&mutex);
-    if (!pending && active && all_changed <= fuse_now()) {
+    if (!pending && active && all_changed <= gf_now_ns()) {
         if (active != top)
             __fuse_news_find_bricks(active);
         count = pending = brick_count;
@@ -289,7 +292,7 @@ __fuse_news_never_come(uint64_t now)
 static gf_boolean_t
 __fuse_news_suffice(gf_boolean_t are_fresh, uint64_t since)
 {
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     if (are_fresh)
         return now >= min(names_known_at, since + NAME_TIME);
@@ -312,12 +315,13 @@ fuse_news_are_from(xlator_t *this, uint64_t time)
     return suffice;
 }
 
-/* Begins or renews the watch of a scope, and does not wait for that. Returns the
- * time until which other clients' renames surely recall this one's folders. */
+/* Begins or renews the watch of a scope, and does not wait for that. Returns
+ * the time until which other clients' renames surely recall this one's folders.
+ */
 uint64_t
 fuse_news_watch(xlator_t *this, int scope)
 {
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     gf_boolean_t is_due = _gf_false;
     uint64_t expiry = 0;
 

@@ -38,16 +38,16 @@ typedef struct fuse_member {
 typedef struct {
     struct list_head list;
     fuse_job_t expiry;
-    inode_t *inode;   /* with a reference; NULL without a lease */
-    uint64_t since;   /* it holds while nobody has changed the file after this */
+    inode_t *inode; /* with a reference; NULL without a lease */
+    uint64_t since; /* it holds while nobody has changed the file after this */
     uint64_t grant_time;
     gf_boolean_t name;
     gf_boolean_t attr;
     gf_boolean_t is_revoked;
 } fuse_lease_t;
 
-/* What the kernel has been told about a file. Times are those of fuse_now(), and
- * 0 means never. Each group of fields names the files that write it. */
+/* What the kernel has been told about a file. Times are those of gf_now_ns(),
+ * and 0 means never. Each group of fields names the files that write it. */
 typedef struct fuse_node {
     /* -- fuse-nodes.c, under its mutex */
     struct {
@@ -64,13 +64,13 @@ typedef struct fuse_node {
     /* Guards all that follows. */
     pthread_mutex_t lock;
 
-    /* -- The dentry: fuse-coherence.c and fuse-names.c. The kernel may cache one
-     * name at a time, so that one lookup checks it. */
+    /* -- The dentry: fuse-coherence.c and fuse-names.c. The kernel may cache
+     * one name at a time, so that one lookup checks it. */
     char *name;
     uuid_t pargfid;
-    uint64_t parent;          /* its node ID */
-    uint64_t entry_expiry;    /* when the dentry times out */
-    uint64_t entry_loss_time; /* when the name was found to be gone */
+    uint64_t parent;                /* its node ID */
+    uint64_t entry_expiry;          /* when the dentry times out */
+    uint64_t entry_loss_time;       /* when the name was found to be gone */
     gf_boolean_t is_loss_reported;  /* by a brick's news */
     gf_boolean_t is_rename_noticed; /* by a lookup of the new name */
     gf_boolean_t is_removed;        /* a folder, by this machine */
@@ -153,8 +153,8 @@ typedef struct fuse_node {
 } fuse_node_t;
 
 /* Runs a block with the inode's node locked. Leave it only by `continue`. */
-#define WITH_NODE(node, this, inode)                                           \
-    for (fuse_node_t *node = fuse_node_lock(this, inode); node;                \
+#define WITH_NODE(node, this, inode)                            \
+    for (fuse_node_t *node = fuse_node_lock(this, inode); node; \
          pthread_mutex_unlock(&node->lock), node = NULL)
 
 static inline gf_boolean_t

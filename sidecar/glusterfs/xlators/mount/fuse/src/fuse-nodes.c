@@ -10,8 +10,8 @@
 /* Gives each file one node and one node ID, whatever graph or client serves it.
  *
  * So the kernel never has two inodes for a file, each with its own pages. The
- * inodes of all graphs share the node. While the kernel knows a node, its latest
- * inode counts one lookup, which keeps it in its table. */
+ * inodes of all graphs share the node. While the kernel knows a node, its
+ * latest inode counts one lookup, which keeps it in its table. */
 
 #include "fuse-node.h"
 
@@ -198,7 +198,8 @@ fuse_node_looked_up(xlator_t *this, inode_t *inode)
     return id;
 }
 
-/* Counts a lookup of our own. Returns the node ID, or 0 if the file has none. */
+/* Counts a lookup of our own. Returns the node ID, or 0 if the file has none.
+ */
 uint64_t
 fuse_node_hold(uuid_t gfid)
 {
@@ -242,8 +243,8 @@ fuse_node_forgotten(uint64_t id, uint64_t lookups)
     fuse_node_set_inode(node, NULL);
 }
 
-/* Returns the path under which the kernel knows a name, at the end of the buffer;
- * NULL if it does not fit, or the folder is forgotten. */
+/* Returns the path under which the kernel knows a name, at the end of the
+ * buffer; NULL if it does not fit, or the folder is forgotten. */
 char *
 fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size)
 {
@@ -296,7 +297,7 @@ fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
     struct iatt attr = {.ia_type = record->type};
     inode_t *blank = inode_new(table);
     inode_t *inode = NULL;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     gf_uuid_copy(attr.ia_gfid, record->gfid);
     if (!blank || !(inode = inode_link(blank, NULL, NULL, &attr)))

@@ -30,7 +30,8 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         node->opens++;
         fuse_claim_count_open(this, &node->member, 1);
         if (created && !node->check_start)
-            node->create_time = node->refresh_time = node->check_start = fuse_now();
+            node->create_time = node->refresh_time = node->check_start =
+                gf_now_ns();
         node->has_pages |= created;
     }
 }
@@ -122,9 +123,9 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
         return _gf_false;
 
     /* A direct write would leave these bits set. */
-    if (access == O_RDONLY
-            ? !state->check.foreign_appends
-            : !(fd->flags & O_APPEND) || attr->ia_prot.suid || attr->ia_prot.sgid)
+    if (access == O_RDONLY ? !state->check.foreign_appends
+                           : !(fd->flags & O_APPEND) || attr->ia_prot.suid ||
+                                 attr->ia_prot.sgid)
         return _gf_false;
 
     WITH_NODE(node, state->this, fdctx->opened)

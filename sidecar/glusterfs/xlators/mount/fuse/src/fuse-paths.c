@@ -10,9 +10,10 @@
 /* Keeps a request from reaching a file by a name that another machine has taken
  * away. Unlike the old name of a renamed folder, such a name is not recalled.
  *
- * The kernel sends only the file that its walk has reached. If that has lately lost
- * its name, the request gets ESTALE, and the kernel walks again past its cache. It
- * may have come by another name, so the thread's second try is let through. */
+ * The kernel sends only the file that its walk has reached. If that has lately
+ * lost its name, the request gets ESTALE, and the kernel walks again past its
+ * cache. It may have come by another name, so the thread's second try is let
+ * through. */
 
 #include "fuse-coherence.h"
 
@@ -36,7 +37,7 @@ fuse_note_refusal(uint32_t thread)
 {
     fuse_refusal_t *refusal = NULL;
     fuse_refusal_t *next = NULL;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
 
     pthread_mutex_lock(&mutex);
     list_for_each_entry_safe(refusal, next, &refusals, list)
@@ -53,7 +54,8 @@ fuse_note_refusal(uint32_t thread)
     pthread_mutex_unlock(&mutex);
 }
 
-/* Whether this may be a second try. `is_final` if it answers for later ones too. */
+/* Whether this may be a second try. `is_final` if it answers for later ones
+ * too. */
 static gf_boolean_t
 fuse_was_refused(uint32_t thread, uint64_t since, gf_boolean_t is_final)
 {
@@ -63,7 +65,8 @@ fuse_was_refused(uint32_t thread, uint64_t since, gf_boolean_t is_final)
     pthread_mutex_lock(&mutex);
     list_for_each_entry(refusal, &refusals, list)
     {
-        if ((was_refused = refusal->thread == thread && refusal->time >= since)) {
+        if ((was_refused = refusal->thread == thread &&
+                           refusal->time >= since)) {
             refusal->time = is_final ? refusal->time : 0;
             break;
         }
@@ -99,8 +102,8 @@ fuse_find_truncating_open(fuse_state_t *state)
         fd_unref(fd);
 }
 
-/* Returns the file that the request changes, if a path has led to it. Only such a
- * call is tried again after ESTALE. An open checks the name by itself. */
+/* Returns the file that the request changes, if a path has led to it. Only such
+ * a call is tried again after ESTALE. An open checks the name by itself. */
 static inode_t *
 fuse_changed_by_path(fuse_state_t *state)
 {
@@ -112,10 +115,12 @@ fuse_changed_by_path(fuse_state_t *state)
         case FUSE_REMOVEXATTR:
         case FUSE_SETATTR:
         case FUSE_SETXATTR:
-            /* fchmod() looks like chmod(). The kernel opens a FIFO by itself. */
-            if (inode && (fuse_truncates_by_path(state) ||
-                          (!IA_ISDIR(inode->ia_type) && !IA_ISFIFO(inode->ia_type) &&
-                           !fuse_is_open(state) && fd_list_empty(inode))))
+            /* fchmod() looks like chmod(). The kernel opens a FIFO by itself.
+             */
+            if (inode &&
+                (fuse_truncates_by_path(state) ||
+                 (!IA_ISDIR(inode->ia_type) && !IA_ISFIFO(inode->ia_type) &&
+                  !fuse_is_open(state) && fd_list_empty(inode))))
                 return inode;
     }
     return NULL;
@@ -133,10 +138,11 @@ fuse_may_use_stale_dentry(fuse_state_t *state)
             stale_time = node->stale_entry_time;
         }
     }
-    return stale_time && fuse_now() < stale_time + WALK_TIME &&
-           !fuse_was_refused(state->finh->pid, stale_time,
-                             fuse_names_are_expired(fuse_scope(state), stale_time,
-                                                    inode_to_fuse_nodeid(inode)));
+    return stale_time && gf_now_ns() < stale_time + WALK_TIME &&
+           !fuse_was_refused(
+               state->finh->pid, stale_time,
+               fuse_names_are_expired(fuse_scope(state), stale_time,
+                                      inode_to_fuse_nodeid(inode)));
 }
 
 static gf_boolean_t
@@ -245,14 +251,14 @@ fuse_checks_path(fuse_state_t *state)
 static gf_boolean_t
 fuse_names_are_current(fuse_state_t *state)
 {
-    return fuse_now() > state->wait.since + NAME_TIME ||
+    return gf_now_ns() > state->wait.since + NAME_TIME ||
            fuse_names_are_expired(fuse_scope(state), state->wait.since, 0);
 }
 
 static void
 fuse_lock_has_news(fuse_state_t *state)
 {
-    state->wait.since = fuse_now();
+    state->wait.since = gf_now_ns();
     fuse_wait(state, fuse_names_are_current, fuse_send_success);
 }
 
@@ -273,7 +279,7 @@ fuse_lock_checked(fuse_state_t *state)
 void
 fuse_finish_lock(fuse_state_t *state)
 {
-    state->wait.since = fuse_now();
+    state->wait.since = gf_now_ns();
     fuse_news_ask(state->this);
     fuse_check(state, fuse_lock_checked);
 }

@@ -25,21 +25,23 @@ fuse_graph_is_idle(fuse_private_t *priv)
     return is_idle;
 }
 
-/* Stops reading requests. Returns whether all were answered or parked in time. */
+/* Stops reading requests. Returns whether all were answered or parked in time.
+ */
 gf_boolean_t
 fuse_pause(xlator_t *this, uint64_t patience)
 {
-    uint64_t until = fuse_now() + patience;
+    uint64_t until = gf_now_ns() + patience;
 
     do {
-        /* A request may wait for an invalidation, and that for a new request. */
+        /* A request may wait for an invalidation, and that for a new request.
+         */
         fuse_admit_requests(fuse_invalidation_is_stuck() &&
                             !fuse_graph_is_idle(this->private));
         fuse_end_lock_waits(_gf_true);
         if (fuse_requests_rest(this) && fuse_graph_is_idle(this->private))
             return _gf_true;
         gf_nanosleep(MILLISECOND);
-    } while (fuse_now() < until);
+    } while (gf_now_ns() < until);
     fuse_admit_requests(_gf_false);
     return _gf_false;
 }
@@ -59,7 +61,7 @@ fuse_settle_handle(xlator_t *this, fd_t *base)
     fd_t *fd = fuse_active_fd(base);
 
     if (record->is_dirty &&
-        (fuse_flush_writes(fd) || fuse_handle_clean(base, fuse_now())))
+        (fuse_flush_writes(fd) || fuse_handle_clean(base, gf_now_ns())))
         fuse_break_handle(this, base);
     /* Even without news: a lock on what a move has left proves nothing. */
     if (record->has_locks)
@@ -87,7 +89,7 @@ fuse_reached_bricks(xlator_t *top)
 gf_boolean_t
 fuse_misses_brick(xlator_t *top, xlator_t *former, uint64_t since)
 {
-    uint64_t waited = fuse_now() - since;
+    uint64_t waited = gf_now_ns() - since;
     xlator_t *same = NULL;
 
     for (xlator_t *each = top->graph->first; each; each = each->next) {
@@ -104,7 +106,7 @@ fuse_misses_brick(xlator_t *top, xlator_t *former, uint64_t since)
 void
 fuse_await_bricks(xlator_t *top)
 {
-    uint64_t since = fuse_now();
+    uint64_t since = gf_now_ns();
 
     while (fuse_misses_brick(top, NULL, since))
         gf_nanosleep(5 * MILLISECOND);

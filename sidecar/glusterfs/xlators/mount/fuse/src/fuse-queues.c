@@ -53,8 +53,8 @@ fuse_queue_thread(void *data)
 void
 fuse_enqueue(xlator_t *this, uint64_t folder, fuse_job_t *job)
 {
-    fuse_queue_t *queue = &queues[(folder * 0x9e3779b97f4a7c15ULL >> 32) %
-                                  QUEUES];
+    fuse_queue_t
+        *queue = &queues[(folder * 0x9e3779b97f4a7c15ULL >> 32) % QUEUES];
 
     pthread_mutex_lock(&mutex);
     if (!queue->this) {

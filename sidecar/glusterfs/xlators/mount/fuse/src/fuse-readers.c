@@ -80,7 +80,7 @@ fuse_reader_is_due(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
     uint64_t last = max(fuse_last_check(node), node->watch.check_start);
 
     return !news->are_unknown &&
-           fuse_now() + 2 * TICK >=
+           gf_now_ns() + 2 * TICK >=
                last + fuse_nanoseconds(priv->attribute_timeout) &&
            (news->are_late || node->watch.has_failed ||
             fuse_last_change(node->watch.inode->gfid) >= last);
@@ -100,7 +100,7 @@ fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
             node->watch.inode = NULL;
         } else if ((is_due = fuse_reader_is_due(this, node, news))) {
             node->watch.is_checking = _gf_true;
-            node->watch.check_start = fuse_now();
+            node->watch.check_start = gf_now_ns();
         }
     }
     pthread_mutex_unlock(&node->lock);
@@ -130,7 +130,7 @@ fuse_reader_thread(void *this)
         news = fuse_news();
         list_for_each_entry_safe(node, next, &watched, watch.list)
             fuse_reader_review(this, node, &news);
-        if (!list_empty(&watched) && fuse_now() >= news.heard + TICK)
+        if (!list_empty(&watched) && gf_now_ns() >= news.heard + TICK)
             fuse_news_ask(this);
         gf_nanosleep(TICK);
     }
@@ -178,7 +178,7 @@ fuse_unlist_read(fuse_state_t *state)
 static gf_boolean_t
 fuse_is_lowest_read(fuse_state_t *state)
 {
-    uint64_t waited = fuse_now() - state->wait.since;
+    uint64_t waited = gf_now_ns() - state->wait.since;
     gf_boolean_t is_lowest = waited > READ_DELAY;
     fuse_state_t *other = NULL;
 
@@ -213,7 +213,7 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
     if (!is_early || bytes)
         return _gf_false;
 
-    state->wait.since = fuse_now();
+    state->wait.since = gf_now_ns();
     fuse_wait(state, fuse_is_lowest_read, fuse_send_success);
     return _gf_true;
 }

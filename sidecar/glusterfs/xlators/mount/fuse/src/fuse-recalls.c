@@ -8,11 +8,13 @@
 */
 
 /* Keeps path walks from using the old name of a folder that another machine has
- * renamed. A walk through cached names sends no request, so those names must go.
+ * renamed. A walk through cached names sends no request, so those names must
+ * go.
  *
- * A client caches the names of folders only while the bricks know that it watches
- * their scope. The rename of a folder returns when all other watchers have taken
- * the name out of their kernels, or their watch has ended: see server-recalls.c. */
+ * A client caches the names of folders only while the bricks know that it
+ * watches their scope. The rename of a folder returns when all other watchers
+ * have taken the name out of their kernels, or their watch has ended: see
+ * server-recalls.c. */
 
 #include "fuse-coherence.h"
 
@@ -26,7 +28,7 @@ fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent, const char *name)
     uint64_t expiry = fuse_news_watch(state->this, fuse_scope(state));
 
     /* The news do not reach back any further. A listing may be read ahead. */
-    if (fuse_now() > state->began + NAME_TIME ||
+    if (gf_now_ns() > state->began + NAME_TIME ||
         (state->finh->opcode == FUSE_READDIRPLUS &&
          state->began < fuse_name_last_lost(parent, name) + NAME_TIME))
         return 0;
@@ -39,14 +41,15 @@ fuse_folder_entry_expiry(fuse_state_t *state, inode_t *parent, const char *name)
 }
 
 /* A rename holds the kernel's lock of its parents, which an expiry needs. Two
- * machines that rename in one folder would wait for each other until their watches
- * end. So md-cache serves the names of its subfolders instead of the kernel. */
+ * machines that rename in one folder would wait for each other until their
+ * watches end. So md-cache serves the names of its subfolders instead of the
+ * kernel. */
 static void
 fuse_note_contention(xlator_t *this, inode_t *parent)
 {
     WITH_NODE(node, this, parent)
     {
-        node->contention_expiry = fuse_now() + CONTENTION_TIME;
+        node->contention_expiry = gf_now_ns() + CONTENTION_TIME;
     }
 }
 
@@ -55,7 +58,7 @@ static gf_boolean_t
 fuse_recall_is_over(fuse_state_t *state)
 {
     return state->recall.is_answered ||
-           fuse_now() > state->wait.since + GF_WATCH_MS * MILLISECOND;
+           gf_now_ns() > state->wait.since + GF_WATCH_MS * MILLISECOND;
 }
 
 static void
@@ -66,8 +69,8 @@ fuse_recall_join(fuse_state_t *state)
 }
 
 static int
-fuse_recall_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
-                int32_t op_errno, dict_t *reply)
+fuse_recall_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
+                int32_t op_ret, int32_t op_errno, dict_t *reply)
 {
     fuse_state_t *state = cookie;
 
@@ -91,8 +94,8 @@ fuse_recall_wind(fuse_state_t *state, xlator_t *brick)
     if (xdata && !dict_set_uint32(xdata, GF_RECALL_SCOPE, fuse_scope(state)) &&
         (frame = get_call_frame_for_req(state, GF_FOP_IPC))) {
         state->recall.pending++;
-        STACK_WIND_COOKIE(frame, fuse_recall_cbk, state, brick, brick->fops->ipc,
-                          GF_IPC_RECALL, xdata);
+        STACK_WIND_COOKIE(frame, fuse_recall_cbk, state, brick,
+                          brick->fops->ipc, GF_IPC_RECALL, xdata);
     }
     if (xdata)
         dict_unref(xdata);
@@ -109,7 +112,7 @@ fuse_finish_rename(fuse_state_t *state)
         fuse_send_success(state);
         return;
     }
-    state->wait.since = fuse_now();
+    state->wait.since = gf_now_ns();
     state->recall.pending = 1;
     for (; each; each = each->next) {
         if (!strcmp(each->type, "protocol/client"))

@@ -139,9 +139,8 @@ fuse_reopen(xlator_t *this, fd_t *base)
         fuse_claim_reopened(this, loc.inode, &attr);
         LOCK(&base->lock);
         /* Another request may have been faster. A folder's fd has no locks. */
-        if (!fdctx->activefd ||
-            fuse_top_of(fdctx->activefd)->graph->id <
-                top->graph->id + IA_ISDIR(attr.ia_type)) {
+        if (!fdctx->activefd || fuse_top_of(fdctx->activefd)->graph->id <
+                                    top->graph->id + IA_ISDIR(attr.ia_type)) {
             spare = fdctx->activefd;
             fdctx->activefd = fd;
         }

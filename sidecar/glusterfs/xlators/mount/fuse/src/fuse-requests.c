@@ -10,8 +10,8 @@
 /* Reads the kernel's requests, and records each until it is answered.
  *
  * The kernel writes a header straight into the session, so a successor finds
- * every request that a dead client has read. The header's padding has the number
- * of its record. */
+ * every request that a dead client has read. The header's padding has the
+ * number of its record. */
 
 #include <glusterfs/syscall.h>
 

@@ -76,7 +76,7 @@ fuse_retries_expire(void *this)
 {
     fuse_retry_t *retry = NULL;
     fuse_retry_t *next = NULL;
-    uint64_t now = fuse_now();
+    uint64_t now = gf_now_ns();
     struct list_head expired;
 
     INIT_LIST_HEAD(&expired);
@@ -100,7 +100,7 @@ fuse_retries_expire(void *this)
 static void
 __fuse_retry_extend(fuse_retry_t *retry)
 {
-    retry->until = fuse_now() + RETRY_SECONDS * (uint64_t)GF_SEC_IN_NS;
+    retry->until = gf_now_ns() + RETRY_SECONDS * (uint64_t)GF_SEC_IN_NS;
 }
 
 /* The request is about to be answered with ESTALE. */

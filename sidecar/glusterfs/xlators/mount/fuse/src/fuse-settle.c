@@ -58,7 +58,7 @@ fuse_record_check(fuse_node_t *node, fuse_check_t *check)
         if (check->began > node->setattr_time)
             node->mode = check->attr.ia_prot;
         node->lookup_time = node->check_start = check->began;
-        node->check_end = fuse_now();
+        node->check_end = gf_now_ns();
     }
 }
 
@@ -77,7 +77,7 @@ fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
     if (!state->check.error && node->attr_digest == fuse_digest(&node->attr))
         return;
 
-    if (fuse_attr_is_cached(node, fuse_now()))
+    if (fuse_attr_is_cached(node, gf_now_ns()))
         fuse_drop_attr(state->this, state->finh->nodeid);
     node->attr_expiry = 0;
     node->lease.attr = _gf_false;
@@ -89,17 +89,16 @@ fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
  * first open. That spares a READ, and the GETATTR for the access time. With no
  * page and no other descriptor, nothing can hold the kernel up.
  *
- * A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the rest
- * of the last page: CVE-2024-44947. */
+ * A kernel before protocol 7.41 (Linux 6.12) may leave foreign memory in the
+ * rest of the last page: CVE-2024-44947. */
 static gf_boolean_t
 fuse_can_store(fuse_state_t *state, fuse_node_t *node)
 {
     fuse_private_t *priv = state->this->private;
     fuse_check_t *check = &state->check;
 
-    return priv->proto_minor >= 41 && check->contents &&
-           check->contents->len && check->version &&
-           check->contents->len == node->i_size &&
+    return priv->proto_minor >= 41 && check->contents && check->contents->len &&
+           check->version && check->contents->len == node->i_size &&
            node->check_start == check->began && !node->is_attr_unstable &&
            !node->has_pages && node->opens == 1 && !node->was_changed &&
            !check->foreign_appends &&
@@ -139,8 +138,8 @@ fuse_settle_open(fuse_state_t *state)
     return keep;
 }
 
-/* Sets the length to give the kernel, if it may know a shorter one. read() would
- * ask, but sendfile() and a mapping go by what it has. */
+/* Sets the length to give the kernel, if it may know a shorter one. read()
+ * would ask, but sendfile() and a mapping go by what it has. */
 static void
 fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
 {
@@ -164,7 +163,8 @@ fuse_settle_dropped(fuse_state_t *state)
     {
         if (state->check.began > node->truncate_time) {
             node->i_size = max(node->i_size, state->drop.length);
-            node->short_read_end = max(node->short_read_end, state->drop.length);
+            node->short_read_end = max(node->short_read_end,
+                                       state->drop.length);
         }
         if (state->drop.pages_from != 0)
             continue;
@@ -210,7 +210,7 @@ fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
         fuse_plan_length(state, node);
         stale = state->drop.length || fuse_pages_are_stale(node, &state->check);
         if (node->name && node->entry_loss_time &&
-            fuse_dentry_is_cached(node, fuse_now())) {
+            fuse_dentry_is_cached(node, gf_now_ns())) {
             state->drop.parent = node->parent;
             state->drop.name = gf_strdup(node->name);
         }
@@ -238,7 +238,8 @@ fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
 }
 
 /* After the check of a GETATTR. The kernel drops the pages itself if the size
- * has changed. If we do, it ignores the answer, and needs the length from us. */
+ * has changed. If we do, it ignores the answer, and needs the length from us.
+ */
 void
 fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
 {
@@ -270,7 +271,7 @@ fuse_settle_append(fuse_state_t *state, fuse_resume_fn_t done)
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         is_read = node->readers > 0;
-        fuse_pages_dropped(node, fuse_now(), 0);
+        fuse_pages_dropped(node, gf_now_ns(), 0);
     }
     state->drop.length = is_read ? state->off + state->size : 0;
     fuse_drop(state, is_read ? state->off : -1, done);

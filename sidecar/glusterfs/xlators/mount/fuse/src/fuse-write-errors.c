@@ -7,16 +7,16 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Reports a lost write as Linux does with its errseq_t: to the next fsync of each
- * descriptor of the file, and of each new one until an fsync has seen it.
+/* Reports a lost write as Linux does with its errseq_t: to the next fsync of
+ * each descriptor of the file, and of each new one until an fsync has seen it.
  * PostgreSQL's checkpointer syncs what other processes have written.
  *
  * The counts are in the session, so they outlive a client. */
 
 #include "fuse-handles.h"
 
-/* The kernel forgets a closed file when its lookup fails, which is likely in the
- * same outage. So the files of the latest errors keep their node IDs. */
+/* The kernel forgets a closed file when its lookup fails, which is likely in
+ * the same outage. So the files of the latest errors keep their node IDs. */
 #define MOST_PINS 4096
 
 /* Guards the fields about errors in all records. */
@@ -125,7 +125,8 @@ void
 fuse_errors_inherit(void)
 {
     for (uint64_t id = FUSE_FIRST_RECORD; id < fuse_session->node_end; id++) {
-        if (fuse_session->nodes[id].lookups && fuse_session->nodes[id].is_pinned)
+        if (fuse_session->nodes[id].lookups &&
+            fuse_session->nodes[id].is_pinned)
             fuse_add_pin(id);
     }
 }

@@ -17,7 +17,7 @@ static _Atomic uint64_t set_at; /* any attribute, by this machine */
 void
 fuse_xattrs_set(void)
 {
-    set_at = fuse_now();
+    set_at = gf_now_ns();
 }
 
 /* AFR drops the write time if that copy may be stale. */

@@ -10,7 +10,7 @@
 /* An fxattrop that also takes or releases the file's lock. Each step goes
  * through the graph as if it had been a request of its own. */
 
-#include <glusterfs/kept-locks.h>
+#include <glusterfs/cached-locks.h>
 #include <glusterfs/sharing.h>
 
 #include "server.h"
@@ -42,7 +42,8 @@ server_chain_lock(call_frame_t *frame, short type, fop_finodelk_cbk_t cbk,
     dict_t *xdata = state->params ? dict_ref(state->params) : dict_new();
 
     if (xdata && dict_set_str(xdata, "connection-id", client->client_uid))
-        gf_msg_debug(top->name, 0, "a statedump will not name this lock's owner");
+        gf_msg_debug(top->name, 0,
+                     "a statedump will not name this lock's owner");
     state->flock.l_type = type;
     STACK_WIND_COOKIE(frame, cbk, (void *)(long)error, top, top->fops->finodelk,
                       state->volume, state->fd, F_SETLK, &state->flock, xdata);
@@ -125,9 +126,9 @@ server_chain_fxattrop(call_frame_t *frame)
     server_state_t *state = CALL_STATE(frame);
 
     /* That key is for the unlock. */
-    if (state->xdata && dict_get_sizen(state->xdata, GF_KEEPS_LOCK)) {
+    if (state->xdata && dict_get_sizen(state->xdata, GF_CACHES_LOCK)) {
         state->params = dict_copy_with_ref(state->xdata, NULL);
-        dict_del(state->xdata, GF_KEEPS_LOCK);
+        dict_del(state->xdata, GF_CACHES_LOCK);
     }
     if (server_chain_asks(state, GF_LOCK_FIRST))
         server_chain_lock(frame, F_WRLCK, server_chain_locked, 0);

@@ -74,7 +74,8 @@ server_find_blame(dict_t *marks, char *key, data_t *value, void *data)
     gf_boolean_t is_raised = _gf_false;
     uint32_t count = 0;
 
-    if (strncmp(key, MARK_PREFIX, SLEN(MARK_PREFIX)) || !strcmp(key, GF_AFR_DIRTY))
+    if (strncmp(key, MARK_PREFIX, SLEN(MARK_PREFIX)) ||
+        !strcmp(key, GF_AFR_DIRTY))
         return 0;
     for (size_t at = 0; at + sizeof(count) <= value->len; at += sizeof(count)) {
         memcpy(&count, value->data + at, sizeof(count));
@@ -179,7 +180,8 @@ server_journal_written(call_frame_t *frame, struct iatt *before,
                            (state->xdata &&
                             dict_get_sizen(state->xdata, GF_APPEND));
 
-    if (!state->change.list.next || !appends || after->ia_size <= before->ia_size)
+    if (!state->change.list.next || !appends ||
+        after->ia_size <= before->ia_size)
         return;
     pthread_mutex_lock(&mutex);
     if (ring)
@@ -197,7 +199,7 @@ server_journal_end(server_state_t *state)
     pthread_mutex_lock(&mutex);
     list_del(&state->change.list);
     state->change.list.next = NULL;
-    if (ring && server_now() > asked_at + KEEP_MS) {
+    if (ring && server_now_ms() > asked_at + KEEP_MS) {
         free(ring);
         ring = NULL;
     }
@@ -224,7 +226,7 @@ __server_journal_read(uint64_t position, gf_journal_t *reply)
             first = ++next;
         if (!ring && !(ring = malloc(RING)))
             return 0;
-        asked_at = server_now();
+        asked_at = server_now_ms();
         list_for_each_entry(state, &running, change.list)
             __server_record_request(state);
     }

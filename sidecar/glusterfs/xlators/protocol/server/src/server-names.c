@@ -49,7 +49,7 @@ server_names_note(call_frame_t *frame, loc_t *loc)
     overwritten = loss->by.time;
     gf_uuid_copy(loss->gfid, loc->inode->gfid);
     loss->name = gf_entry_hash(loc->parent->gfid, loc->name);
-    loss->by = (stamp_t){server_client_of(frame), server_now()};
+    loss->by = (stamp_t){server_client_of(frame), server_now_ms()};
     position = next;
     pthread_mutex_unlock(&mutex);
 
@@ -114,7 +114,7 @@ server_names_reply(call_frame_t *frame, uint64_t origin, dict_t *reply)
         return -1;
 
     pthread_mutex_lock(&mutex);
-    asker.time = server_now();
+    asker.time = server_now_ms();
     ret = __server_list_losses(asker, position, reply) ||
           dict_set_uint64(reply, GF_NAMES_POSITION, origin + next);
     pthread_mutex_unlock(&mutex);

@@ -7,10 +7,11 @@
   cases as published by the Free Software Foundation.
 */
 
-/* A create or mkdir with GF_LOCK_NEW. Each step goes through the graph as if it had
- * been a request of its own. If one fails, the entry is made but not locked. */
+/* A create or mkdir with GF_LOCK_NEW. Each step goes through the graph as if it
+ * had been a request of its own. If one fails, the entry is made but not
+ * locked. */
 
-#include <glusterfs/kept-locks.h>
+#include <glusterfs/cached-locks.h>
 
 #include "server.h"
 #include "server-helpers.h"
@@ -23,22 +24,24 @@ typedef struct {
 } server_new_entry_t;
 
 static void
-server_new_reply(call_frame_t *frame, int op_ret, int op_errno, struct iatt *attr,
-                 struct iatt *before, struct iatt *after, dict_t *xdata)
+server_new_reply(call_frame_t *frame, int op_ret, int op_errno,
+                 struct iatt *attr, struct iatt *before, struct iatt *after,
+                 dict_t *xdata)
 {
     server_state_t *state = CALL_STATE(frame);
 
     if (state->fd)
-        server4_create_cbk(frame, NULL, frame->this, op_ret, op_errno, state->fd,
-                           state->loc.inode, attr, before, after, xdata);
+        server4_create_cbk(frame, NULL, frame->this, op_ret, op_errno,
+                           state->fd, state->loc.inode, attr, before, after,
+                           xdata);
     else
         server4_mkdir_cbk(frame, NULL, frame->this, op_ret, op_errno,
                           state->loc.inode, attr, before, after, xdata);
 }
 
 static int
-server_new_end(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
-               int32_t op_errno, dict_t *xdata)
+server_new_end(call_frame_t *frame, void *cookie, xlator_t *this,
+               int32_t op_ret, int32_t op_errno, dict_t *xdata)
 {
     server_new_entry_t *entry = cookie;
 
@@ -70,7 +73,8 @@ server_new_lock(call_frame_t *frame, server_new_entry_t *entry, short type,
 
 static int
 server_new_marked(call_frame_t *frame, void *cookie, xlator_t *this,
-                  int32_t op_ret, int32_t op_errno, dict_t *xattr, dict_t *xdata)
+                  int32_t op_ret, int32_t op_errno, dict_t *xattr,
+                  dict_t *xdata)
 {
     server_new_entry_t *entry = cookie;
 
@@ -97,7 +101,7 @@ server_new_locked(call_frame_t *frame, void *cookie, xlator_t *this,
     linked = inode_link(state->loc.inode, state->loc.parent, state->loc.name,
                         &entry->attr);
     is_ours = linked == state->loc.inode && xdata &&
-              dict_get_sizen(xdata, GF_KEEPS_LOCK);
+              dict_get_sizen(xdata, GF_CACHES_LOCK);
     inode_unref(linked);
 
     if (is_ours && state->fd)
@@ -110,9 +114,10 @@ server_new_locked(call_frame_t *frame, void *cookie, xlator_t *this,
 }
 
 static int
-server_new_made(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
-                int32_t op_errno, inode_t *inode, struct iatt *attr,
-                struct iatt *before, struct iatt *after, dict_t *xdata)
+server_new_made(call_frame_t *frame, void *cookie, xlator_t *this,
+                int32_t op_ret, int32_t op_errno, inode_t *inode,
+                struct iatt *attr, struct iatt *before, struct iatt *after,
+                dict_t *xdata)
 {
     server_new_entry_t *entry = NULL;
     uuid_t asked;
@@ -132,7 +137,7 @@ server_new_made(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_re
 
     /* The reports of contention name it, and the inode is not linked yet. */
     gf_uuid_copy(inode->gfid, attr->ia_gfid);
-    gf_set_kept_owner(&frame->root->lk_owner, attr->ia_gfid);
+    gf_set_cached_owner(&frame->root->lk_owner, attr->ia_gfid);
     server_new_lock(frame, entry, F_WRLCK, server_new_locked);
     return 0;
 }
@@ -162,13 +167,13 @@ server_lock_new_entry(call_frame_t *frame)
         !(state->params = dict_new()) ||
         dict_set(state->params, "gfid-req", gfid) ||
         dict_set_str(state->params, "connection-id", client->client_uid) ||
-        dict_set_int8(state->params, GF_KEEPS_LOCK, GF_LOCKS_OF_FILE))
+        dict_set_int8(state->params, GF_CACHES_LOCK, GF_LOCKS_OF_FILE))
         return _gf_false;
 
     if (state->fd)
-        STACK_WIND(frame, server_new_created, top, top->fops->create, &state->loc,
-                   state->flags, state->mode, state->umask, state->fd,
-                   state->xdata);
+        STACK_WIND(frame, server_new_created, top, top->fops->create,
+                   &state->loc, state->flags, state->mode, state->umask,
+                   state->fd, state->xdata);
     else
         STACK_WIND(frame, server_new_made, top, top->fops->mkdir, &state->loc,
                    state->mode, state->umask, state->xdata);

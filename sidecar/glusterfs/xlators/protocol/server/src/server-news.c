@@ -13,7 +13,7 @@
  * keeps nothing for each client, and waits for none: clients ask. */
 
 #include <glusterfs/sharing.h>
-#include <glusterfs/timespec.h>
+#include <glusterfs/monotonic.h>
 
 #include "server.h"
 #include "server-helpers.h"
@@ -35,12 +35,9 @@ static uint64_t next;       /* and that after the latest */
 static uint64_t known_from; /* no change after this time is missing */
 
 uint64_t
-server_now(void)
+server_now_ms(void)
 {
-    struct timespec now;
-
-    timespec_now(&now);
-    return now.tv_sec * 1000ULL + now.tv_nsec / 1000000;
+    return gf_now_ns() / GF_MS_IN_NS;
 }
 
 /* A position from another run of the brick must not pass for one of this. */
@@ -54,7 +51,7 @@ server_news_init(void)
     if (!known_from) {
         memcpy(&next, random, sizeof(next));
         origin = first = next = next / 2 + 1;
-        known_from = server_now();
+        known_from = server_now_ms();
     }
     pthread_mutex_unlock(&mutex);
 }
@@ -96,7 +93,7 @@ server_note(inode_t *inode, uint64_t client)
     }
     gf_uuid_copy(change->gfid, inode->gfid);
     change->client = client;
-    change->time = server_now();
+    change->time = server_now_ms();
     pthread_mutex_unlock(&mutex);
 }
 
@@ -164,7 +161,7 @@ server_news_reply(call_frame_t *frame)
         position = 0;
 
     pthread_mutex_lock(&mutex);
-    now = server_now();
+    now = server_now_ms();
     if (position < first || position > next) {
         position = first;
         gap = min(now - known_from, GF_NEWS_MOST_MS);
@@ -175,8 +172,8 @@ server_news_reply(call_frame_t *frame)
             continue;
         if (now - change->time > GF_NEWS_MOST_MS) {
             gap = GF_NEWS_MOST_MS;
-        } else if (count && !gf_uuid_compare(news[count - 1].gfid,
-                                             change->gfid)) {
+        } else if (count &&
+                   !gf_uuid_compare(news[count - 1].gfid, change->gfid)) {
             news[count - 1].age = htobe32(now - change->time);
         } else {
             gf_uuid_copy(news[count].gfid, change->gfid);
@@ -217,7 +214,7 @@ server_news_has_none(call_frame_t *frame)
 
     client = server_client_of(frame);
     pthread_mutex_lock(&mutex);
-    now = server_now();
+    now = server_now_ms();
     none = now - known_from > age;
     for (position = next; none && position > first; position--) {
         change = &ring[(position - 1) % RING];

@@ -7,12 +7,12 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Recalls the old name of a renamed folder from the clients that watch its scope.
- * fuse-recalls.c has the other side.
+/* Recalls the old name of a renamed folder from the clients that watch its
+ * scope. fuse-recalls.c has the other side.
  *
  * The brick prompts them to ask for news. Their next question acknowledges all
- * names before its position. A watch outlasts its connection, because the kernel's
- * cache outlasts a client. */
+ * names before its position. A watch outlasts its connection, because the
+ * kernel's cache outlasts a client. */
 
 #include <glusterfs/sharing.h>
 #include <glusterfs/timer.h>
@@ -67,7 +67,7 @@ server_watches(watcher_t *watcher, int scope, uint64_t time, uint64_t now)
 static watcher_t *
 __server_find_watcher(uint64_t client)
 {
-    uint64_t now = server_now();
+    uint64_t now = server_now_ms();
     watcher_t *watcher = NULL;
     watcher_t *match = NULL;
     watcher_t *next = NULL;
@@ -107,7 +107,7 @@ __server_prompt(xlator_t *this, watcher_t *watcher)
 static gf_boolean_t
 __server_pursue(xlator_t *this, recall_t *recall)
 {
-    uint64_t now = server_now();
+    uint64_t now = server_now_ms();
     gf_boolean_t waits = _gf_false;
     watcher_t *watcher = NULL;
 
@@ -198,7 +198,7 @@ server_recall(call_frame_t *frame, fop_ipc_cbk_t answer)
                          .client = server_client_of(frame),
                          .scope = scope,
                          .position = rename_position,
-                         .start = server_now()};
+                         .start = server_now_ms()};
     list_add_tail(&recall->list, &recalls);
     pthread_mutex_unlock(&mutex);
     server_review_recalls(this);
@@ -248,7 +248,8 @@ server_get_scopes(call_frame_t *frame, char *key)
 {
     data_t *value = dict_get(CALL_STATE(frame)->xdata, key);
 
-    return value && value->len == sizeof(gf_scopes_t) ? (void *)value->data : NULL;
+    return value && value->len == sizeof(gf_scopes_t) ? (void *)value->data
+                                                      : NULL;
 }
 
 static int
@@ -259,7 +260,7 @@ __server_renew_watch(watcher_t *watcher, call_frame_t *frame, dict_t *reply)
 
     watcher->connection = frame->root->client;
     watcher->is_prompted = _gf_false;
-    watcher->question_time = server_now();
+    watcher->question_time = server_now_ms();
     for (int scope = 0; scopes && scope < GF_SCOPES; scope++) {
         if (gf_scopes_have(scopes, scope))
             watcher->scope_times[scope] = watcher->question_time;

@@ -8,7 +8,8 @@
 */
 
 /* Creates many small files with their contents and attributes: see bulk.h.
- * Nothing is synced. The copier discards them if the brick restarts too early. */
+ * Nothing is synced. The copier discards them if the brick restarts too early.
+ */
 
 #include <glusterfs/bulk.h>
 #include <glusterfs/syscall.h>
@@ -22,7 +23,8 @@
 static gf_timespec_disk_t
 posix_bulk_disk_time(gf_bulk_time_t time)
 {
-    return (gf_timespec_disk_t){time.seconds, htobe64(be32toh(time.nanoseconds))};
+    return (gf_timespec_disk_t){time.seconds,
+                                htobe64(be32toh(time.nanoseconds))};
 }
 
 static struct timespec
@@ -132,8 +134,9 @@ posix_bulk_set(xlator_t *this, const char *path, uuid_t gfid, dict_t *request)
     while (batch && !error && at < batch->data + batch->len) {
         if (!(file = gf_bulk_next(&at, batch->data + batch->len)))
             error = EINVAL;
-        else if (posix_bulk_create(this, folder, gfid, file,
-                                   has_contents * be32toh(file->contents_length)))
+        else if (posix_bulk_create(
+                     this, folder, gfid, file,
+                     has_contents * be32toh(file->contents_length)))
             error = errno ?: EIO;
     }
     sys_close(folder);

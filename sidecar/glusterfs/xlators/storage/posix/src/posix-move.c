@@ -27,7 +27,7 @@ typedef struct {
     int32_t step;
     char *other;
     gf_boolean_t with_contents;
-    posix_hold_t *done[GF_MOVE_MOST_FILES];
+    posix_gate_t *done[GF_MOVE_MOST_FILES];
     int count;
 } request_t;
 
@@ -69,7 +69,7 @@ posix_demand(void)
 
 /* Opens the held file, if it has the record's name. */
 static gf_boolean_t
-posix_move_open(xlator_t *this, posix_hold_t *hold, gf_move_t *head)
+posix_move_open(xlator_t *this, posix_gate_t *gate, gf_move_t *head)
 {
     char path[PATH_MAX];
     char *handle = NULL;
@@ -77,14 +77,14 @@ posix_move_open(xlator_t *this, posix_hold_t *hold, gf_move_t *head)
     struct stat opened;
     int handles = -1;
 
-    if (!IA_ISREG(hold->inode->ia_type) || head->name[NAME_MAX] ||
+    if (!IA_ISREG(gate->inode->ia_type) || head->name[NAME_MAX] ||
         strchr(head->name, '/') ||
         posix_handle_path(this, head->folder, head->name, path, PATH_MAX) <= 0)
         return _gf_false;
-    MAKE_HANDLE_ABSPATH_FD(handle, this, hold->inode->gfid, handles);
-    hold->fd = sys_openat(handles, handle, O_RDWR | O_NOFOLLOW, 0);
-    return hold->fd >= 0 && !sys_lstat(path, &named) &&
-           !sys_fstat(hold->fd, &opened) && named.st_ino == opened.st_ino;
+    MAKE_HANDLE_ABSPATH_FD(handle, this, gate->inode->gfid, handles);
+    gate->fd = sys_openat(handles, handle, O_RDWR | O_NOFOLLOW, 0);
+    return gate->fd >= 0 && !sys_lstat(path, &named) &&
+           !sys_fstat(gate->fd, &opened) && named.st_ino == opened.st_ino;
 }
 
 static void
@@ -101,7 +101,7 @@ posix_move_describe(gf_move_t *head, struct stat *seen)
 }
 
 static gf_boolean_t
-posix_move_read(request_t *request, posix_hold_t *hold, gf_move_t *asked,
+posix_move_read(request_t *request, posix_gate_t *gate, gf_move_t *asked,
                 struct stat *seen)
 {
     ssize_t size = request->with_contents ? seen->st_size : 0;
@@ -109,10 +109,10 @@ posix_move_read(request_t *request, posix_hold_t *hold, gf_move_t *asked,
     char *xattrs = NULL;
     u_int length = 0;
 
-    hold->mode = seen->st_mode;
+    gate->mode = seen->st_mode;
     if (!posix_is_plain_file(seen) ||
-        !posix_read_xattrs(hold->fd, hold->xattrs) ||
-        dict_allocate_and_serialize(hold->xattrs, &xattrs, &length))
+        !posix_read_xattrs(gate->fd, gate->xattrs) ||
+        dict_allocate_and_serialize(gate->xattrs, &xattrs, &length))
         return _gf_false;
 
     head = GF_MALLOC(sizeof(*head) + length + size, gf_posix_mt_char);
@@ -124,8 +124,8 @@ posix_move_read(request_t *request, posix_hold_t *hold, gf_move_t *asked,
     }
     GF_FREE(xattrs);
     if (head &&
-        sys_pread(hold->fd, (char *)(head + 1) + length, size, 0) == size &&
-        !dict_set_bin(request->reply, uuid_utoa(hold->inode->gfid), head,
+        sys_pread(gate->fd, (char *)(head + 1) + length, size, 0) == size &&
+        !dict_set_bin(request->reply, uuid_utoa(gate->inode->gfid), head,
                       sizeof(*head) + length + size))
         return _gf_true;
     GF_FREE(head);
@@ -134,14 +134,14 @@ posix_move_read(request_t *request, posix_hold_t *hold, gf_move_t *asked,
 
 /* The marks are those of dht_migrate_file(), so dht_settle() knows them. */
 static gf_boolean_t
-posix_move_mark(request_t *request, posix_hold_t *hold, const char *role)
+posix_move_mark(request_t *request, posix_gate_t *gate, const char *role)
 {
     char *other = request->other;
     char mark[512];
 
-    snprintf(mark, sizeof(mark), "%s %s %o", role, other, hold->mode);
-    return !sys_fsetxattr(hold->fd, MOVING_KEY, mark, strlen(mark) + 1, 0) &&
-           !sys_fsetxattr(hold->fd, DHT_LINKTO, other, strlen(other) + 1, 0);
+    snprintf(mark, sizeof(mark), "%s %s %o", role, other, gate->mode);
+    return !sys_fsetxattr(gate->fd, MOVING_KEY, mark, strlen(mark) + 1, 0) &&
+           !sys_fsetxattr(gate->fd, DHT_LINKTO, other, strlen(other) + 1, 0);
 }
 
 /* Removes what a link file has from its folder's ACL or an earlier attempt.
@@ -195,7 +195,7 @@ posix_forget_times(xlator_t *this, inode_t *inode)
 }
 
 static gf_boolean_t
-posix_move_fill(request_t *request, posix_hold_t *hold, data_t *record,
+posix_move_fill(request_t *request, posix_gate_t *gate, data_t *record,
                 struct stat *seen)
 {
     xlator_t *this = request->frame->this;
@@ -210,65 +210,66 @@ posix_move_fill(request_t *request, posix_hold_t *hold, data_t *record,
     gf_boolean_t is_filled = _gf_false;
 
     if (priv->disk_space_full || sizeof(*head) + length + size > record->len ||
-        dict_unserialize(xattrs, length, &hold->xattrs) ||
-        !(hold->guard = fd_create(hold->inode, GF_CLIENT_PID_DEFRAG)))
+        dict_unserialize(xattrs, length, &gate->xattrs) ||
+        !(gate->guard = fd_create(gate->inode, GF_CLIENT_PID_DEFRAG)))
         return _gf_false;
-    fd_bind(hold->guard);
-    hold->mode = be32toh(head->mode);
+    fd_bind(gate->guard);
+    gate->mode = be32toh(head->mode);
 
     /* A write or a change of owner would clear the capabilities. */
-    is_filled =
-        posix_move_clear(hold->fd, seen) &&
-        sys_pwrite(hold->fd, xattrs + length, size, 0) == size &&
-        !sys_fchown(hold->fd, be32toh(head->uid), be32toh(head->gid)) &&
-        dict_foreach(hold->xattrs, posix_move_set_xattr, &hold->fd) >= 0 &&
-        posix_move_mark(request, hold, "copy") && !futimens(hold->fd, times);
-    posix_forget_times(this, hold->inode);
-    posix_contents_changed(request->frame, this, hold->inode);
+    is_filled = posix_move_clear(gate->fd, seen) &&
+                sys_pwrite(gate->fd, xattrs + length, size, 0) == size &&
+                !sys_fchown(gate->fd, be32toh(head->uid), be32toh(head->gid)) &&
+                dict_foreach(gate->xattrs, posix_move_set_xattr, &gate->fd) >=
+                    0 &&
+                posix_move_mark(request, gate, "copy") &&
+                !futimens(gate->fd, times);
+    posix_forget_times(this, gate->inode);
+    posix_contents_changed(request->frame, this, gate->inode);
     /* So the files share a commit. */
-    sync_file_range(hold->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    sync_file_range(gate->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
     return is_filled;
 }
 
 static gf_boolean_t
-posix_move_publish(posix_hold_t *hold)
+posix_move_publish(posix_gate_t *gate)
 {
-    data_t *acl = dict_get_sizen(hold->xattrs, POSIX_ACL_ACCESS_XATTR);
+    data_t *acl = dict_get_sizen(gate->xattrs, POSIX_ACL_ACCESS_XATTR);
 
-    return !sys_fchmod(hold->fd, hold->mode) &&
-           (!acl || !sys_fsetxattr(hold->fd, POSIX_ACL_ACCESS_XATTR, acl->data,
+    return !sys_fchmod(gate->fd, gate->mode) &&
+           (!acl || !sys_fsetxattr(gate->fd, POSIX_ACL_ACCESS_XATTR, acl->data,
                                    acl->len, 0));
 }
 
 static gf_boolean_t
-posix_move_step(request_t *request, posix_hold_t *hold, data_t *record)
+posix_move_step(request_t *request, posix_gate_t *gate, data_t *record)
 {
     xlator_t *this = request->frame->this;
     gf_move_t *head = (gf_move_t *)record->data;
     struct stat seen;
 
     /* It has one name and its handle. */
-    if ((request->step <= GF_MOVE_FILL && !posix_move_open(this, hold, head)) ||
-        sys_fstat(hold->fd, &seen) || seen.st_nlink != 2)
+    if ((request->step <= GF_MOVE_FILL && !posix_move_open(this, gate, head)) ||
+        sys_fstat(gate->fd, &seen) || seen.st_nlink != 2)
         return _gf_false;
     if (request->step == GF_MOVE_READ)
-        return posix_move_read(request, hold, head, &seen);
+        return posix_move_read(request, gate, head, &seen);
 
-    posix_record(this, hold->inode->gfid);
+    posix_record(this, gate->inode->gfid);
     switch (request->step) {
         case GF_MOVE_FILL:
-            return posix_move_fill(request, hold, record, &seen);
+            return posix_move_fill(request, gate, record, &seen);
         case GF_MOVE_MARK:
-            return posix_move_mark(request, hold, "source") &&
-                   !sys_fchmod(hold->fd, hold->mode | S_ISVTX | S_ISGID);
+            return posix_move_mark(request, gate, "source") &&
+                   !sys_fchmod(gate->fd, gate->mode | S_ISVTX | S_ISGID);
         case GF_MOVE_PUBLISH:
-            return posix_move_publish(hold);
+            return posix_move_publish(gate);
         case GF_MOVE_RETIRE:
-            posix_file_departs(hold->fd);
-            return (seen.st_mode & S_ISVTX) && !sys_fchmod(hold->fd, S_ISVTX);
+            posix_file_departs(gate->fd);
+            return (seen.st_mode & S_ISVTX) && !sys_fchmod(gate->fd, S_ISVTX);
         case GF_MOVE_UNMARK:
-            return !sys_fremovexattr(hold->fd, DHT_LINKTO) &&
-                   !sys_fremovexattr(hold->fd, MOVING_KEY);
+            return !sys_fremovexattr(gate->fd, DHT_LINKTO) &&
+                   !sys_fremovexattr(gate->fd, MOVING_KEY);
     }
     return _gf_false;
 }
@@ -279,28 +280,28 @@ static int
 posix_move_one(dict_t *xdata, char *key, data_t *record, void *data)
 {
     request_t *request = data;
-    posix_hold_t *hold = NULL;
+    posix_gate_t *gate = NULL;
     inode_t *inode = NULL;
     uuid_t gfid;
 
-    /* The mover's locks, and later the hold, keep the inode in the table. */
+    /* The mover's locks, and later the gate, keep the inode in the table. */
     if (request->count == GF_MOVE_MOST_FILES || gf_uuid_parse(key, gfid) ||
         record->len < sizeof(gf_move_t) ||
         !(inode = inode_find(request->table, gfid)))
         return 0;
-    hold = request->step <= GF_MOVE_FILL
-               ? posix_hold_new(request->frame, inode)
-               : posix_hold_resume(request->frame, inode);
+    gate = request->step <= GF_MOVE_FILL
+               ? posix_gate_new(request->frame, inode)
+               : posix_gate_resume(request->frame, inode);
     inode_unref(inode);
-    if (!hold)
+    if (!gate)
         return 0;
 
     if (request->step == GF_MOVE_RELEASE)
-        posix_hold_end(hold);
-    else if (posix_move_step(request, hold, record))
-        request->done[request->count++] = hold;
+        posix_gate_end(gate);
+    else if (posix_move_step(request, gate, record))
+        request->done[request->count++] = gate;
     else
-        posix_hold_pause(hold);
+        posix_gate_pause(gate);
     return 0;
 }
 
@@ -333,7 +334,7 @@ posix_move(call_frame_t *frame, inode_table_t *table, dict_t *xdata,
         if (request.step != GF_MOVE_READ &&
             dict_set_int8(reply, uuid_utoa(request.done[i]->inode->gfid), 1))
             error = ENOMEM;
-        posix_hold_pause(request.done[i]);
+        posix_gate_pause(request.done[i]);
     }
     return error;
 }

@@ -26,25 +26,25 @@ typedef struct {
     fd_t *guard;
     mode_t mode;    /* that of the file when it does not move */
     dict_t *xattrs; /* likewise */
-} posix_hold_t;
+} posix_gate_t;
 
-/* posix-holds.c */
+/* posix-open-gates.c */
 
-posix_hold_t *
-posix_hold_new(call_frame_t *frame, inode_t *inode);
+posix_gate_t *
+posix_gate_new(call_frame_t *frame, inode_t *inode);
 
-posix_hold_t *
-posix_hold_resume(call_frame_t *frame, inode_t *inode);
-
-void
-posix_hold_pause(posix_hold_t *hold);
+posix_gate_t *
+posix_gate_resume(call_frame_t *frame, inode_t *inode);
 
 void
-posix_hold_end(posix_hold_t *hold);
+posix_gate_pause(posix_gate_t *gate);
+
+void
+posix_gate_end(posix_gate_t *gate);
 
 int32_t
-posix_open_unless_held(call_frame_t *frame, xlator_t *this, loc_t *loc,
-                       int32_t flags, fd_t *fd, dict_t *xdata);
+posix_open_at_gate(call_frame_t *frame, xlator_t *this, loc_t *loc,
+                   int32_t flags, fd_t *fd, dict_t *xdata);
 
 /* posix-move.c */
 
@@ -64,6 +64,7 @@ gf_boolean_t
 posix_read_xattrs(int fd, dict_t *xattrs);
 
 int
-posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd);
+posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid,
+              int fd);
 
 #endif /* _POSIX_MOVE_H */

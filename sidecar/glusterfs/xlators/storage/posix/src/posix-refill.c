@@ -17,8 +17,8 @@
 
 /* A file with more is healed by itself. */
 #define MOST_XATTR_BYTES 4096
-#define MOST_RECORD_BYTES                                                      \
-    (sizeof(gf_refill_t) + NAME_MAX + 1 + MOST_XATTR_BYTES +                   \
+#define MOST_RECORD_BYTES                                    \
+    (sizeof(gf_refill_t) + NAME_MAX + 1 + MOST_XATTR_BYTES + \
      GF_REFILL_FILE_BYTES)
 
 typedef struct {
@@ -48,7 +48,8 @@ posix_next_record(data_t *batch, size_t *at, record_t *record)
     record->name = (char *)(head + 1);
     record->xattrs = record->name + name;
     record->contents = record->xattrs + xattrs;
-    return strnlen(record->name, name) == name - 1 && !strchr(record->name, '/');
+    return strnlen(record->name, name) == name - 1 &&
+           !strchr(record->name, '/');
 }
 
 /* Returns -1 unless the path still leads to that folder. */
@@ -58,8 +59,9 @@ posix_open_folder(const char *path, uuid_t gfid)
     int fd = path ? sys_open(path, O_RDONLY | O_DIRECTORY, 0) : -1;
     uuid_t found = {0};
 
-    if (fd >= 0 && (sys_fgetxattr(fd, GFID_XATTR_KEY, found, sizeof(found)) < 0 ||
-                    gf_uuid_compare(found, gfid))) {
+    if (fd >= 0 &&
+        (sys_fgetxattr(fd, GFID_XATTR_KEY, found, sizeof(found)) < 0 ||
+         gf_uuid_compare(found, gfid))) {
         sys_close(fd);
         fd = -1;
     }
@@ -131,7 +133,8 @@ posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
     struct stat seen;
 
     if (!posix_read_xattrs(fd, xattrs) || sys_fstat(fd, &seen) ||
-        !posix_is_plain_file(&seen) || seen.st_size < be32toh(asked->head->size))
+        !posix_is_plain_file(&seen) ||
+        seen.st_size < be32toh(asked->head->size))
         return 0;
     gfid = dict_get_sizen(xattrs, GFID_XATTR_KEY);
     if (!gfid || gfid->len != sizeof(uuid_t) ||
@@ -229,14 +232,13 @@ posix_draft(xlator_t *this, record_t *record)
     dict_t *xattrs = dict_new();
     int fd = openat(priv->dirfd, ".", O_TMPFILE | O_WRONLY, 0600);
 
-    if (fd >= 0 &&
-        (!xattrs || !head->xattrs_length ||
-         dict_unserialize(record->xattrs, be32toh(head->xattrs_length),
-                          &xattrs) ||
-         sys_pwrite(fd, record->contents, size, 0) != size ||
-         sys_fchown(fd, be32toh(head->uid), be32toh(head->gid)) ||
-         dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
-         sys_fchmod(fd, be32toh(head->mode)))) {
+    if (fd >= 0 && (!xattrs || !head->xattrs_length ||
+                    dict_unserialize(record->xattrs,
+                                     be32toh(head->xattrs_length), &xattrs) ||
+                    sys_pwrite(fd, record->contents, size, 0) != size ||
+                    sys_fchown(fd, be32toh(head->uid), be32toh(head->gid)) ||
+                    dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
+                    sys_fchmod(fd, be32toh(head->mode)))) {
         sys_close(fd);
         fd = -1;
     }
@@ -269,8 +271,9 @@ posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd)
     return -1;
 }
 
-/* Returns 0 or an error, and leaves out the files that it cannot create. No mark
- * says that a file is incomplete, so it is on the disk before it has a name. */
+/* Returns 0 or an error, and leaves out the files that it cannot create. No
+ * mark says that a file is incomplete, so it is on the disk before it has a
+ * name. */
 int
 posix_refill_set(xlator_t *this, const char *path, uuid_t gfid, data_t *batch)
 {

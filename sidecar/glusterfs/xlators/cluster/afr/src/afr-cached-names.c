@@ -7,11 +7,12 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Nobody else can create a name under a folder's kept lock. So the lookup that
- * comes before each new name needs no request, once the existing ones are known.
+/* Nobody else can create a name under a folder's cached lock. So the lookup
+ * that comes before each new name needs no request, once the existing ones are
+ * known.
  */
 
-#include "afr-kept-lock.h"
+#include "afr-cached-lock.h"
 
 /* A brick takes the lock from a client that it has not heard from for seconds,
  * and cannot tell it so. Hence all must have answered in this time. */
@@ -59,7 +60,7 @@ __afr_names_unref(afr_names_t *names)
 }
 
 afr_names_t *
-__afr_names_new(afr_kept_t *kept, int unanswered)
+__afr_names_new(afr_cached_lock_t *cached, int unanswered)
 {
     afr_names_t *names = GF_CALLOC(1, sizeof(*names), gf_afr_mt_char);
     afr_local_t *user = NULL;
@@ -70,7 +71,7 @@ __afr_names_new(afr_kept_t *kept, int unanswered)
     names->references = unanswered + 1;
     afr_names_add(names, gf_name_hash("."));
     afr_names_add(names, gf_name_hash(".."));
-    list_for_each_entry(user, &kept->users, transaction.kept_user)
+    list_for_each_entry(user, &cached->users, transaction.cached_user)
         __afr_names_add_user(names, user);
     return names;
 }
@@ -81,22 +82,23 @@ afr_names_answered(afr_names_t *names, data_t *hashes)
     uint32_t hash = 0;
     size_t at = 0;
 
-    pthread_mutex_lock(&afr_kept_mutex);
+    pthread_mutex_lock(&afr_cached_mutex);
     for (; hashes && at + sizeof(hash) <= hashes->len; at += sizeof(hash)) {
         memcpy(&hash, hashes->data + at, sizeof(hash));
         afr_names_add(names, be32toh(hash));
     }
     names->unanswered -= !!hashes;
     __afr_names_unref(names);
-    pthread_mutex_unlock(&afr_kept_mutex);
+    pthread_mutex_unlock(&afr_cached_mutex);
 }
 
 static int
 afr_names_cbk(call_frame_t *frame, void *names, xlator_t *this, int32_t op_ret,
               int32_t op_errno, dict_t *dict, dict_t *xdata)
 {
-    afr_names_answered(
-        names, op_ret >= 0 && dict ? dict_get_sizen(dict, GF_NAME_HASHES) : NULL);
+    afr_names_answered(names, op_ret >= 0 && dict
+                                  ? dict_get_sizen(dict, GF_NAME_HASHES)
+                                  : NULL);
     STACK_DESTROY(frame->root);
     return 0;
 }
@@ -126,27 +128,28 @@ afr_folder_lacks(call_frame_t *frame, xlator_t *this)
 {
     afr_private_t *priv = this->private;
     afr_local_t *local = frame->local;
-    afr_inode_ctx_t *ctx = afr_kept_enter(this, local->loc.parent);
-    afr_kept_t *kept = NULL;
-    afr_kept_t *taken = NULL;
+    afr_inode_ctx_t *ctx = afr_cached_enter(this, local->loc.parent);
+    afr_cached_lock_t *cached = NULL;
+    afr_cached_lock_t *taken = NULL;
     afr_names_t *fresh = NULL;
     gf_boolean_t lacks = _gf_false;
 
     if (!ctx)
         return _gf_false;
 
-    kept = __afr_kept_holds(ctx->kept.lock) ? ctx->kept.lock : NULL;
-    if (kept && kept->names) {
+    cached = __afr_cached_holds(ctx->cached.lock) ? ctx->cached.lock : NULL;
+    if (cached && cached->names) {
         /* A brick has another error for a name that is too long. */
-        lacks = afr_now() < priv->kept.answered + RECENTLY &&
+        lacks = gf_now_ns() < priv->cached.answered + RECENTLY &&
                 strlen(local->loc.name) <= NAME_MAX &&
-                !afr_names_may_have(kept->names, gf_name_hash(local->loc.name));
-    } else if (kept && gf_uuid_is_null(local->inode->gfid)) {
-        fresh = kept->names = __afr_names_new(kept, priv->child_count);
-    } else if (!ctx->kept.lock && gf_uuid_is_null(local->inode->gfid)) {
+                !afr_names_may_have(cached->names,
+                                    gf_name_hash(local->loc.name));
+    } else if (cached && gf_uuid_is_null(local->inode->gfid)) {
+        fresh = cached->names = __afr_names_new(cached, priv->child_count);
+    } else if (!ctx->cached.lock && gf_uuid_is_null(local->inode->gfid)) {
         taken = __afr_folder_searched(frame, ctx, local->loc.parent);
     }
-    afr_kept_leave(NULL);
+    afr_cached_leave(NULL);
 
     if (taken)
         afr_folder_take(taken, NULL);

@@ -7,19 +7,20 @@
   cases as published by the Free Software Foundation.
 */
 
-/* The kept lock of a new file stands for three: AFR's on the contents and on the
- * attributes, and DHT's against a move. The file has the dirty mark meanwhile.
- * It outlasts a close, because programs set times and modes after that. */
+/* The cached lock of a new file stands for three: AFR's on the contents and on
+ * the attributes, and DHT's against a move. The file has the dirty mark
+ * meanwhile. It outlasts a close, because programs set times and modes after
+ * that. */
 
-#include "afr-kept-lock.h"
+#include "afr-cached-lock.h"
 
 void
-__afr_file_created(afr_kept_t *kept, afr_local_t *local)
+__afr_file_created(afr_cached_lock_t *cached, afr_local_t *local)
 {
     /* As afr_write_subvol_set() would: all copies are good. */
-    kept->ctx->write_subvol = kept->ctx->read_subvol;
-    kept->attr = local->cont.dir_fop.buf;
-    kept->has_attr = _gf_true;
+    cached->ctx->write_subvol = cached->ctx->read_subvol;
+    cached->attr = local->cont.dir_fop.buf;
+    cached->has_attr = _gf_true;
 }
 
 static int
@@ -27,26 +28,26 @@ afr_file_unlock_cbk(call_frame_t *owner, void *cookie, xlator_t *this,
                     int32_t op_ret, int32_t op_errno, dict_t *xattr,
                     dict_t *xdata)
 {
-    afr_kept_release_answered(owner->local);
+    afr_cached_release_answered(owner->local);
     return 0;
 }
 
 static void
-afr_file_unlock(afr_kept_t *kept, int child, int8_t locks)
+afr_file_unlock(afr_cached_lock_t *cached, int child, int8_t locks)
 {
-    xlator_t *this = kept->owner->this;
+    xlator_t *this = cached->owner->this;
     afr_private_t *priv = this->private;
-    call_frame_t *owner = kept->owner;
-    dict_t *mark = gf_dirty_mark(kept->failed >> child & 1 ? 0 : -1);
+    call_frame_t *owner = cached->owner;
+    dict_t *mark = gf_dirty_mark(cached->failed >> child & 1 ? 0 : -1);
     dict_t *xdata = dict_new();
 
     if (mark && xdata && !dict_set_str(xdata, GF_UNLOCK_LAST, this->name) &&
-        !dict_set_int8(xdata, GF_KEEPS_LOCK, locks))
+        !dict_set_int8(xdata, GF_CACHES_LOCK, locks))
         STACK_WIND(owner, afr_file_unlock_cbk, priv->children[child],
-                   priv->children[child]->fops->fxattrop, kept->fd,
+                   priv->children[child]->fops->fxattrop, cached->fd,
                    GF_XATTROP_ADD_ARRAY, mark, xdata);
     else
-        afr_kept_release_answered(kept);
+        afr_cached_release_answered(cached);
     if (mark)
         dict_unref(mark);
     if (xdata)
@@ -54,14 +55,15 @@ afr_file_unlock(afr_kept_t *kept, int child, int8_t locks)
 }
 
 void
-afr_file_release(afr_kept_t *kept, gf_boolean_t is_lent)
+afr_file_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
 {
     int i = 0;
 
-    kept->ctx->write_subvol = 0;
-    for (i = 0; kept->locked >> i; i++) {
-        if (kept->locked >> i & 1)
-            afr_file_unlock(kept, i, is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
+    cached->ctx->write_subvol = 0;
+    for (i = 0; cached->locked >> i; i++) {
+        if (cached->locked >> i & 1)
+            afr_file_unlock(cached, i,
+                            is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
     }
 }
 
@@ -86,52 +88,54 @@ afr_file_restart(call_frame_t *frame, xlator_t *this, int32_t op, dict_t *xdata)
 }
 
 static void
-afr_file_wait(afr_kept_t *kept, call_frame_t *frame)
+afr_file_wait(afr_cached_lock_t *cached, call_frame_t *frame)
 {
-    if (!afr_kept_wait(kept, fop_ipc_stub(frame, afr_file_restart, 0, NULL)))
+    if (!afr_cached_wait(cached,
+                         fop_ipc_stub(frame, afr_file_restart, 0, NULL)))
         afr_file_answer(frame, ENOMEM);
 }
 
 /* Changes that overlap could reach the copies in different orders. */
 static gf_boolean_t
-__afr_file_admits(afr_kept_t *kept, afr_local_t *local)
+__afr_file_admits(afr_cached_lock_t *cached, afr_local_t *local)
 {
     afr_local_t *user = NULL;
 
-    list_for_each_entry(user, &kept->users, transaction.kept_user)
+    list_for_each_entry(user, &cached->users, transaction.cached_user)
     {
         if (!user->transaction.is_answered && afr_locals_overlap(user, local))
             return _gf_false;
     }
-    return __afr_kept_holds(kept) && afr_may_keep(local->transaction.frame);
+    return __afr_cached_holds(cached) &&
+           afr_may_cache(local->transaction.frame);
 }
 
 gf_boolean_t
 afr_file_lock(call_frame_t *frame)
 {
     afr_local_t *local = frame->local;
-    afr_inode_ctx_t *ctx = afr_kept_enter(frame->this, local->inode);
-    afr_kept_t *kept = ctx ? ctx->kept.lock : NULL;
+    afr_inode_ctx_t *ctx = afr_cached_enter(frame->this, local->inode);
+    afr_cached_lock_t *cached = ctx ? ctx->cached.lock : NULL;
 
-    if (!kept || !kept->fd) {
+    if (!cached || !cached->fd) {
         if (ctx)
-            afr_kept_leave(NULL);
+            afr_cached_leave(NULL);
         return _gf_false;
     }
 
-    if (__afr_attr_defer(kept, frame)) {
-        afr_kept_leave(NULL);
+    if (__afr_attr_defer(cached, frame)) {
+        afr_cached_leave(NULL);
         afr_file_answer(frame, 0);
-    } else if (kept->deferred
-                   ? kept->deferred->root == local->transaction.main_frame->root
-                   : __afr_file_admits(kept, local)) {
-        __afr_attr_changes(kept, local);
-        __afr_kept_add_user(kept, local);
-        afr_kept_leave(NULL);
-        afr_kept_use(frame);
+    } else if (cached->deferred ? cached->deferred->root ==
+                                      local->transaction.main_frame->root
+                                : __afr_file_admits(cached, local)) {
+        __afr_attr_changes(cached, local);
+        __afr_cached_add_user(cached, local);
+        afr_cached_leave(NULL);
+        afr_cached_use(frame);
     } else {
-        kept->must_go |= !kept->deferred;
-        afr_file_wait(kept, frame);
+        cached->must_go |= !cached->deferred;
+        afr_file_wait(cached, frame);
     }
     return _gf_true;
 }
@@ -140,21 +144,22 @@ static gf_boolean_t
 afr_file_delays(call_frame_t *frame, inode_t *inode, gf_boolean_t is_removed)
 {
     afr_inode_ctx_t *ctx = NULL;
-    afr_kept_t *kept = NULL;
+    afr_cached_lock_t *cached = NULL;
 
     if (!inode || !IA_ISREG(inode->ia_type) ||
-        !(ctx = afr_kept_enter(frame->this, inode)))
+        !(ctx = afr_cached_enter(frame->this, inode)))
         return _gf_false;
 
-    if ((kept = ctx->kept.lock)) {
-        kept->has_new_names = _gf_true;
-        kept->must_go |= is_removed; /* or its descriptor would keep the room */
+    if ((cached = ctx->cached.lock)) {
+        cached->has_new_names = _gf_true;
+        cached
+            ->must_go |= is_removed; /* or its descriptor would keep the room */
     }
-    if (kept && kept->deferred) {
-        afr_file_wait(kept, frame);
+    if (cached && cached->deferred) {
+        afr_file_wait(cached, frame);
         return _gf_true;
     }
-    afr_kept_leave(kept);
+    afr_cached_leave(cached);
     return _gf_false;
 }
 
@@ -164,7 +169,8 @@ afr_file_delays_names(call_frame_t *frame)
 {
     afr_local_t *local = frame->local;
 
-    return afr_file_delays(frame, local->loc.inode, local->op == GF_FOP_UNLINK) ||
+    return afr_file_delays(frame, local->loc.inode,
+                           local->op == GF_FOP_UNLINK) ||
            (local->op == GF_FOP_RENAME &&
             afr_file_delays(frame, local->newloc.inode, _gf_true));
 }
@@ -201,7 +207,7 @@ afr_file_lends_lock(call_frame_t *frame, const char *domain, loc_t *loc,
 {
     xlator_t *this = frame->this;
     afr_inode_ctx_t *ctx = NULL;
-    afr_kept_t *kept = NULL;
+    afr_cached_lock_t *cached = NULL;
     call_frame_t *owner = NULL;
     gf_boolean_t is_done = _gf_false;
     uint64_t asker = 0;
@@ -209,23 +215,24 @@ afr_file_lends_lock(call_frame_t *frame, const char *domain, loc_t *loc,
     if (frame->root->lk_owner.len == sizeof(asker))
         memcpy(&asker, frame->root->lk_owner.data, sizeof(asker));
     if (!asker || strcmp(domain, GF_MOVE_DOMAIN) ||
-        !(ctx = afr_kept_enter(this, loc->inode)))
+        !(ctx = afr_cached_enter(this, loc->inode)))
         return _gf_false;
 
-    kept = ctx->kept.lock;
+    cached = ctx->cached.lock;
     if (flock->l_type != F_UNLCK) {
-        is_done = __afr_kept_holds(kept) && kept->fd && !ctx->kept.borrower;
+        is_done = __afr_cached_holds(cached) && cached->fd &&
+                  !ctx->cached.borrower;
         if (is_done)
-            ctx->kept.borrower = asker;
-    } else if ((is_done = ctx->kept.borrower == asker)) {
-        ctx->kept.borrower = 0;
-        if (!kept || kept->state == AFR_RELEASING)
+            ctx->cached.borrower = asker;
+    } else if ((is_done = ctx->cached.borrower == asker)) {
+        ctx->cached.borrower = 0;
+        if (!cached || cached->state == AFR_RELEASING)
             owner = copy_frame(frame);
     }
-    afr_kept_leave(NULL);
+    afr_cached_leave(NULL);
 
     if (owner) {
-        gf_set_kept_owner(&owner->root->lk_owner, loc->inode->gfid);
+        gf_set_cached_owner(&owner->root->lk_owner, loc->inode->gfid);
         STACK_WIND(owner, afr_file_returned_cbk, this, this->fops->inodelk,
                    domain, loc, F_SETLK, flock, NULL);
     }

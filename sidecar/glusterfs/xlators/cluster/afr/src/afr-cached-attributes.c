@@ -7,13 +7,13 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Under a file's kept lock, the answer to the last change has its attributes.
+/* Under a file's cached lock, the answer to the last change has its attributes.
  *
- * So a stat needs no request. Until the file is closed, changes of its times, owner
- * and mode are answered at once, and sent as one. They arrive before the lock goes,
- * and before any other request about the file. */
+ * So a stat needs no request. Until the file is closed, changes of its times,
+ * owner and mode are answered at once, and sent as one. They arrive before the
+ * lock goes, and before any other request about the file. */
 
-#include "afr-kept-lock.h"
+#include "afr-cached-lock.h"
 
 #define TIMES (GF_SET_ATTR_ATIME | GF_SET_ATTR_MTIME)
 #define OWNER (GF_SET_ATTR_UID | GF_SET_ATTR_GID)
@@ -24,11 +24,11 @@
 /* -- what is known */
 
 static afr_local_t *
-__afr_running_change(afr_kept_t *kept)
+__afr_running_change(afr_cached_lock_t *cached)
 {
     afr_local_t *user = NULL;
 
-    list_for_each_entry(user, &kept->users, transaction.kept_user)
+    list_for_each_entry(user, &cached->users, transaction.cached_user)
     {
         if (!user->transaction.is_answered)
             return user;
@@ -37,14 +37,14 @@ __afr_running_change(afr_kept_t *kept)
 }
 
 void
-__afr_attr_changes(afr_kept_t *kept, afr_local_t *local)
+__afr_attr_changes(afr_cached_lock_t *cached, afr_local_t *local)
 {
-    afr_local_t *other = __afr_running_change(kept);
+    afr_local_t *other = __afr_running_change(cached);
 
     if (!other)
-        kept->has_attr = kept->is_attr_unsure = _gf_false;
+        cached->has_attr = cached->is_attr_unsure = _gf_false;
     else if (other->op != GF_FOP_WRITE || local->op != GF_FOP_WRITE)
-        kept->is_attr_unsure = _gf_true;
+        cached->is_attr_unsure = _gf_true;
 }
 
 static gf_boolean_t
@@ -57,27 +57,28 @@ afr_ctime_is_later(struct iatt *one, struct iatt *other)
 
 /* Writes that run together only advance the length and the times. */
 void
-__afr_attr_changed(afr_kept_t *kept, afr_local_t *local)
+__afr_attr_changed(afr_cached_lock_t *cached, afr_local_t *local)
 {
     struct iatt *after = &local->cont.inode_wfop.postbuf;
-    struct iatt before = kept->has_attr ? kept->attr : *after;
+    struct iatt before = cached->has_attr ? cached->attr : *after;
 
     if (local->op_ret < 0 || !after->ia_ctime) {
-        kept->is_attr_unsure = _gf_true;
+        cached->is_attr_unsure = _gf_true;
         return;
     }
-    kept->attr = afr_ctime_is_later(&before, after) ? before : *after;
-    kept->attr.ia_size = max(before.ia_size, after->ia_size);
-    kept->attr.ia_blocks = max(before.ia_blocks, after->ia_blocks);
-    kept->has_attr = _gf_true;
+    cached->attr = afr_ctime_is_later(&before, after) ? before : *after;
+    cached->attr.ia_size = max(before.ia_size, after->ia_size);
+    cached->attr.ia_blocks = max(before.ia_blocks, after->ia_blocks);
+    cached->has_attr = _gf_true;
 }
 
 static gf_boolean_t
-__afr_attr_is_known(afr_kept_t *kept)
+__afr_attr_is_known(afr_cached_lock_t *cached)
 {
-    return __afr_kept_holds(kept) && kept->has_attr && !kept->is_attr_unsure &&
-           !kept->has_new_names && !__afr_running_change(kept) &&
-           afr_now() < kept->ctx->kept.used + AFR_FILE_IDLE;
+    return __afr_cached_holds(cached) && cached->has_attr &&
+           !cached->is_attr_unsure && !cached->has_new_names &&
+           !__afr_running_change(cached) &&
+           gf_now_ns() < cached->ctx->cached.used + AFR_FILE_IDLE;
 }
 
 gf_boolean_t
@@ -87,25 +88,27 @@ afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata, struct iatt *attr)
     gf_boolean_t is_known = _gf_false;
 
     if ((xdata && dict_get_sizen(xdata, GF_CONTENT_VERSION)) ||
-        !(ctx = afr_kept_enter(this, inode)))
+        !(ctx = afr_cached_enter(this, inode)))
         return _gf_false;
-    if ((is_known = __afr_attr_is_known(ctx->kept.lock)))
-        *attr = ctx->kept.lock->attr;
-    afr_kept_leave(NULL);
+    if ((is_known = __afr_attr_is_known(ctx->cached.lock)))
+        *attr = ctx->cached.lock->attr;
+    afr_cached_leave(NULL);
     return is_known;
 }
 
-/* A lookup may show another client's link or rename, which needs no such lock. */
+/* A lookup may show another client's link or rename, which needs no such lock.
+ */
 void
 afr_attr_distrust(xlator_t *this, inode_t *inode)
 {
-    afr_inode_ctx_t *ctx = IA_ISREG(inode->ia_type) ? afr_kept_enter(this, inode)
-                                                    : NULL;
+    afr_inode_ctx_t *ctx = IA_ISREG(inode->ia_type)
+                               ? afr_cached_enter(this, inode)
+                               : NULL;
 
-    if (ctx && ctx->kept.lock)
-        ctx->kept.lock->is_attr_unsure = _gf_true;
+    if (ctx && ctx->cached.lock)
+        ctx->cached.lock->is_attr_unsure = _gf_true;
     if (ctx)
-        afr_kept_leave(NULL);
+        afr_cached_leave(NULL);
 }
 
 /* -- deferring */
@@ -144,57 +147,62 @@ afr_attr_only_widens(struct iatt *before, struct iatt *after)
 
 /* Only for the file's creator, whose close will report an error. */
 static gf_boolean_t
-__afr_attr_may_wait(afr_kept_t *kept, call_frame_t *frame, int32_t valid)
+__afr_attr_may_wait(afr_cached_lock_t *cached, call_frame_t *frame,
+                    int32_t valid)
 {
     afr_private_t *priv = frame->this->private;
     afr_local_t *local = frame->local;
     call_stack_t *caller = frame->root;
 
     return valid && !(valid & ~DEFERRABLE) && !local->xdata_req->count &&
-           __afr_attr_is_known(kept) && !kept->was_awaited &&
-           !priv->kept.waiting_listings && (kept->valid || !kept->deferred) &&
-           !(kept->fd->flags & (O_SYNC | O_DSYNC)) &&
-           caller->pid == kept->fd->pid &&
-           caller->uid == kept->owner->root->uid &&
-           (!caller->uid || (caller->uid == kept->attr.ia_uid && !(valid & OWNER)));
+           __afr_attr_is_known(cached) && !cached->was_awaited &&
+           !priv->cached.waiting_listings &&
+           (cached->valid || !cached->deferred) &&
+           !(cached->fd->flags & (O_SYNC | O_DSYNC)) &&
+           caller->pid == cached->fd->pid &&
+           caller->uid == cached->owner->root->uid &&
+           (!caller->uid ||
+            (caller->uid == cached->attr.ia_uid && !(valid & OWNER)));
 }
 
 /* Returns whether the transaction is a setattr that now has its answer. */
 gf_boolean_t
-__afr_attr_defer(afr_kept_t *kept, call_frame_t *frame)
+__afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame)
 {
     afr_local_t *local = frame->local;
     int32_t valid = local->cont.setattr.valid & ~NOW;
-    struct iatt after = kept->attr;
+    struct iatt after = cached->attr;
 
-    /* rsync sets the mode that the file has. The write sets the ctime anyway. */
-    if (local->op == GF_FOP_WRITE && kept->valid && kept->is_only_ctime) {
-        STACK_DESTROY(kept->deferred->root);
-        kept->deferred = NULL;
-        kept->valid = 0;
+    /* rsync sets the mode that the file has. The write sets the ctime anyway.
+     */
+    if (local->op == GF_FOP_WRITE && cached->valid && cached->is_only_ctime) {
+        STACK_DESTROY(cached->deferred->root);
+        cached->deferred = NULL;
+        cached->valid = 0;
     }
-    if (local->op != GF_FOP_SETATTR || !__afr_attr_may_wait(kept, frame, valid))
+    if (local->op != GF_FOP_SETATTR ||
+        !__afr_attr_may_wait(cached, frame, valid))
         return _gf_false;
 
     afr_attr_apply(&after, &local->cont.setattr.in_buf, valid);
     after.ia_ctime = frame->root->ctime.tv_sec;
     after.ia_ctime_nsec = frame->root->ctime.tv_nsec;
-    if (!afr_attr_only_widens(&kept->attr, &after) ||
-        !afr_ctime_is_later(&after, &kept->attr) ||
+    if (!afr_attr_only_widens(&cached->attr, &after) ||
+        !afr_ctime_is_later(&after, &cached->attr) ||
         !(local->xdata_rsp = local->xdata_rsp ?: dict_new()) ||
-        !(kept->deferred = kept->deferred ?: copy_frame(frame)))
+        !(cached->deferred = cached->deferred ?: copy_frame(frame)))
         return _gf_false;
 
-    kept->deferred->root->ctime = frame->root->ctime;
-    kept->deferred->root->flags |= frame->root->flags;
-    kept->is_only_ctime = !kept->valid && valid == GF_SET_ATTR_MODE &&
-                          afr_attr_only_widens(&after, &kept->attr);
-    kept->valid |= valid;
-    local->cont.inode_wfop.prebuf = kept->attr;
-    local->cont.inode_wfop.postbuf = kept->attr = after;
-    if (dict_set_static_ptr(local->xdata_rsp, GF_DEFERRED, kept->fd))
+    cached->deferred->root->ctime = frame->root->ctime;
+    cached->deferred->root->flags |= frame->root->flags;
+    cached->is_only_ctime = !cached->valid && valid == GF_SET_ATTR_MODE &&
+                            afr_attr_only_widens(&after, &cached->attr);
+    cached->valid |= valid;
+    local->cont.inode_wfop.prebuf = cached->attr;
+    local->cont.inode_wfop.postbuf = cached->attr = after;
+    if (dict_set_static_ptr(local->xdata_rsp, GF_DEFERRED, cached->fd))
         return _gf_false;
-    local->fd = fd_ref(kept->fd);
+    local->fd = fd_ref(cached->fd);
     return _gf_true;
 }
 
@@ -204,17 +212,17 @@ afr_attr_sent(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
               dict_t *xdata)
 {
     struct list_head waiters = {&waiters, &waiters};
-    afr_kept_t *kept = cookie;
+    afr_cached_lock_t *cached = cookie;
 
-    pthread_mutex_lock(&afr_kept_mutex);
+    pthread_mutex_lock(&afr_cached_mutex);
     if (op_ret < 0) {
         /* DHT would take other errors for a move, and repeat the flush. */
-        kept->ctx->kept.error = op_errno == ENOTCONN ? ENOTCONN : EIO;
-        kept->must_go = _gf_true;
+        cached->ctx->cached.error = op_errno == ENOTCONN ? ENOTCONN : EIO;
+        cached->must_go = _gf_true;
     }
-    kept->deferred = NULL;
-    list_splice_init(&kept->waiters, &waiters);
-    afr_kept_leave(kept);
+    cached->deferred = NULL;
+    list_splice_init(&cached->waiters, &waiters);
+    afr_cached_leave(cached);
 
     afr_resume_all(&waiters);
     STACK_DESTROY(frame->root);
@@ -222,31 +230,31 @@ afr_attr_sent(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
 }
 
 void
-afr_attr_send(afr_kept_t *kept, int32_t valid)
+afr_attr_send(afr_cached_lock_t *cached, int32_t valid)
 {
-    call_frame_t *frame = kept->deferred;
+    call_frame_t *frame = cached->deferred;
     xlator_t *this = frame->this;
 
-    STACK_WIND_COOKIE(frame, afr_attr_sent, kept, this, this->fops->fsetattr,
-                      kept->fd, &kept->attr, valid, NULL);
+    STACK_WIND_COOKIE(frame, afr_attr_sent, cached, this, this->fops->fsetattr,
+                      cached->fd, &cached->attr, valid, NULL);
 }
 
 /* -- requests that wait for them */
 
 /* Returns with the mutex held, unless it returns NULL. */
-afr_kept_t *
+afr_cached_lock_t *
 afr_attr_deferred(xlator_t *this, inode_t *inode)
 {
     afr_inode_ctx_t *ctx = NULL;
 
     if (!inode || !IA_ISREG(inode->ia_type) ||
-        !(ctx = afr_kept_enter(this, inode)))
+        !(ctx = afr_cached_enter(this, inode)))
         return NULL;
-    if (ctx->kept.lock)
-        ctx->kept.lock->was_awaited = _gf_true;
-    if (ctx->kept.lock && ctx->kept.lock->deferred)
-        return ctx->kept.lock;
-    afr_kept_leave(NULL);
+    if (ctx->cached.lock)
+        ctx->cached.lock->was_awaited = _gf_true;
+    if (ctx->cached.lock && ctx->cached.lock->deferred)
+        return ctx->cached.lock;
+    afr_cached_leave(NULL);
     return NULL;
 }
 
@@ -257,9 +265,9 @@ afr_attr_resume_listing(call_frame_t *frame, xlator_t *this, fd_t *fd,
     afr_private_t *priv = this->private;
 
     this->fops->readdirp(frame, this, fd, size, offset, xdata);
-    pthread_mutex_lock(&afr_kept_mutex);
-    priv->kept.waiting_listings--;
-    pthread_mutex_unlock(&afr_kept_mutex);
+    pthread_mutex_lock(&afr_cached_mutex);
+    priv->cached.waiting_listings--;
+    pthread_mutex_unlock(&afr_cached_mutex);
     return 0;
 }
 
@@ -269,24 +277,25 @@ afr_attr_delay_listing(call_frame_t *frame, fd_t *fd, size_t size, off_t offset,
                        dict_t *xdata)
 {
     afr_private_t *priv = frame->this->private;
-    afr_inode_ctx_t *ctx = afr_kept_enter(frame->this, fd->inode);
-    afr_kept_t *kept = NULL;
+    afr_inode_ctx_t *ctx = afr_cached_enter(frame->this, fd->inode);
+    afr_cached_lock_t *cached = NULL;
     call_stub_t *stub = NULL;
 
     if (!ctx)
         return _gf_false;
-    if (!ctx->kept.lock)
-        ctx->kept.used = afr_now(); /* the next change takes the lock */
-    list_for_each_entry(kept, &priv->kept.locks, list)
+    if (!ctx->cached.lock)
+        ctx->cached.used = gf_now_ns(); /* the next change takes the lock */
+    list_for_each_entry(cached, &priv->cached.locks, list)
     {
-        if (!kept->deferred || gf_uuid_compare(kept->loc.pargfid, fd->inode->gfid))
+        if (!cached->deferred ||
+            gf_uuid_compare(cached->loc.pargfid, fd->inode->gfid))
             continue;
-        stub = fop_readdirp_stub(frame, afr_attr_resume_listing, fd, size, offset,
-                                 xdata);
-        priv->kept.waiting_listings += stub != NULL;
-        return afr_kept_wait(kept, stub);
+        stub = fop_readdirp_stub(frame, afr_attr_resume_listing, fd, size,
+                                 offset, xdata);
+        priv->cached.waiting_listings += stub != NULL;
+        return afr_cached_wait(cached, stub);
     }
-    afr_kept_leave(NULL);
+    afr_cached_leave(NULL);
     return _gf_false;
 }
 
@@ -298,11 +307,11 @@ afr_attr_error(xlator_t *this, fd_t *fd)
     int error = 0;
 
     if ((fd->flags & O_ACCMODE) == O_RDONLY ||
-        !(ctx = afr_kept_enter(this, fd->inode)))
+        !(ctx = afr_cached_enter(this, fd->inode)))
         return 0;
-    error = ctx->kept.error;
-    ctx->kept.error = 0;
-    afr_kept_leave(NULL);
+    error = ctx->cached.error;
+    ctx->cached.error = 0;
+    afr_cached_leave(NULL);
     return error;
 }
 
@@ -313,7 +322,8 @@ afr_attr_failed_flush_cbk(call_frame_t *frame, void *error, xlator_t *this,
     return default_flush_failure_cbk(frame, (long)error);
 }
 
-/* Returns whether it has taken the flush over. One that fails releases locks too. */
+/* Returns whether it has taken the flush over. One that fails releases locks
+ * too. */
 gf_boolean_t
 afr_attr_end_flush(call_frame_t *frame, fd_t *fd, dict_t *xdata)
 {

@@ -7,19 +7,19 @@
   cases as published by the Free Software Foundation.
 */
 
-#ifndef _KEPT_LOCKS_H
-#define _KEPT_LOCKS_H
+#ifndef _CACHED_LOCKS_H
+#define _CACHED_LOCKS_H
 
-/* Keys of xdata for the locks that a client keeps: see afr-kept-lock.c. */
+/* Keys of xdata for the locks that a client keeps: see afr-cached-lock.c. */
 
 #include <glusterfs/dict.h>
 #include <glusterfs/lkowner.h>
 
 /* In an entrylk: the client will keep the lock until the brick reports that
  * another one wants it. In the reply: the brick will. */
-#define GF_KEEPS_LOCK "glusterfs.keeps-lock"
-/* Its value there if the brick knows GF_LOCK_NEW. Others would try to store that
- * key as an attribute. */
+#define GF_CACHES_LOCK "glusterfs.keeps-lock"
+/* Its value there if the brick knows GF_LOCK_NEW. Others would try to store
+ * that key as an attribute. */
 #define GF_LOCKS_NEW_ENTRIES 2
 /* Its values in a finodelk, or beside GF_UNLOCK_LAST: the locks of the contents
  * and the attributes, or those and the one of GF_MOVE_DOMAIN. */
@@ -27,23 +27,25 @@
 #define GF_LOCKS_OF_FILE 3
 #define GF_MOVE_DOMAIN "dht.file.migrate"
 
-/* In a create or mkdir, with a domain as the value: take the kept lock of the new
- * entry, and give a file the dirty mark. In the reply: that was done before any
- * other request could use the entry. In the reply to an inodelk: the client has
- * had the lock ever since, so the file has not moved. */
+/* In a create or mkdir, with a domain as the value: take the cached lock of the
+ * new entry, and give a file the dirty mark. In the reply: that was done before
+ * any other request could use the entry. In the reply to an inodelk: the client
+ * has had the lock ever since, so the file has not moved. */
 #define GF_LOCK_NEW "glusterfs.lock-new"
 
-/* In the reply to a setattr, within a client: a flush of this fd_t will send it. */
+/* In the reply to a setattr, within a client: a flush of this fd_t will send
+ * it. */
 #define GF_DEFERRED "glusterfs.deferred"
 
 static inline void
-gf_set_kept_owner(gf_lkowner_t *owner, uuid_t gfid)
+gf_set_cached_owner(gf_lkowner_t *owner, uuid_t gfid)
 {
     owner->len = sizeof(uuid_t);
     memcpy(owner->data, gfid, sizeof(uuid_t));
 }
 
-/* The argument of an xattrop that adds to the dirty mark of a file's contents. */
+/* The argument of an xattrop that adds to the dirty mark of a file's contents.
+ */
 static inline dict_t *
 gf_dirty_mark(int change)
 {
@@ -59,4 +61,4 @@ gf_dirty_mark(int change)
     return NULL;
 }
 
-#endif /* _KEPT_LOCKS_H */
+#endif /* _CACHED_LOCKS_H */

@@ -1,6 +1,6 @@
 """A client does not ask about a file or folder that it has just made, and nobody loses anything by that.
 
-KEPT_FILES=N makes that many files.
+CACHED_FILES=N makes that many files.
 """
 
 import errno
@@ -32,7 +32,7 @@ __all__ = ["start"]
 pytestmark = [pytest.mark.lab]
 
 A, B = CLIENTS
-NAMES = [str(number) for number in range(int(os.environ.get("KEPT_FILES", 100)))]
+NAMES = [str(number) for number in range(int(os.environ.get("CACHED_FILES", 100)))]
 MOST_NAMES = 10_000
 """That one client may create while another waits."""
 CLOSE = ("close", None)

@@ -7,10 +7,10 @@
   cases as published by the Free Software Foundation.
 */
 
-#ifndef _AFR_HELD_LOCKS_H
-#define _AFR_HELD_LOCKS_H
+#ifndef _AFR_FILE_LOCKS_H
+#define _AFR_FILE_LOCKS_H
 
-#include <glusterfs/held-locks.h>
+#include <glusterfs/file-locks.h>
 
 #include "afr.h"
 
@@ -35,4 +35,4 @@ afr_tend_locks(xlator_t *this);
 void
 afr_copy_lost_locks(xlator_t *this, int child);
 
-#endif /* _AFR_HELD_LOCKS_H */
+#endif /* _AFR_FILE_LOCKS_H */

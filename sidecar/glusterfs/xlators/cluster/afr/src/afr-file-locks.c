@@ -12,13 +12,14 @@
  * A brick forgets a client's locks with its connection. The client takes them
  * again on a copy that returns, and on the set to which their file has moved.
  * A lock is lost once the copies that have it are no quorum, because another
- * client could then get it. protocol/client sends no data of that descriptor. */
+ * client could then get it. protocol/client sends no data of that descriptor.
+ */
 
-#include "afr-held-locks.h"
+#include "afr-file-locks.h"
 #include "afr-transaction.h"
 
 #define BIT(child) (UINT64_C(1) << (child))
-#define EACH_CHILD(child, set)                                                 \
+#define EACH_CHILD(child, set) \
     for (int child = 0; child < afr_of(set)->child_count; child++)
 #define PAUSE_SECONDS 1
 #define BUSY_MICROSECONDS 10000
@@ -117,7 +118,7 @@ afr_open_on(xlator_t *set, fd_t *fd, int child)
 
 /* Returns those of the copies that have done it. */
 static uint64_t
-afr_send(xlator_t *set, uint64_t copies, gf_held_lock_t *lock, short type,
+afr_send(xlator_t *set, uint64_t copies, gf_file_lock_t *lock, short type,
          gf_lock_kind_t kind)
 {
     uint64_t done = 0;
@@ -125,26 +126,27 @@ afr_send(xlator_t *set, uint64_t copies, gf_held_lock_t *lock, short type,
     EACH_CHILD(child, set)
     {
         if ((copies & BIT(child)) && afr_open_on(set, lock->fd, child) &&
-            !gf_held_send(afr_of(set)->children[child], lock->fd, lock, type,
-                          kind))
+            !gf_file_lock_send(afr_of(set)->children[child], lock->fd, lock,
+                               type, kind))
             done |= BIT(child);
     }
     return done;
 }
 
 static uint64_t
-afr_unlock_on(xlator_t *set, uint64_t copies, gf_held_lock_t *range)
+afr_unlock_on(xlator_t *set, uint64_t copies, gf_file_lock_t *range)
 {
     return afr_send(set, copies, range, F_UNLCK, GF_LOCK_PLAIN);
 }
 
 /* -- repairs */
 
-/* Returns a copy with a reference to the fd, or NULL if that is being closed. */
-static gf_held_lock_t *
-__afr_copy_lock(gf_held_lock_t *lock)
+/* Returns a copy with a reference to the fd, or NULL if that is being closed.
+ */
+static gf_file_lock_t *
+__afr_copy_lock(gf_file_lock_t *lock)
 {
-    gf_held_lock_t *copy = NULL;
+    gf_file_lock_t *copy = NULL;
 
     /* fd_unref() counts under this lock. */
     LOCK(&lock->fd->inode->lock);
@@ -156,16 +158,16 @@ __afr_copy_lock(gf_held_lock_t *lock)
 }
 
 static void
-afr_free_copy(gf_held_lock_t *copy)
+afr_free_copy(gf_file_lock_t *copy)
 {
     fd_unref(copy->fd);
     GF_FREE(copy);
 }
 
-static gf_held_lock_t *
-__afr_original(gf_held_lock_t *copy)
+static gf_file_lock_t *
+__afr_original(gf_file_lock_t *copy)
 {
-    gf_held_lock_t *lock = gf_held_find(&held, copy);
+    gf_file_lock_t *lock = gf_file_lock_find(&held, copy);
 
     return lock && lock->fd == copy->fd && lock->set == copy->set &&
                    lock->type == copy->type && lock->start == copy->start &&
@@ -177,13 +179,13 @@ __afr_original(gf_held_lock_t *copy)
 /* Returns false if the lock has changed, or is changing. Otherwise gives the
  * copies that have it, and begins its repair on that set. */
 static gf_boolean_t
-afr_begin_repair(gf_held_lock_t *copy, xlator_t *set, uint64_t *holders)
+afr_begin_repair(gf_file_lock_t *copy, xlator_t *set, uint64_t *holders)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
-    if (!gf_held_find(&calls, copy) && !gf_held_find(&repairs, copy) &&
-        (lock = __afr_original(copy))) {
+    if (!gf_file_lock_find(&calls, copy) &&
+        !gf_file_lock_find(&repairs, copy) && (lock = __afr_original(copy))) {
         *holders = ~lock->lacks & afr_up(lock->set);
         copy->set = set;
         copy->lacks = 0;
@@ -195,26 +197,26 @@ afr_begin_repair(gf_held_lock_t *copy, xlator_t *set, uint64_t *holders)
 
 /* Without holders, the lock is lost and forgotten. */
 static void
-afr_end_repair(gf_held_lock_t *copy, uint64_t holders)
+afr_end_repair(gf_file_lock_t *copy, uint64_t holders)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
     list_del(&copy->list);
-    if ((lock = gf_held_find(&held, copy))) {
+    if ((lock = gf_file_lock_find(&held, copy))) {
         lock->fd->lk_ctx->set = lock->set = copy->set;
         lock->lacks = ~holders | copy->lacks;
         if (!holders || (copy->lacks && !afr_suffice(lock->set, ~lock->lacks)))
             lock->fd->lk_ctx->is_lost = _gf_true;
         if (!holders)
-            gf_held_cut(lock, copy);
+            gf_file_lock_cut(lock, copy);
     }
     pthread_mutex_unlock(&mutex);
 }
 
 /* Returns the copies that have gained the lock. */
 static uint64_t
-afr_repair_lock(gf_held_lock_t *copy)
+afr_repair_lock(gf_file_lock_t *copy)
 {
     xlator_t *set = copy->set;
     uint64_t holders = 0;
@@ -239,7 +241,7 @@ afr_repair_lock(gf_held_lock_t *copy)
 }
 
 static gf_boolean_t
-__afr_needs_repair(xlator_t *set, gf_held_lock_t *lock)
+__afr_needs_repair(xlator_t *set, gf_file_lock_t *lock)
 {
     return lock->set == set && afr_up(set) &&
            !((xlator_t *)set->graph->top)->switched &&
@@ -251,8 +253,8 @@ __afr_needs_repair(xlator_t *set, gf_held_lock_t *lock)
 static gf_boolean_t
 afr_list_repairs(xlator_t *set, struct list_head *copies)
 {
-    gf_held_lock_t *lock = NULL;
-    gf_held_lock_t *copy = NULL;
+    gf_file_lock_t *lock = NULL;
+    gf_file_lock_t *copy = NULL;
 
     pthread_mutex_lock(&mutex);
     list_for_each_entry(lock, &held, list)
@@ -270,8 +272,8 @@ afr_repair_locks(void *data)
 {
     struct list_head copies = {&copies, &copies};
     xlator_t *set = data;
-    gf_held_lock_t *copy = NULL;
-    gf_held_lock_t *next = NULL;
+    gf_file_lock_t *copy = NULL;
+    gf_file_lock_t *next = NULL;
     int count = 0;
 
     while (afr_list_repairs(set, &copies)) {
@@ -302,7 +304,7 @@ void
 afr_tend_locks(xlator_t *this)
 {
     afr_private_t *priv = this->private;
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
     list_for_each_entry(lock, &held, list)
@@ -318,7 +320,7 @@ void
 afr_copy_lost_locks(xlator_t *this, int child)
 {
     struct list_head *lists[] = {&held, &calls, &repairs};
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
     for (int i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
@@ -338,8 +340,8 @@ afr_copy_lost_locks(xlator_t *this, int child)
 void
 afr_forget_locks(fd_t *fd)
 {
-    gf_held_lock_t *lock = NULL;
-    gf_held_lock_t *next = NULL;
+    gf_file_lock_t *lock = NULL;
+    gf_file_lock_t *next = NULL;
 
     if (!fd->lk_ctx->set)
         return;
@@ -358,9 +360,9 @@ afr_forget_locks(fd_t *fd)
 
 /* Whether a set but this one has a lock of the file. Gives a copy if asked. */
 static gf_boolean_t
-afr_is_locked_elsewhere(xlator_t *set, inode_t *inode, gf_held_lock_t **copy)
+afr_is_locked_elsewhere(xlator_t *set, inode_t *inode, gf_file_lock_t **copy)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
     gf_boolean_t is_locked = _gf_false;
 
     pthread_mutex_lock(&mutex);
@@ -398,7 +400,7 @@ afr_has_file(xlator_t *set, inode_t *inode)
 }
 
 static void
-afr_fetch_lock(xlator_t *set, gf_held_lock_t *copy)
+afr_fetch_lock(xlator_t *set, gf_file_lock_t *copy)
 {
     xlator_t *source = copy->set;
     uint64_t holders = 0;
@@ -423,7 +425,7 @@ afr_fetch_locks(void *data)
     call_frame_t *frame = data;
     xlator_t *set = frame->this;
     inode_t *inode = ((afr_local_t *)frame->local)->fd->inode;
-    gf_held_lock_t *copy = NULL;
+    gf_file_lock_t *copy = NULL;
 
     if (!afr_is_locked_elsewhere(set, inode, NULL) || !afr_has_file(set, inode))
         return 0;
@@ -452,15 +454,15 @@ afr_fetches_locks(call_frame_t *frame, synctask_cbk_t done)
 
 /* Returns a set that had a part of the range, or NULL. */
 static xlator_t *
-__afr_cut(gf_held_lock_t *range)
+__afr_cut(gf_file_lock_t *range)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
     xlator_t *set = NULL;
 
-    while ((lock = gf_held_find(&held, range))) {
+    while ((lock = gf_file_lock_find(&held, range))) {
         if (!set || lock->set != range->set)
             set = lock->set;
-        gf_held_cut(lock, range);
+        gf_file_lock_cut(lock, range);
     }
     return set;
 }
@@ -469,11 +471,11 @@ __afr_cut(gf_held_lock_t *range)
 static gf_boolean_t
 afr_begin_call(afr_local_t *local)
 {
-    gf_held_lock_t *call = local->asked.lock;
+    gf_file_lock_t *call = local->asked.lock;
     gf_boolean_t has_begun = _gf_false;
 
     pthread_mutex_lock(&mutex);
-    if (list_empty(&call->list) && !gf_held_find(&repairs, call)) {
+    if (list_empty(&call->list) && !gf_file_lock_find(&repairs, call)) {
         list_add(&call->list, &calls);
         /* A brick drops what a call replaces before it lets it wait. */
         if (call->type == F_UNLCK || local->cont.lk.cmd == F_SETLKW)
@@ -546,7 +548,7 @@ void
 afr_ask(call_frame_t *frame, struct gf_flock *flock, synctask_cbk_t wind)
 {
     afr_local_t *local = frame->local;
-    gf_held_lock_t *call = GF_CALLOC(1, sizeof(*call),
+    gf_file_lock_t *call = GF_CALLOC(1, sizeof(*call),
                                      gf_afr_mt_lk_heal_info_t);
 
     if (!(local->asked.lock = call)) {
@@ -560,7 +562,7 @@ afr_ask(call_frame_t *frame, struct gf_flock *flock, synctask_cbk_t wind)
     call->set = frame->this;
     call->pid = frame->root->pid;
     lk_owner_copy(&call->owner, &frame->root->lk_owner);
-    gf_held_set_range(call, flock);
+    gf_file_lock_set_range(call, flock);
     afr_send_call(frame, wind);
 }
 
@@ -571,7 +573,7 @@ gf_boolean_t
 afr_asks_again(call_frame_t *frame, synctask_cbk_t wind)
 {
     afr_local_t *local = frame->local;
-    gf_held_lock_t *call = local->asked.lock;
+    gf_file_lock_t *call = local->asked.lock;
     uint64_t gone = 0;
 
     if (!call || call->type == F_UNLCK ||
@@ -608,8 +610,8 @@ afr_asked_answered(call_frame_t *frame, gf_boolean_t is_granted)
 {
     afr_local_t *local = frame->local;
     xlator_t *set = frame->this;
-    gf_held_lock_t *call = local->asked.lock;
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *call = local->asked.lock;
+    gf_file_lock_t *lock = NULL;
     uint64_t locked = afr_bits(set, local->cont.lk.locked_nodes);
 
     if (!call || call->type == F_UNLCK)
@@ -627,7 +629,7 @@ afr_asked_answered(call_frame_t *frame, gf_boolean_t is_granted)
     } else {
         list_for_each_entry(lock, &held, list)
         {
-            if (lock->set == set && gf_held_overlap(lock, call))
+            if (lock->set == set && gf_file_lock_overlap(lock, call))
                 lock->lacks |= locked;
         }
     }

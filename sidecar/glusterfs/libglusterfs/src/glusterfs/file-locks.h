@@ -7,8 +7,8 @@
   cases as published by the Free Software Foundation.
 */
 
-#ifndef _HELD_LOCKS_H
-#define _HELD_LOCKS_H
+#ifndef _FILE_LOCKS_H
+#define _FILE_LOCKS_H
 
 /* The fcntl and flock locks of applications, as a client remembers them. */
 
@@ -33,7 +33,7 @@ typedef enum {
     GF_LOCK_GUARD_HELD,
 } gf_lock_kind_t;
 
-typedef struct gf_held_lock {
+typedef struct gf_file_lock {
     struct list_head list;
     void *file; /* the same for all descriptors of a file */
     fd_t *fd;   /* without a reference: the entry ends first */
@@ -45,7 +45,7 @@ typedef struct gf_held_lock {
     /* For AFR: */
     xlator_t *set;
     uint64_t lacks; /* the copies that do not have it, a bit each */
-} gf_held_lock_t;
+} gf_file_lock_t;
 
 static inline gf_lock_kind_t
 gf_lock_kind(dict_t *xdata)
@@ -64,7 +64,7 @@ gf_lock_is_guard(gf_lock_kind_t kind)
 }
 
 static inline void
-gf_held_set_range(gf_held_lock_t *lock, struct gf_flock *flock)
+gf_file_lock_set_range(gf_file_lock_t *lock, struct gf_flock *flock)
 {
     lock->type = flock->l_type;
     lock->start = flock->l_start;
@@ -72,7 +72,7 @@ gf_held_set_range(gf_held_lock_t *lock, struct gf_flock *flock)
 }
 
 static inline void
-gf_held_to_flock(gf_held_lock_t *lock, struct gf_flock *flock)
+gf_file_lock_to_flock(gf_file_lock_t *lock, struct gf_flock *flock)
 {
     flock->l_type = lock->type;
     flock->l_whence = SEEK_SET;
@@ -84,7 +84,7 @@ gf_held_to_flock(gf_held_lock_t *lock, struct gf_flock *flock)
 
 /* Whether one would replace a part of the other. */
 static inline gf_boolean_t
-gf_held_overlap(gf_held_lock_t *first, gf_held_lock_t *second)
+gf_file_lock_overlap(gf_file_lock_t *first, gf_file_lock_t *second)
 {
     return first->file == second->file && first->end >= second->start &&
            second->end >= first->start &&
@@ -92,14 +92,14 @@ gf_held_overlap(gf_held_lock_t *first, gf_held_lock_t *second)
 }
 
 /* Returns the first of the locks that overlaps the range, or NULL. */
-static inline gf_held_lock_t *
-gf_held_find(struct list_head *locks, gf_held_lock_t *range)
+static inline gf_file_lock_t *
+gf_file_lock_find(struct list_head *locks, gf_file_lock_t *range)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     list_for_each_entry(lock, locks, list)
     {
-        if (gf_held_overlap(lock, range))
+        if (gf_file_lock_overlap(lock, range))
             return lock;
     }
     return NULL;
@@ -107,9 +107,9 @@ gf_held_find(struct list_head *locks, gf_held_lock_t *range)
 
 /* Leaves of a listed lock what the range does not cover. That may free it. */
 static inline void
-gf_held_cut(gf_held_lock_t *lock, gf_held_lock_t *range)
+gf_file_lock_cut(gf_file_lock_t *lock, gf_file_lock_t *range)
 {
-    gf_held_lock_t *rest = NULL;
+    gf_file_lock_t *rest = NULL;
 
     if (lock->end > range->end) {
         if ((rest = gf_memdup(lock, sizeof(*lock)))) {
@@ -144,14 +144,14 @@ gf_lock_send(xlator_t *to, fd_t *fd, struct gf_flock *flock,
 
 /* Sends the lock's range with that type, in its owner's name. For synctasks. */
 static inline int
-gf_held_send(xlator_t *to, fd_t *fd, gf_held_lock_t *lock, short type,
-             gf_lock_kind_t kind)
+gf_file_lock_send(xlator_t *to, fd_t *fd, gf_file_lock_t *lock, short type,
+                  gf_lock_kind_t kind)
 {
     call_stack_t *root = ((struct synctask *)synctask_get())->opframe->root;
     struct gf_flock flock;
     int ret = 0;
 
-    gf_held_to_flock(lock, &flock);
+    gf_file_lock_to_flock(lock, &flock);
     flock.l_type = type;
     lk_owner_copy(&root->lk_owner, &lock->owner);
     root->pid = lock->pid;
@@ -161,4 +161,4 @@ gf_held_send(xlator_t *to, fd_t *fd, gf_held_lock_t *lock, short type,
     return ret;
 }
 
-#endif /* _HELD_LOCKS_H */
+#endif /* _FILE_LOCKS_H */

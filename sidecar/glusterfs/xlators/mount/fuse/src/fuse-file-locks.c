@@ -9,7 +9,7 @@
 
 /* The locks that the applications of this mount hold. They are taken again on
  * new connections, and a handle that has lost one is broken until it is closed.
- * Within one graph, afr-held-locks.c keeps them on the copies. */
+ * Within one graph, afr-file-locks.c keeps them on the copies. */
 
 #include "fuse-handles.h"
 
@@ -22,7 +22,7 @@ static struct list_head locks = {&locks, &locks};
 static _Atomic int tasks;
 
 static void
-fuse_lock_init(gf_held_lock_t *lock, fd_t *base, uint64_t owner, pid_t pid)
+fuse_lock_init(gf_file_lock_t *lock, fd_t *base, uint64_t owner, pid_t pid)
 {
     lock->file = fuse_member(THIS, base->inode);
     lock->fd = base;
@@ -32,25 +32,25 @@ fuse_lock_init(gf_held_lock_t *lock, fd_t *base, uint64_t owner, pid_t pid)
 
 /* That of a flush is the whole file. */
 static void
-fuse_range_of(fuse_state_t *state, gf_held_lock_t *range)
+fuse_range_of(fuse_state_t *state, gf_file_lock_t *range)
 {
     fuse_lock_init(range, state->resolve.fd, state->lk_owner, state->finh->pid);
-    gf_held_set_range(range, &state->lk_lock);
+    gf_file_lock_set_range(range, &state->lk_lock);
 }
 
 /* Returns the handle's next lock after that place in the list, or NULL. */
-static gf_held_lock_t *
+static gf_file_lock_t *
 __fuse_next_lock(fd_t *base, struct list_head *place)
 {
     while ((place = place->next) != &locks) {
-        if (list_entry(place, gf_held_lock_t, list)->fd == base)
-            return list_entry(place, gf_held_lock_t, list);
+        if (list_entry(place, gf_file_lock_t, list)->fd == base)
+            return list_entry(place, gf_file_lock_t, list);
     }
     return NULL;
 }
 
-static gf_held_lock_t *
-fuse_next_lock(fd_t *base, gf_held_lock_t *lock)
+static gf_file_lock_t *
+fuse_next_lock(fd_t *base, gf_file_lock_t *lock)
 {
     pthread_mutex_lock(&mutex);
     lock = __fuse_next_lock(base, lock ? &lock->list : &locks);
@@ -71,11 +71,11 @@ gf_boolean_t
 fuse_holds_range(fuse_state_t *state)
 {
     gf_boolean_t holds = _gf_false;
-    gf_held_lock_t range;
+    gf_file_lock_t range;
 
     fuse_range_of(state, &range);
     pthread_mutex_lock(&mutex);
-    holds = gf_held_find(&locks, &range) != NULL;
+    holds = gf_file_lock_find(&locks, &range) != NULL;
     pthread_mutex_unlock(&mutex);
     return holds;
 }
@@ -85,15 +85,15 @@ void
 fuse_record_lock(fuse_state_t *state, short type)
 {
     fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->resolve.fd, state->this);
-    gf_held_lock_t *lock = NULL;
-    gf_held_lock_t range;
+    gf_file_lock_t *lock = NULL;
+    gf_file_lock_t range;
     fd_t *base = NULL;
 
     fuse_range_of(state, &range);
     pthread_mutex_lock(&mutex);
-    while ((lock = gf_held_find(&locks, &range))) {
+    while ((lock = gf_file_lock_find(&locks, &range))) {
         base = lock->fd;
-        gf_held_cut(lock, &range);
+        gf_file_lock_cut(lock, &range);
         if (type == F_UNLCK || base != range.fd)
             __fuse_mark_handle(base, __fuse_next_lock(base, &locks) != NULL);
     }
@@ -112,7 +112,7 @@ fuse_record_lock(fuse_state_t *state, short type)
 static void
 __fuse_forget_locks(fd_t *base)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     while ((lock = __fuse_next_lock(base, &locks))) {
         list_del(&lock->list);
@@ -175,7 +175,8 @@ fuse_handle_error(fuse_state_t *state)
         return 0;
     if (state->fd->lk_ctx->is_lost)
         fuse_break_handle(state->this, base);
-    /* fstat names no handle. A GETATTR that does is part of a read or a seek. */
+    /* fstat names no handle. A GETATTR that does is part of a read or a seek.
+     */
     if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
         return 0;
     if (!fuse_handle_record(base)->is_broken)
@@ -213,10 +214,10 @@ __fuse_review_handle(xlator_t *this, fd_t *base)
 
     /* The news name a file that a rebalance has touched. */
     if (!is_lost && tasks < MOST_TASKS &&
-        fuse_now() > fdctx->followed + REVIEW_TIME &&
+        gf_now_ns() > fdctx->followed + REVIEW_TIME &&
         fuse_last_change(fd->inode->gfid) >= fdctx->followed &&
         fuse_pin_graph(this)) {
-        fdctx->followed = fuse_now();
+        fdctx->followed = gf_now_ns();
         tasks++;
         if (synctask_new(this->ctx->env, fuse_follow_task, fuse_followed, NULL,
                          fd_ref(fd)))
@@ -234,14 +235,14 @@ fuse_review_locks(xlator_t *this)
 
     pthread_mutex_lock(&mutex);
     while ((place = place->next) != &locks) {
-        base = list_entry(place, gf_held_lock_t, list)->fd;
+        base = list_entry(place, gf_file_lock_t, list)->fd;
         if (!__fuse_review_handle(this, base)) {
             __fuse_break_handle(this, base);
             place = &locks;
         }
     }
     pthread_mutex_unlock(&mutex);
-    if (base && fuse_now() > fuse_news().heard + REVIEW_TIME)
+    if (base && gf_now_ns() > fuse_news().heard + REVIEW_TIME)
         fuse_news_ask(this);
 }
 
@@ -268,16 +269,16 @@ fuse_retake_locks(fd_t *base, fd_t *former)
 {
     fd_t *fd = fuse_active_fd(base);
     xlator_t *top = fd->inode->table->xl;
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
     struct gf_flock flock;
     int ret = 0;
 
     fd->lk_ctx->is_held = _gf_true;
     while (!ret && (lock = fuse_next_lock(base, lock))) {
-        ret = gf_held_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
+        ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
         if (ret == -EAGAIN && former && !fuse_pass_locks(former, fd))
-            ret = gf_held_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
-        gf_held_to_flock(lock, &flock);
+            ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
+        gf_file_lock_to_flock(lock, &flock);
         fd_lk_insert_and_merge(fd, F_SETLK, &flock);
     }
     fd_unref(fd);
@@ -288,12 +289,12 @@ fuse_retake_locks(fd_t *base, fd_t *former)
 int
 fuse_release_locks(fd_t *base, fd_t *former)
 {
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
     int ret = 0;
 
     while (!ret && (lock = fuse_next_lock(base, lock)))
-        ret = gf_held_send(former->inode->table->xl, former, lock, F_UNLCK,
-                           GF_LOCK_PLAIN);
+        ret = gf_file_lock_send(former->inode->table->xl, former, lock, F_UNLCK,
+                                GF_LOCK_PLAIN);
     return former->lk_ctx->is_lost ? -ENOLCK : ret;
 }
 
@@ -301,7 +302,7 @@ int
 fuse_locks_offer(void)
 {
     fuse_lock_record_t *record = fuse_session->locks;
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
 
     list_for_each_entry(lock, &locks, list)
     {
@@ -323,7 +324,7 @@ int
 fuse_locks_inherit(xlator_t *this)
 {
     fuse_lock_record_t *record = fuse_session->locks;
-    gf_held_lock_t *lock = NULL;
+    gf_file_lock_t *lock = NULL;
     fd_t *base = NULL;
 
     for (; record < fuse_session->locks + fuse_session->lock_end; record++) {

@@ -1,0 +1,430 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Keeps a lock between transactions, while only this client needs it.
+ *
+ * A new file or folder comes with its lock, and a busy folder gets one. Its
+ * holder sends no lock and no mark for a change, and does not ask what nobody
+ * else can have changed. The lock goes when it is idle, when a copy comes or
+ * goes, or when a brick reports that somebody waits for it.
+ *
+ * Only a transaction that needs no other lock uses it, and nobody waits to get
+ * it. So it has no place in the order of locks. */
+
+#include <glusterfs/timer.h>
+#include <glusterfs/timespec.h>
+
+#include "afr-cached-lock.h"
+
+#define TICK (AFR_FILE_IDLE / 2)
+
+pthread_mutex_t afr_cached_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+/* Returns with the mutex held, unless it returns NULL. */
+afr_inode_ctx_t *
+afr_cached_enter(xlator_t *this, inode_t *inode)
+{
+    afr_inode_ctx_t *ctx = NULL;
+
+    if (!inode || !this->ctx->cmd_args.mount_point)
+        return NULL;
+    LOCK(&inode->lock);
+    ctx = __afr_inode_ctx_get(this, inode);
+    UNLOCK(&inode->lock);
+    if (ctx)
+        pthread_mutex_lock(&afr_cached_mutex);
+    return ctx;
+}
+
+gf_boolean_t
+__afr_cached_holds(afr_cached_lock_t *cached)
+{
+    afr_private_t *priv = cached ? cached->owner->this->private : NULL;
+
+    return cached && cached->state == AFR_HELD && !cached->must_go &&
+           cached->event_generation == priv->event_generation;
+}
+
+/* -- releasing */
+
+void
+afr_resume_all(struct list_head *stubs)
+{
+    while (!list_empty(stubs))
+        call_resume(list_first_entry(stubs, call_stub_t, list));
+}
+
+void
+afr_cached_release_answered(afr_cached_lock_t *cached)
+{
+    if (__atomic_sub_fetch(&cached->pending, 1, __ATOMIC_ACQ_REL))
+        return;
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    list_del(&cached->list);
+    cached->ctx->cached.lock = NULL;
+    __afr_names_unref(cached->names);
+    pthread_mutex_unlock(&afr_cached_mutex);
+
+    if (cached->taker)
+        afr_lock(cached->taker, cached->taker->this);
+    afr_resume_all(&cached->waiters);
+    cached->owner->local = NULL;
+    STACK_DESTROY(cached->owner->root);
+    if (cached->fd)
+        fd_unref(cached->fd);
+    loc_wipe(&cached->loc);
+    GF_FREE(cached);
+}
+
+/* Unlocks the mutex, and sends what is due. `cached` may be NULL. */
+void
+afr_cached_leave(afr_cached_lock_t *cached)
+{
+    gf_boolean_t releases = _gf_false;
+    gf_boolean_t is_lent = _gf_false;
+    int32_t valid = 0;
+
+    if (cached && (cached->must_go || !list_empty(&cached->waiters))) {
+        valid = cached->valid;
+        cached->valid = 0;
+        releases = cached->state == AFR_HELD && cached->must_go &&
+                   !cached->deferred && list_empty(&cached->users);
+    }
+    if (releases) {
+        cached->state = AFR_RELEASING;
+        cached->pending = __builtin_popcountll(cached->locked) + 1;
+        is_lent = cached->ctx->cached.borrower != 0;
+    }
+    pthread_mutex_unlock(&afr_cached_mutex);
+
+    if (valid)
+        afr_attr_send(cached, valid);
+    if (!releases)
+        return;
+    if (cached->fd)
+        afr_file_release(cached, is_lent);
+    else
+        afr_folder_release(cached);
+    afr_cached_release_answered(cached);
+}
+
+/* Ends afr_cached_enter(). Returns false without a stub. */
+gf_boolean_t
+afr_cached_wait(afr_cached_lock_t *cached, call_stub_t *stub)
+{
+    if (stub)
+        list_add_tail(&stub->list, &cached->waiters);
+    afr_cached_leave(cached);
+    return stub != NULL;
+}
+
+static afr_cached_lock_t *
+__afr_cached_expired(afr_private_t *priv)
+{
+    afr_cached_lock_t *cached = NULL;
+    uint64_t now = gf_now_ns();
+
+    list_for_each_entry(cached, &priv->cached.locks, list)
+    {
+        uint64_t idle = cached->fd ? AFR_FILE_IDLE : AFR_FOLDER_IDLE;
+
+        if (!cached->must_go &&
+            (!priv->cached.has_timer ||
+             cached->event_generation != priv->event_generation ||
+             (cached->state == AFR_HELD && list_empty(&cached->users) &&
+              now >= cached->ctx->cached.used + idle)))
+            return cached;
+    }
+    return NULL;
+}
+
+static void
+afr_cached_tick(void *this);
+
+static gf_boolean_t
+afr_cached_set_timer(xlator_t *this)
+{
+    struct timespec delta = {.tv_nsec = TICK};
+
+    return gf_timer_call_after(this->ctx, delta, afr_cached_tick, this) != NULL;
+}
+
+static void
+afr_cached_tick(void *this)
+{
+    afr_private_t *priv = ((xlator_t *)this)->private;
+    afr_cached_lock_t *cached = NULL;
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    priv->cached.has_timer = !list_empty(&priv->cached.locks) &&
+                             afr_cached_set_timer(this);
+    while ((cached = __afr_cached_expired(priv))) {
+        cached->must_go = _gf_true;
+        afr_cached_leave(cached);
+        pthread_mutex_lock(&afr_cached_mutex);
+    }
+    pthread_mutex_unlock(&afr_cached_mutex);
+}
+
+void
+afr_cached_yield(xlator_t *this, inode_t *inode)
+{
+    afr_inode_ctx_t *ctx = afr_cached_enter(this, inode);
+
+    if (ctx && ctx->cached.lock)
+        ctx->cached.lock->must_go = _gf_true;
+    if (ctx)
+        afr_cached_leave(ctx->cached.lock);
+}
+
+/* The report may overtake the answer that links a new inode. */
+static afr_cached_lock_t *
+__afr_cached_find(afr_private_t *priv, uuid_t gfid, gf_boolean_t is_folder)
+{
+    afr_cached_lock_t *cached = NULL;
+
+    list_for_each_entry(cached, &priv->cached.locks, list)
+    {
+        if (!cached->must_go && is_folder == !cached->fd &&
+            !gf_uuid_compare(cached->loc.gfid, gfid))
+            return cached;
+    }
+    return NULL;
+}
+
+void
+afr_cached_contended(xlator_t *this, uuid_t gfid, gf_boolean_t is_folder)
+{
+    inode_table_t *itable = ((xlator_t *)this->graph->top)->itable;
+    inode_t *inode = itable ? inode_find(itable, gfid) : NULL;
+    afr_inode_ctx_t *ctx = afr_cached_enter(this, inode);
+    afr_cached_lock_t *cached = NULL;
+
+    /* If the lock is going anyway, the waiter may be this client. */
+    if (!ctx)
+        pthread_mutex_lock(&afr_cached_mutex);
+    else if (is_folder && !ctx->cached.lock)
+        ctx->cached.contended = gf_now_ns();
+
+    while ((cached = __afr_cached_find(this->private, gfid, is_folder))) {
+        cached->ctx->cached.contended = gf_now_ns();
+        cached->must_go = _gf_true;
+        afr_cached_leave(cached);
+        pthread_mutex_lock(&afr_cached_mutex);
+    }
+    pthread_mutex_unlock(&afr_cached_mutex);
+    if (inode)
+        inode_unref(inode);
+}
+
+/* -- taking */
+
+/* Only for mounts: other programs free their graph, which a timer may outlive.
+ */
+gf_boolean_t
+afr_may_cache(call_frame_t *frame)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_local_t *local = frame->local;
+
+    return priv->eager_lock && frame->this->ctx->cmd_args.mount_point &&
+           !priv->thin_arbiter_count && priv->child_count <= 16 &&
+           AFR_COUNT(local->child_up, priv->child_count) == priv->child_count;
+}
+
+afr_cached_lock_t *
+__afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_local_t *local = frame->local;
+    afr_cached_lock_t *cached = GF_CALLOC(1, sizeof(*cached), gf_afr_mt_char);
+
+    if (!priv->cached.has_timer)
+        priv->cached.has_timer = afr_cached_set_timer(frame->this);
+    if (!cached || !priv->cached.has_timer ||
+        !(cached->owner = copy_frame(frame))) {
+        GF_FREE(cached);
+        return NULL;
+    }
+    INIT_LIST_HEAD(&cached->users);
+    INIT_LIST_HEAD(&cached->waiters);
+    cached->owner->local = cached;
+    cached->event_generation = local->event_generation;
+    cached->ctx = ctx;
+    cached->loc.inode = inode_ref(inode);
+    gf_uuid_copy(cached->loc.gfid, inode->gfid);
+    list_add_tail(&cached->list, &priv->cached.locks);
+    return ctx->cached.lock = cached;
+}
+
+/* Without optimistic-change-log, a close syncs the file and clears its mark. */
+static gf_boolean_t
+afr_keeps_new_entry(call_frame_t *frame)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_local_t *local = frame->local;
+
+    return afr_may_cache(frame) && frame->root->pid >= 0 &&
+           priv->cached.new_entries_in == local->event_generation &&
+           (local->op == GF_FOP_MKDIR ||
+            (local->op == GF_FOP_CREATE && priv->optimistic_change_log &&
+             local->pre_op_compat && (local->cont.create.flags & O_EXCL) &&
+             (local->cont.create.flags & O_ACCMODE) != O_RDONLY));
+}
+
+/* Asks the bricks to lock what the transaction creates. */
+static void
+afr_keep_new_entry(call_frame_t *frame)
+{
+    xlator_t *this = frame->this;
+    afr_local_t *local = frame->local;
+    afr_inode_ctx_t *ctx = NULL;
+    afr_cached_lock_t *cached = NULL;
+    uuid_t gfid;
+
+    if (dict_get_gfuuid(local->xdata_req, "gfid-req", &gfid) ||
+        inode_is_linked(local->inode) ||
+        !(ctx = afr_cached_enter(this, local->inode)))
+        return;
+
+    if (!ctx->cached.lock &&
+        (cached = __afr_cached_new(frame, ctx, local->inode))) {
+        gf_uuid_copy(cached->loc.gfid, gfid);
+        gf_uuid_copy(cached->loc.pargfid, local->parent->gfid);
+        gf_set_cached_owner(&cached->owner->root->lk_owner, gfid);
+        if (local->op == GF_FOP_CREATE)
+            cached->fd = fd_ref(local->cont.create.fd);
+        cached->must_go = dict_set_str(local->xdata_req, GF_LOCK_NEW,
+                                       this->name);
+        local->transaction.new_entry = cached;
+    }
+    afr_cached_leave(cached);
+}
+
+static void
+afr_new_entry_answered(afr_local_t *local, afr_private_t *priv)
+{
+    afr_cached_lock_t *cached = local->transaction.new_entry;
+    int i = 0;
+
+    local->transaction.new_entry = NULL;
+    for (i = 0; i < priv->child_count; i++) {
+        if (local->replies[i].valid && local->replies[i].xdata &&
+            dict_get_sizen(local->replies[i].xdata, GF_LOCK_NEW))
+            cached->locked |= 1ULL << i;
+    }
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    cached->state = AFR_HELD;
+    cached->must_go |= local->op_ret < 0 ||
+                       cached->locked != AFR_ALL_CHILDREN(priv);
+    cached->ctx->cached.used = cached->ctx->cached.created = gf_now_ns();
+    if (cached->fd)
+        __afr_file_created(cached, local);
+    else
+        cached->names = __afr_names_new(cached, 0);
+    afr_cached_leave(cached);
+}
+
+/* -- transactions */
+
+void
+__afr_cached_add_user(afr_cached_lock_t *cached, afr_local_t *local)
+{
+    local->transaction.cached = cached;
+    list_add(&local->transaction.cached_user, &cached->users);
+}
+
+void
+afr_cached_use(call_frame_t *frame)
+{
+    afr_private_t *priv = frame->this->private;
+    afr_local_t *local = frame->local;
+
+    /* Its count stays 0, so afr_unlock() sends nothing. */
+    memcpy(local->internal_lock.lockee[0].locked_nodes, local->child_up,
+           priv->child_count);
+    afr_changelog_pre_op(frame, frame->this);
+}
+
+/* Returns whether it has taken the transaction over. Otherwise the transaction
+ * takes its own locks, and those that are in its way are going. */
+gf_boolean_t
+afr_cached_lock(call_frame_t *frame)
+{
+    afr_local_t *local = frame->local;
+
+    local->transaction.began = gf_now_ns();
+    afr_set_lk_owner(frame, frame->this, frame->root);
+    if (local->transaction.type == AFR_DATA_TRANSACTION ||
+        local->transaction.type == AFR_METADATA_TRANSACTION)
+        return afr_file_lock(frame);
+
+    if (afr_file_delays_names(frame))
+        return _gf_true;
+    if (afr_keeps_new_entry(frame))
+        afr_keep_new_entry(frame);
+    return afr_folder_lock(frame);
+}
+
+/* Call it before a transaction's answer, which the next request may follow. */
+void
+afr_cached_answered(afr_local_t *local, xlator_t *this)
+{
+    afr_private_t *priv = this->private;
+    afr_cached_lock_t *cached = local->transaction.cached;
+
+    if (local->transaction.is_answered ||
+        (!cached && !local->transaction.new_entry))
+        return;
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    local->transaction.is_answered = _gf_true;
+    if (local->op_ret >= 0 && !AFR_TXN_MISSED_A_COPY(local, priv))
+        priv->cached.answered = max(priv->cached.answered,
+                                    local->transaction.began);
+    if (cached)
+        cached->ctx->cached.used = gf_now_ns();
+    if (cached && cached->fd)
+        __afr_attr_changed(cached, local);
+    pthread_mutex_unlock(&afr_cached_mutex);
+
+    if (local->transaction.new_entry)
+        afr_new_entry_answered(local, priv);
+}
+
+/* Call it when a transaction ends. */
+void
+afr_cached_unlock(afr_local_t *local, xlator_t *this)
+{
+    afr_private_t *priv = this->private;
+    afr_cached_lock_t *cached = local->transaction.cached;
+    int i = 0;
+
+    if (!cached)
+        return;
+
+    /* After a failure, nothing but the marks says that the copies may differ.
+     */
+    pthread_mutex_lock(&afr_cached_mutex);
+    for (i = 0; cached->fd && i < priv->child_count; i++) {
+        if (local->transaction.failed_subvols[i])
+            cached->failed |= local->op_ret < 0 ? cached->locked : 1ULL << i;
+    }
+    cached->must_go |= cached->failed != 0;
+    pthread_mutex_unlock(&afr_cached_mutex);
+
+    afr_cached_answered(local, this);
+
+    pthread_mutex_lock(&afr_cached_mutex);
+    list_del(&local->transaction.cached_user);
+    local->transaction.cached = NULL;
+    afr_cached_leave(cached);
+}
