@@ -2,6 +2,7 @@
 
 import re
 import secrets
+import time
 from contextlib import contextmanager
 
 import pytest
@@ -43,6 +44,8 @@ def counting_volume(folder, layout="1x3"):
     """Its bricks count for `requests`."""
     with shared_volume(folder, layout) as pool:
         pool.gluster(1, "volume", "profile", "data", "start")
+        # A new heal daemon sweeps every second at first, and the bricks count its requests too.
+        wait_for("the sweeps end", lambda: "OPENDIR" not in requests(pool, lambda: time.sleep(2)))
         yield pool
 
 
