@@ -10,6 +10,7 @@ unexport PYTHONDONTWRITEBYTECODE
 # The long ones come first.
 REAL := tests/e2e tests/integration tests/engine tests/sidecar/csi tests/package tests/lab
 UNIT := $(PYTHON) -m pytest -n auto --maxprocesses 8 --dist worksteal
+C_FILES = $(shell find sidecar/glusterfs lab tests -name '*.[ch]')
 SITE_TOOLS := build/site-tools
 SITE_PINS := reference/site/requirements.txt
 
@@ -46,6 +47,7 @@ rest-of-check: venv
 lint: venv
 	.venv/bin/ruff check .
 	.venv/bin/ruff format --check .
+	@.venv/bin/clang-format --dry-run --Werror $(C_FILES)
 
 types: venv
 	.venv/bin/mypy
@@ -123,9 +125,10 @@ site-tools: venv
 		$(PYTHON) -m pip --python $(SITE_TOOLS)/bin/python --disable-pip-version-check install --quiet --no-compile -r $(SITE_PINS) && \
 		cp $(SITE_PINS) $(SITE_TOOLS)/made-from; }
 
-format: venv ## Formats the code, and fixes what ruff can
+format: venv ## Formats the Python and C code, and fixes what ruff can
 	.venv/bin/ruff check --fix .
 	.venv/bin/ruff format .
+	@.venv/bin/clang-format -i $(C_FILES)
 
 help: ## Lists these commands
 	@awk -F ':.* ## ' '/^[a-z]+:.* ## / { printf "make %-10s %s\n", $$1, $$2 }' Makefile
