@@ -5,13 +5,16 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
 from lab import images, rootfs
 from lab.errors import LabError
+from lab.glusterfs import order, sources
+from lab.glusterfs.series import Patch
 from lab.glusterfs.worktree import Worktree
+from lab.run import run
 from lab.tools import apt, cache, debian
 from lab.tools.progress import DIES_WITH_US, Say
 from lab.trees import OWN_MOUNTS, work_folder
@@ -57,15 +60,12 @@ def toolchain(say: Say, more: str = "") -> Path:
     return cache.hold(cache.obtain(cache.folder(kind, *pins), make))
 
 
-def build(tree: Worktree, place: Path, say: Say, options: Collection[str] = ()) -> Path:
-    """Compiles what has changed since the last build in `place`, and returns the package.
-
-    Raises LabError if that fails, or if the compiler has a new warning.
-    """
+def _run(script: Path, source: Path, place: Path, say: Say, options: Collection[str] = ()) -> Path:
+    """Runs the script in the toolchain, and returns its log. Raises LabError with its first error."""
     for name in ("objects", "out"):
         (place / name).mkdir(parents=True, exist_ok=True)
     alone = (*DIES_WITH_US, *OWN_MOUNTS, "unshare", "--net", "--pid", "--kill-child")
-    places = map(str, (toolchain(say), tree.folder, place, SCRIPT))
+    places = map(str, (toolchain(say), source, place, script))
     log = place / "build.log"
     with log.open("w") as output:
         done = subprocess.run(
@@ -75,7 +75,28 @@ def build(tree: Worktree, place: Path, say: Say, options: Collection[str] = ()) 
     if done.returncode:
         errors = [line for line in text.splitlines() if "error" in line.lower()]
         raise LabError(f"{(errors or ['the build failed'])[0]} (see {log})")
-    if warned := warnings(text, tree.changed_lines()):
+    return log
+
+
+def check_series(patches: Sequence[Patch], place: Path, say: Say) -> None:
+    """Gives the compiler the C files of each patch as they are after it. Raises LabError."""
+    (place / "out").mkdir(parents=True)
+    run(["cp", "-a", str(toolchain(say) / "src"), str(place / "source")])
+    sources.copy(sources.SOURCES, place / "source", place / "own-files")
+    with (place / "out/steps").open("w") as steps:
+        for patch in patches:
+            (place / "out" / patch.name).write_text(patch.diff)
+            print(patch.name, *order.compiled(patch), file=steps)
+    _run(Path(__file__).with_name("check-series.sh"), place / "source", place, say)
+
+
+def build(tree: Worktree, place: Path, say: Say, options: Collection[str] = ()) -> Path:
+    """Compiles what has changed since the last build in `place`, and returns the package.
+
+    Raises LabError if that fails, or if the compiler has a new warning.
+    """
+    log = _run(SCRIPT, tree.folder, place, say, options)
+    if warned := warnings(log.read_text(errors="replace"), tree.changed_lines()):
         for file, _ in warned:
             (tree.folder / file).touch()  # or the next build would not compile it, and so pass
         raise LabError(f"{warned[0][1]} (see {log})")

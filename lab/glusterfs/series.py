@@ -18,7 +18,7 @@ FIELDS: Final = ("Description", "Origin", "Forwarded", "Test", "Untested")
 NAME: Final = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*\.patch")
 _NO_TEXT: Final = re.compile(r"^(old mode |Binary files )", re.MULTILINE)
 _NEW_FILE: Final = re.compile(r"^(new file mode |--- /dev/null)", re.MULTILINE)
-_TABLE: Final = "| patch | part | what it does |\n|---|---|---|\n"
+_TABLE: Final = "| patch | group | what it does |\n|---|---|---|\n"
 
 
 @dataclass(frozen=True)
@@ -39,6 +39,12 @@ class Patch:
         """
         part, _, summary = self.field("Description").partition("\n")[0].partition(": ")
         return part, summary
+
+    @property
+    def group(self) -> str:
+        """Its heading in `series`. A patch without a feature is a fix that upstream could take."""
+        feature = self.field("Feature")
+        return f"our feature: {feature}" if feature else f"fix for upstream: {self.title[0]}"
 
     def check(self) -> None:
         """Raises LabError if the patch is not fit for the series."""
@@ -84,12 +90,12 @@ def write(patches: Sequence[Patch], folder: Path = PATCHES) -> None:
             file.unlink()
     for patch in patches:
         (folder / patch.name).write_text(f"{patch.header}\n---\n{patch.diff}")
-    groups = groupby(patches, key=lambda patch: patch.title[0])
+    groups = groupby(patches, key=lambda patch: patch.group)
     (folder / "series").write_text(
-        "\n".join(f"# {part}\n" + "".join(f"{patch.name}\n" for patch in some) for part, some in groups)
+        "\n".join(f"# {group}\n" + "".join(f"{patch.name}\n" for patch in some) for group, some in groups)
     )
     readme = folder / "README.md"
     rows = "".join(
-        f"| [{p.name.removesuffix('.patch')}]({p.name}) | {' | '.join(p.title)} |\n" for p in patches
+        f"| [{p.name.removesuffix('.patch')}]({p.name}) | {p.group} | {p.title[1]} |\n" for p in patches
     )
     readme.write_text(readme.read_text().partition(_TABLE)[0] + _TABLE + rows)

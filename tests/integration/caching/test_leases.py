@@ -77,7 +77,7 @@ def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
 
 @pytest.mark.thorough
 def test_the_first_open_of_a_listed_file_takes_one_lookup(pool, start):
-    """fuse-stored-contents.patch. md-cache would hide a second one within a second of the listing. A busy
+    """fuse-leases.patch. md-cache would hide a second one within a second of the listing. A busy
     machine can lose its leases meanwhile, so this has several tries."""
     writer, reader = start(0), start(1)
 
@@ -232,7 +232,7 @@ def test_a_change_through_an_inode_from_before_a_change_of_the_volume_revokes_th
 
 @pytest.mark.skipif(KERNEL < (6, 12), reason="no pages are stored before Linux 6.12")
 def test_the_first_open_of_a_listed_file_fills_the_page_cache(pool, start):
-    """Without fuse-stored-contents.patch, the kernel has no page before the first read."""
+    """Without fuse-leases.patch, the kernel has no page before the first read."""
     texts = {f"f{size}": "x" * (size - 1) + "y" for size in (1, 4095, 4096, 10_000)}
     start(0).each([("write", name, text) for name, text in texts.items()])
 

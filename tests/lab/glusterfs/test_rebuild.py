@@ -38,6 +38,13 @@ def test_another_source_than_the_pinned_one_is_refused(version, sha256, said):
     assert re.search(f"^fetch-glusterfs: .*{said.format(**PINS)}", log, re.MULTILINE)
 
 
+def test_each_patch_compiles_on_those_before_it(tmp_path):
+    """A last patch calls an unknown function, to show that the compiler looks."""
+    diff = f"--- a/{FILE}\n+++ b/{FILE}\n@@ -0,0 +1 @@\n+int early(void) {{ return later(); }}\n"
+    with pytest.raises(LabError, match=r"^early\.patch: .*implicit declaration of function .later"):
+        builder.check_series([*series.read(), series.Patch("early.patch", "", diff)], tmp_path, print)
+
+
 def test_an_edit_reaches_the_image_unless_the_compiler_warns(tmp_path):
     shutil.copytree(series.PATCHES, tmp_path / "patches")
     tree = Worktree(tmp_path / "glusterfs", tmp_path / "patches")

@@ -6,7 +6,7 @@ from itertools import groupby
 
 import pytest
 
-from lab.glusterfs import series
+from lab.glusterfs import order, series, sources
 from lab.paths import CHECKOUT
 from lab.tools import cache
 
@@ -19,9 +19,33 @@ def test_the_folder_is_as_make_series_writes_it(tmp_path):
     assert cache.digest(tmp_path) == cache.digest(series.PATCHES)
 
 
-def test_the_patches_of_a_part_stand_together():
-    parts = [part for part, _ in groupby(patch.title[0] for patch in PATCHES)]
-    assert len(parts) == len(set(parts))
+def test_the_patches_of_a_group_stand_together():
+    groups = [group for group, _ in groupby(patch.group for patch in PATCHES)]
+    assert len(groups) == len(set(groups))
+
+
+def test_the_fixes_come_first_and_name_none_of_our_files():
+    fixes = [patch for patch in PATCHES if not patch.field("Feature")]
+    assert PATCHES[: len(fixes)] == fixes
+    ours = {name.rpartition("/")[2] for name in sources.names()}
+    assert [patch.name for patch in fixes if ours & set(re.findall(r"[\w-]+\.[ch]\b", patch.diff))] == []
+
+
+def test_each_of_our_c_files_enters_the_build_once():
+    entered = sorted(str(file) for patch in PATCHES for file in order.own_files(patch))
+    assert entered == [name for name in sources.names() if name.endswith(".c")]
+
+
+def test_no_patch_uses_a_function_or_macro_of_a_later_one():
+    assert order.early_uses(PATCHES) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "needed"), [("afr-doubts.patch", "AFR_BLAME"), ("fuse-layers.patch", "fuse_check")]
+)
+def test_a_patch_that_comes_too_late_is_found(name, needed):
+    reordered = sorted(PATCHES, key=lambda patch: patch.name == name)
+    assert any(line.endswith(f"uses {needed} of {name}") for line in order.early_uses(reordered))
 
 
 @pytest.mark.parametrize("patch", PATCHES, ids=lambda patch: patch.name)

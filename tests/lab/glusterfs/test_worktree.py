@@ -70,9 +70,13 @@ def test_a_new_commit_adds_a_patch_and_a_dropped_one_removes_it(tree, source, tm
     tree.git("reset", "--hard", "HEAD^")
     commit(tree, f"three.patch\n\n{HEADER.format('one')}")
     tree.export()
-    assert (tree.patches / "series").read_text() == "# one\none.patch\nthree.patch\n"
+    assert (tree.patches / "series").read_text() == "# fix for upstream: one\none.patch\nthree.patch\n"
     assert sorted(file.name for file in tree.patches.glob("*.patch")) == ["one.patch", "three.patch"]
-    assert (tree.patches / "README.md").read_text().endswith("| [three](three.patch) | one | change it |\n")
+    assert (
+        (tree.patches / "README.md")
+        .read_text()
+        .endswith("| [three](three.patch) | fix for upstream: one | change it |\n")
+    )
     again = Worktree(tmp_path / "again", tree.patches, tree.own_files)
     again.create(source)
     assert again.git("rev-parse", "HEAD^{tree}") == tree.git("rev-parse", "HEAD^{tree}")
