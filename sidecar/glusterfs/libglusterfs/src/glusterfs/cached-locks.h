@@ -44,8 +44,7 @@ gf_set_cached_owner(gf_lkowner_t *owner, uuid_t gfid)
     memcpy(owner->data, gfid, sizeof(uuid_t));
 }
 
-/* The argument of an xattrop that adds to the dirty mark of a file's contents.
- */
+/* The argument of an xattrop that adds to a file's dirty mark for data. */
 static inline dict_t *
 gf_dirty_mark(int change)
 {

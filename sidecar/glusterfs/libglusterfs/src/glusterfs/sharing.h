@@ -44,8 +44,7 @@
 #define GF_CHECKED_BESIDE "glusterfs.checked-beside"
 
 /* In the attributes of a listing, the unused birth time carries the time of the
- * last write by the brick's own clock. Its nanoseconds are 0 if it is unknown.
- */
+ * last write by the brick's own clock. Its nanoseconds are 0 if unknown. */
 #define GF_SET_WRITE_TIME(attr)           \
     ((attr)->ia_btime = (attr)->ia_mtime, \
      (attr)->ia_btime_nsec = (attr)->ia_mtime_nsec + 1)
@@ -100,8 +99,7 @@ typedef struct {
 /* In that request, a gf_scopes_t: where the client caches the names of folders.
  * A scope is a claim's hash. It watches those for GF_RECALL_MS from now.
  * A client of 0.3.0 cannot be recalled, and watches for GF_WATCH_MS. Its reply
- * has the scopes that others watch, and its renames wait there for that time.
- */
+ * has the scopes that others watch, and its renames wait there that long. */
 #define GF_WATCHED "watched"
 #define GF_RECALL_MS 2000
 #define GF_WATCH_MS 100

@@ -96,8 +96,8 @@ afr_attr_known(xlator_t *this, inode_t *inode, dict_t *xdata, struct iatt *attr)
     return is_known;
 }
 
-/* A lookup may show another client's link or rename, which needs no such lock.
- */
+/* A lookup may show another client's link or rename, which needs no
+ * such lock. */
 void
 afr_attr_distrust(xlator_t *this, inode_t *inode)
 {
@@ -173,8 +173,7 @@ __afr_attr_defer(afr_cached_lock_t *cached, call_frame_t *frame)
     int32_t valid = local->cont.setattr.valid & ~NOW;
     struct iatt after = cached->attr;
 
-    /* rsync sets the mode that the file has. The write sets the ctime anyway.
-     */
+    /* rsync sets the file's present mode. The write sets the ctime anyway. */
     if (local->op == GF_FOP_WRITE && cached->valid && cached->is_only_ctime) {
         STACK_DESTROY(cached->deferred->root);
         cached->deferred = NULL;

@@ -226,8 +226,8 @@ afr_cached_contended(xlator_t *this, uuid_t gfid, gf_boolean_t is_folder)
 
 /* -- taking */
 
-/* Only for mounts: other programs free their graph, which a timer may outlive.
- */
+/* Only for mounts: other programs free their graph, which a timer
+ * may outlive. */
 gf_boolean_t
 afr_may_cache(call_frame_t *frame)
 {
@@ -411,8 +411,7 @@ afr_cached_unlock(afr_local_t *local, xlator_t *this)
     if (!cached)
         return;
 
-    /* After a failure, nothing but the marks says that the copies may differ.
-     */
+    /* After a failure, only the marks say that the copies may differ. */
     pthread_mutex_lock(&afr_cached_mutex);
     for (i = 0; cached->fd && i < priv->child_count; i++) {
         if (local->transaction.failed_subvols[i])

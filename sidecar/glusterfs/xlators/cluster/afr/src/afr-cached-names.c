@@ -9,8 +9,7 @@
 
 /* Nobody else can create a name under a folder's cached lock. So the lookup
  * that comes before each new name needs no request, once the existing ones are
- * known.
- */
+ * known. */
 
 #include "afr-cached-lock.h"
 

@@ -12,8 +12,8 @@
  * A brick forgets a client's locks with its connection. The client takes them
  * again on a copy that returns, and on the set to which their file has moved.
  * A lock is lost once the copies that have it are no quorum, because another
- * client could then get it. protocol/client sends no data of that descriptor.
- */
+ * client could then get it. protocol/client sends no data of
+ * that descriptor. */
 
 #include "afr-file-locks.h"
 #include "afr-transaction.h"
@@ -141,8 +141,7 @@ afr_unlock_on(xlator_t *set, uint64_t copies, gf_file_lock_t *range)
 
 /* -- repairs */
 
-/* Returns a copy with a reference to the fd, or NULL if that is being closed.
- */
+/* Returns a copy that references the fd, or NULL if that is being closed. */
 static gf_file_lock_t *
 __afr_copy_lock(gf_file_lock_t *lock)
 {

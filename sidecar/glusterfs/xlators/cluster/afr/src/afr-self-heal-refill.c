@@ -13,8 +13,8 @@
  * lock or mark on its files, because it has only those that no copy has marked,
  * and the sink gets each of them whole or not at all. A change that comes in
  * between cannot lock the file on the sink, and so blames it as usual. The
- * folder's lock keeps the names in place. What is left out is healed by name.
- */
+ * folder's lock keeps the names in place. What is left out is healed
+ * by name. */
 
 #include <glusterfs/refill.h>
 

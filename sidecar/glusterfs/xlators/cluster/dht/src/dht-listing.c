@@ -27,8 +27,7 @@
 #define TAIL 0x3fffffff00000000LL
 /* Allows for the time until a request reaches the last set. */
 #define TRANSIT_MS 2000
-/* How long a listing waits for the graph with a new set, or without an old one.
- */
+/* How long a listing waits for the graph that adds or removes a set. */
 #define JOIN_MS 30000
 #define LEAVE_MS 5000
 
@@ -198,8 +197,7 @@ dht_pass_note_reply(xlator_t *this, dht_pass_t *pass, xlator_t *set, int error,
     return error;
 }
 
-/* -- what has to wait. Each task gets the request, and returns 0 or an error.
- */
+/* -- what has to wait. A task gets the request, and returns 0 or an error. */
 
 static int
 dht_await_graph(void *data)
@@ -218,8 +216,8 @@ dht_await_graph(void *data)
     return latest == this->graph ? request->args_cbk.op_errno : ESTALE;
 }
 
-/* A set that lacked the folder at the open may have got files before the pass.
- */
+/* A set that lacked the folder at the open may have got files before
+ * the pass. */
 static int
 dht_open_on_new_sets(void *data)
 {
@@ -414,8 +412,8 @@ dht_pass_read(call_frame_t *frame, xlator_t *this, fd_t *fd, size_t size,
     uint64_t window = dht_pass_age(pass) + TRANSIT_MS;
     call_stub_t *request = NULL;
 
-    /* The kernel reads until it gets nothing. The empty tail spares a request.
-     */
+    /* The kernel reads until it gets nothing. The empty tail spares
+     * a request. */
     if (offset && offset == pass->end)
         offset = TAIL;
     pass->end = pass->has_ended = 0;

@@ -110,8 +110,7 @@ dht_try_has(dht_try_t *try, dht_lock_t *lock)
     return _gf_false;
 }
 
-/* Calls done with all of the locks, which are released as usual, or with none.
- */
+/* Calls done with all locks, which are released as usual, or with none. */
 void
 dht_try_locks(call_frame_t *asker, dht_lock_wrap_t **wraps, int count,
               dht_tried_t done)

@@ -50,8 +50,7 @@ pl_report_wait(pl_report_t *report, pl_inode_t *pl_inode, time_t since,
                 name ?: "", '\0');
 }
 
-/* Looks in that domain, or in all. Prefers another client to the waiting one.
- */
+/* Looks in that domain, or in all. Prefers another client to the waiter. */
 static const char *
 pl_inodelk_holder(pl_inode_t *pl_inode, pl_dom_list_t *only, void *client)
 {

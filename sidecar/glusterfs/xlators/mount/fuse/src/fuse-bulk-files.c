@@ -152,8 +152,8 @@ fuse_bulk_read(fuse_bulk_t *call)
 }
 
 /* -- creating: one change of the folder on each set, with AFR's lock and mark.
- * It needs all copies. After a failure the mark stays, so the folder is healed.
- */
+ * It needs all copies. After a failure the mark stays, so the folder
+ * is healed. */
 
 typedef struct {
     xlator_t *bricks[MOST_COPIES];

@@ -9,8 +9,8 @@
 
 /* The kernel applies an answer in the caller's thread, once that runs again. A
  * notification can overtake it, and is then undone. The protocol does not tell
- * when an answer was applied, so we read in /proc whether the thread has run.
- */
+ * when an answer was applied, so we read in /proc whether the thread
+ * has run. */
 
 #include <glusterfs/syscall.h>
 

@@ -10,8 +10,7 @@
 /* Checks a file on the bricks, past all caches: with each open, after each
  * lock, and once in attribute-timeout while the file is read. The kernel then
  * drops what differs. The check is a lookup, so AFR also learns which copies
- * are good.
- */
+ * are good. */
 
 #include "fuse-coherence.h"
 
@@ -197,8 +196,7 @@ fuse_check_is_due(fuse_state_t *state)
     return due;
 }
 
-/* Whether a READ must let AFR look at the copies. Direct I/O sends no GETATTR.
- */
+/* Whether a READ must let AFR see the copies. Direct I/O sends no GETATTR. */
 gf_boolean_t
 fuse_refresh_is_due(fuse_state_t *state)
 {

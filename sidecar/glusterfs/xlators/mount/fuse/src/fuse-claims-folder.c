@@ -81,8 +81,8 @@ fuse_note_bulk_read(void)
 
 /* A controller that copies a claim must see each change at once. Files are
  * checked when they are opened, so the kernel may cache them. It may cache
- * folders only while the controller looks names up in batches, past that cache.
- */
+ * folders only while the controller looks names up in batches, past
+ * that cache. */
 gf_boolean_t
 fuse_is_uncached(xlator_t *this, ia_type_t type)
 {

@@ -31,8 +31,7 @@
 #define STALE_AGE MILLISECONDS(1000)
 /* but no longer than this: the meter may be on a set that hangs. */
 #define PATIENCE MILLISECONDS(1000)
-/* Charges are sent after this time, or with the next reading if they are many.
- */
+/* Charges are sent after this time, or with the next reading if many. */
 #define SEND_AGE MILLISECONDS(1000)
 #define SEND_BYTES (16 * GF_UNIT_MB)
 /* A hold that the controller does not renew ends by itself. */
@@ -234,8 +233,7 @@ __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
         member->names-- > 1)
         return;
 
-    /* A write that this request has overtaken may be counted as kept already.
-     */
+    /* A write that this request overtook may be counted as kept already. */
     charged = member->size - min(member->reserved + member->kept, member->size);
     claim->unsent.freed += charged;
     member->is_deleted = _gf_true;
@@ -383,8 +381,7 @@ __fuse_must_wait(fuse_request_t *request)
                             now < claim->held_at + HOLD_TIME &&
                             fuse_is_change(request->finh)) ||
                            __fuse_awaits_room(request, now);
-    /* Before a refusal, see whether the claim has grown or others have freed.
-     */
+    /* Before a refusal, see if the claim has grown or others have freed. */
     gf_boolean_t is_due = __fuse_growth(request->finh, request->member) >
                                   __fuse_claim_room(claim)
                               ? claim->read_at < request->arrived
@@ -556,8 +553,8 @@ fuse_claim_charge(fuse_state_t *state)
 }
 
 /* Gives back what the request has freed, or its charge if it has failed. A
- * success is settled before the answer, so that the next request has the room.
- */
+ * success is settled before the answer, so that the next request has
+ * the room. */
 void
 fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
 {

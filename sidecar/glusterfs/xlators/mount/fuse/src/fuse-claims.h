@@ -24,8 +24,7 @@
 /* Two big-endian numbers of 64 bits to which the clients add: the bytes that
  * they have taken and freed. Their difference plus BASE is the usage. */
 #define FUSE_METER_COUNTERS "user.claim.counters"
-/* The bytes in decimal for which a request waits, because they exceed BACKED.
- */
+/* The bytes in decimal for which a request waits, as they exceed BACKED. */
 #define FUSE_METER_WANTED "user.claim.wanted"
 
 typedef struct {

@@ -304,8 +304,7 @@ fuse_is_removed_folder(fuse_state_t *state, struct iatt *attr)
     return is_removed;
 }
 
-/* Gives the mode after a write without privileges. Returns whether it is new.
- */
+/* Gives the mode after an unprivileged write. Returns whether it is new. */
 gf_boolean_t
 fuse_mode_after_write(fuse_state_t *state, ia_prot_t *mode)
 {

@@ -175,8 +175,7 @@ fuse_handle_error(fuse_state_t *state)
         return 0;
     if (state->fd->lk_ctx->is_lost)
         fuse_break_handle(state->this, base);
-    /* fstat names no handle. A GETATTR that does is part of a read or a seek.
-     */
+    /* fstat names no handle. A GETATTR that does is part of a read or seek. */
     if (opcode == FUSE_FLUSH || state->lk_lock.l_type == F_UNLCK)
         return 0;
     if (!fuse_handle_record(base)->is_broken)

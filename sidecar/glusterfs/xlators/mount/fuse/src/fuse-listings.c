@@ -229,8 +229,7 @@ fuse_readdir_store(fuse_state_t *state, fuse_listing_t *listing,
 static void
 fuse_readdir_continue(fuse_state_t *state);
 
-/* The folder may have been opened while the only copy that runs now was away.
- */
+/* The folder may have been opened while the only copy now up was away. */
 static int
 fuse_readdir_reopen(void *data)
 {

@@ -13,8 +13,8 @@
  * mounts on the name and below it, in all namespaces. And a mount that shows
  * the name, as a subPath does, can no longer be passed to a container.
  *
- * The kernel does not say which names those are, so they are read from /proc.
- */
+ * The kernel does not say which names those are, so they are read
+ * from /proc. */
 
 #include <search.h>
 
@@ -22,8 +22,7 @@
 
 #include "fuse-node.h"
 
-/* Pruning can go on for hours, so it rests this many times as long as it scans.
- */
+/* Pruning can take hours, so it rests this many times as long as it scans. */
 #define REST 10
 
 /* A line of mountinfo. */

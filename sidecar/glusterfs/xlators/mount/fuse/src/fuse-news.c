@@ -212,8 +212,7 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
         dict_unref(xdata);
 }
 
-/* Finds no brick in a graph that has storage of its own, so nothing is heard.
- */
+/* Finds no brick in a graph with its own storage, so nothing is heard. */
 static void
 __fuse_news_find_bricks(xlator_t *active)
 {
@@ -316,8 +315,8 @@ fuse_news_are_from(xlator_t *this, uint64_t time)
 }
 
 /* Begins or renews the watch of a scope, and does not wait for that. Returns
- * the time until which other clients' renames surely recall this one's folders.
- */
+ * the time until which other clients' renames surely recall this
+ * one's folders. */
 uint64_t
 fuse_news_watch(xlator_t *this, int scope)
 {

@@ -198,8 +198,7 @@ fuse_node_looked_up(xlator_t *this, inode_t *inode)
     return id;
 }
 
-/* Counts a lookup of our own. Returns the node ID, or 0 if the file has none.
- */
+/* Counts our own lookup. Returns the node ID, or 0 if the file has none. */
 uint64_t
 fuse_node_hold(uuid_t gfid)
 {

@@ -115,8 +115,7 @@ fuse_changed_by_path(fuse_state_t *state)
         case FUSE_REMOVEXATTR:
         case FUSE_SETATTR:
         case FUSE_SETXATTR:
-            /* fchmod() looks like chmod(). The kernel opens a FIFO by itself.
-             */
+            /* fchmod() looks like chmod(). The kernel opens a FIFO itself. */
             if (inode &&
                 (fuse_truncates_by_path(state) ||
                  (!IA_ISDIR(inode->ia_type) && !IA_ISFIFO(inode->ia_type) &&

@@ -25,16 +25,14 @@ fuse_graph_is_idle(fuse_private_t *priv)
     return is_idle;
 }
 
-/* Stops reading requests. Returns whether all were answered or parked in time.
- */
+/* Stops reading requests. Says whether all were answered or parked in time. */
 gf_boolean_t
 fuse_pause(xlator_t *this, uint64_t patience)
 {
     uint64_t until = gf_now_ns() + patience;
 
     do {
-        /* A request may wait for an invalidation, and that for a new request.
-         */
+        /* A request may wait for an invalidation, and that for a request. */
         fuse_admit_requests(fuse_invalidation_is_stuck() &&
                             !fuse_graph_is_idle(this->private));
         fuse_end_lock_waits(_gf_true);

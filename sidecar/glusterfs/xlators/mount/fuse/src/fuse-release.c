@@ -42,8 +42,8 @@ fuse_release_flushed(int ret, call_frame_t *frame, void *data)
 }
 
 /* The kernel writes a mapping's pages after the last flush. Their handle stays
- * until the bricks have them, or nothing would tell that a crash has lost them.
- */
+ * until the bricks have them, or nothing would tell that a crash has
+ * lost them. */
 void
 fuse_flush_before_release(fuse_state_t *state, fuse_resume_fn_t release)
 {

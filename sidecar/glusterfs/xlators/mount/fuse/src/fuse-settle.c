@@ -238,8 +238,8 @@ fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
 }
 
 /* After the check of a GETATTR. The kernel drops the pages itself if the size
- * has changed. If we do, it ignores the answer, and needs the length from us.
- */
+ * has changed. If we do, it ignores the answer, and needs the length
+ * from us. */
 void
 fuse_settle_getattr(fuse_state_t *state, fuse_resume_fn_t done)
 {

@@ -8,8 +8,8 @@
 */
 
 /* Creates many small files with their contents and attributes: see bulk.h.
- * Nothing is synced. The copier discards them if the brick restarts too early.
- */
+ * Nothing is synced. The copier discards them if the brick restarts
+ * too early. */
 
 #include <glusterfs/bulk.h>
 #include <glusterfs/syscall.h>
