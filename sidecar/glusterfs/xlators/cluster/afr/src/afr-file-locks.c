@@ -12,13 +12,17 @@
  * A brick forgets a client's locks with its connection. The client takes them
  * again on a copy that returns, and on the set to which their file has moved.
  * A lock is lost once the copies that have it are no quorum, because another
- * client could then get it. protocol/client sends no data of
- * that descriptor. */
+ * client could then get it. protocol/client sends no data of that descriptor.
+ *
+ * A lock is taken from the first copy to the last, and released the other way.
+ * So the first copy decides, and a request waits only there. If a later copy
+ * refuses all the same, the earlier ones get the owner's former locks back. */
 
 #include "afr-file-locks.h"
 #include "afr-transaction.h"
 
 #define BIT(child) (UINT64_C(1) << (child))
+#define ALL_COPIES UINT64_MAX
 #define EACH_CHILD(child, set) \
     for (int child = 0; child < afr_of(set)->child_count; child++)
 #define PAUSE_SECONDS 1
@@ -31,6 +35,9 @@ static struct list_head held = {&held, &held};
  * `lacks` has the copies that have gone down meanwhile. */
 static struct list_head calls = {&calls, &calls};
 static struct list_head repairs = {&repairs, &repairs};
+/* Calls that may wait on a brick. Unlike the others, they let other threads of
+ * their owner change the range. Any copy may lack it then. */
+static struct list_head waits = {&waits, &waits};
 
 static afr_private_t *
 afr_of(xlator_t *set)
@@ -123,8 +130,7 @@ afr_send(xlator_t *set, uint64_t copies, gf_file_lock_t *lock, short type,
 {
     uint64_t done = 0;
 
-    EACH_CHILD(child, set)
-    {
+    for (int child = afr_of(set)->child_count - 1; child >= 0; child--) {
         if ((copies & BIT(child)) && afr_open_on(set, lock->fd, child) &&
             !gf_file_lock_send(afr_of(set)->children[child], lock->fd, lock,
                                type, kind))
@@ -183,7 +189,7 @@ afr_begin_repair(gf_file_lock_t *copy, xlator_t *set, uint64_t *holders)
     gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
-    if (!gf_file_lock_find(&calls, copy) &&
+    if (!gf_file_lock_find(&calls, copy) && !gf_file_lock_find(&waits, copy) &&
         !gf_file_lock_find(&repairs, copy) && (lock = __afr_original(copy))) {
         *holders = ~lock->lacks & afr_up(lock->set);
         copy->set = set;
@@ -318,7 +324,7 @@ afr_tend_locks(xlator_t *this)
 void
 afr_copy_lost_locks(xlator_t *this, int child)
 {
-    struct list_head *lists[] = {&held, &calls, &repairs};
+    struct list_head *lists[] = {&held, &calls, &waits, &repairs};
     gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
@@ -466,7 +472,70 @@ __afr_cut(gf_file_lock_t *range)
     return set;
 }
 
-/* Returns false while a repair of its range is under way. */
+/* Whether the call asks for nothing that its owner does not hold yet. */
+static gf_boolean_t
+__afr_only_releases(gf_file_lock_t *call)
+{
+    uint64_t missing = (uint64_t)(call->end - call->start) + 1;
+    gf_file_lock_t *lock = NULL;
+
+    if (call->type != F_RDLCK)
+        return call->type == F_UNLCK;
+    list_for_each_entry(lock, &held, list)
+    {
+        if (gf_file_lock_overlap(lock, call))
+            missing -= (uint64_t)min(lock->end, call->end) -
+                       max(lock->start, call->start) + 1;
+    }
+    return !missing;
+}
+
+/* Two calls of one owner could reach the copies in different orders. */
+static gf_boolean_t
+__afr_range_is_busy(gf_file_lock_t *call)
+{
+    gf_file_lock_t *other = gf_file_lock_find(&repairs, call);
+
+    if (other)
+        return _gf_true;
+    list_for_each_entry(other, &calls, list)
+    {
+        if (gf_file_lock_overlap(other, call) &&
+            (other->type != F_UNLCK || call->type != F_UNLCK))
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
+static void
+__afr_list_call(afr_local_t *local)
+{
+    gf_file_lock_t *call = local->asked.lock;
+    gf_file_lock_t *other = NULL;
+    gf_boolean_t may_wait = call->type != F_UNLCK &&
+                            local->cont.lk.cmd == F_SETLKW;
+
+    /* A brick may drop what a call replaces before it lets it wait. */
+    if (may_wait && gf_lock_kind(local->xdata_req) == GF_LOCK_ASKED &&
+        gf_file_lock_find(&held, call)) {
+        local->cont.lk.cmd = F_SETLK;
+        may_wait = _gf_false;
+    }
+    if (call->type == F_UNLCK || may_wait)
+        local->asked.frees_on = __afr_cut(call);
+    local->asked.only_releases = __afr_only_releases(call);
+
+    list_for_each_entry(other, &waits, list)
+    {
+        if (gf_file_lock_overlap(other, call)) {
+            other->lacks = ALL_COPIES;
+            call->lacks |= may_wait ? ALL_COPIES : 0;
+        }
+    }
+    list_add(&call->list, may_wait ? &waits : &calls);
+}
+
+/* Returns false while its range is being changed. */
 static gf_boolean_t
 afr_begin_call(afr_local_t *local)
 {
@@ -474,15 +543,36 @@ afr_begin_call(afr_local_t *local)
     gf_boolean_t has_begun = _gf_false;
 
     pthread_mutex_lock(&mutex);
-    if (list_empty(&call->list) && !gf_file_lock_find(&repairs, call)) {
-        list_add(&call->list, &calls);
-        /* A brick drops what a call replaces before it lets it wait. */
-        if (call->type == F_UNLCK || local->cont.lk.cmd == F_SETLKW)
-            local->asked.frees_on = __afr_cut(call);
-    }
+    if (list_empty(&call->list) && !__afr_range_is_busy(call))
+        __afr_list_call(local);
     has_begun = !list_empty(&call->list);
     pthread_mutex_unlock(&mutex);
     return has_begun;
+}
+
+/* The call has its range to itself from now on, or must begin again. */
+static void
+__afr_end_wait(afr_local_t *local)
+{
+    gf_file_lock_t *call = local->asked.lock;
+
+    local->cont.lk.cmd = F_SETLK;
+    if (call->lacks == ALL_COPIES)
+        list_del_init(&call->list);
+    else
+        list_move(&call->list, &calls);
+}
+
+/* A flush goes to all copies at once. Returns those to unlock before it. */
+static uint64_t
+afr_copies_before_flush(xlator_t *set, afr_local_t *local)
+{
+    uint64_t up = afr_up(set);
+
+    if (local->op != GF_FOP_FLUSH || local->asked.frees_on != set ||
+        afr_is_strict(set))
+        return 0;
+    return up & (up - 1); /* all but the first */
 }
 
 /* A copy that does not have the file open would answer EBADFD. */
@@ -523,6 +613,7 @@ afr_prepare_call(void *data)
             afr_open_on(set, local->fd, child);
         }
     }
+    afr_unlock_on(set, afr_copies_before_flush(set, local), local->asked.lock);
     return 0;
 }
 
@@ -535,6 +626,7 @@ afr_send_call(call_frame_t *frame, synctask_cbk_t wind)
                                                      NULL) &&
                             afr_begin_call(local) &&
                             (local->asked.frees_on ?: set) == set &&
+                            !afr_copies_before_flush(set, local) &&
                             !afr_call_needs_open(set, local);
 
     if (is_ready ||
@@ -567,7 +659,8 @@ afr_ask(call_frame_t *frame, struct gf_flock *flock, synctask_cbk_t wind)
 
 /* After all copies have answered. One that went down meanwhile may have been
  * the only one to refuse, and the holder has returned to another since. So all
- * are asked again, without waiting. Returns whether that is under way. */
+ * are asked again, without waiting, as they are if another thread has changed
+ * the range. Returns whether that is under way. */
 gf_boolean_t
 afr_asks_again(call_frame_t *frame, synctask_cbk_t wind)
 {
@@ -586,6 +679,7 @@ afr_asks_again(call_frame_t *frame, synctask_cbk_t wind)
             gone |= BIT(child);
     }
     pthread_mutex_lock(&mutex);
+    __afr_end_wait(local);
     gone |= call->lacks;
     call->lacks = 0;
     pthread_mutex_unlock(&mutex);
@@ -595,48 +689,37 @@ afr_asks_again(call_frame_t *frame, synctask_cbk_t wind)
         return _gf_false;
 
     local->asked.is_repeated = _gf_true;
-    local->cont.lk.cmd = F_SETLK;
     local->op_ret = -1;
     afr_local_replies_wipe(local, call->set->private);
     afr_send_call(frame, wind);
     return _gf_true;
 }
 
-/* A refusal is undone on the copies that had granted it, and that also takes
- * what the application had there before. */
 void
-afr_asked_answered(call_frame_t *frame, gf_boolean_t is_granted)
+afr_asked_granted(call_frame_t *frame)
 {
     afr_local_t *local = frame->local;
     xlator_t *set = frame->this;
     gf_file_lock_t *call = local->asked.lock;
-    gf_file_lock_t *lock = NULL;
     uint64_t locked = afr_bits(set, local->cont.lk.locked_nodes);
 
     if (!call || call->type == F_UNLCK)
         return;
     pthread_mutex_lock(&mutex);
-    list_del_init(&call->list);
-    if (is_granted) {
-        __afr_cut(call);
-        call->lacks |= ~locked;
-        call->fd->lk_ctx->set = set;
-        if (!afr_suffice(set, ~call->lacks))
-            call->fd->lk_ctx->is_lost = _gf_true;
-        list_add(&call->list, &held);
-        local->asked.lock = NULL;
-    } else {
-        list_for_each_entry(lock, &held, list)
-        {
-            if (lock->set == set && gf_file_lock_overlap(lock, call))
-                lock->lacks |= locked;
-        }
-    }
+    __afr_cut(call);
+    /* A plain call is not repeated if another thread has changed its range. */
+    call->lacks = (call->lacks == ALL_COPIES ? 0 : call->lacks) | ~locked;
+    call->fd->lk_ctx->set = set;
+    if (!afr_suffice(set, ~call->lacks))
+        call->fd->lk_ctx->is_lost = _gf_true;
+    list_move(&call->list, &held);
+    local->asked.lock = NULL;
     pthread_mutex_unlock(&mutex);
-    if (!is_granted || locked != afr_up(set))
+    if (locked != afr_up(set))
         afr_tend_locks(set);
 }
 
+/* Call it before the answer, so that the owner's next call need not wait. */
 void
 afr_asked_end(afr_local_t *local)
 {
@@ -646,4 +729,102 @@ afr_asked_end(afr_local_t *local)
     list_del(&local->asked.lock->list);
     pthread_mutex_unlock(&mutex);
     GF_FREE(local->asked.lock);
+    local->asked.lock = NULL;
+}
+
+/* -- calls that only some copies have granted */
+
+/* Narrows the range to its first part that is one held lock, or one gap. */
+static void
+afr_find_former_lock(gf_file_lock_t *part)
+{
+    gf_file_lock_t *lock = NULL;
+
+    part->type = F_UNLCK;
+    part->lacks = ALL_COPIES;
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(lock, &held, list)
+    {
+        if (lock->set != part->set || !gf_file_lock_overlap(lock, part))
+            continue;
+        if (lock->start > part->start) {
+            part->end = lock->start - 1;
+        } else {
+            part->end = min(part->end, lock->end);
+            part->type = lock->type;
+            part->lacks = lock->lacks;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Gives the copies that have granted the call what they had in that part. */
+static void
+afr_restore_part(gf_file_lock_t *call, gf_file_lock_t *part, uint64_t granted)
+{
+    xlator_t *set = call->set;
+    uint64_t holders = granted & ~part->lacks;
+    uint64_t restored = holders;
+    gf_file_lock_t *lock = NULL;
+
+    afr_unlock_on(set, granted & ~holders, part);
+    if (!holders || part->type == call->type)
+        return;
+    /* If no copy has kept the write lock, a reader may rightly be in. */
+    if (part->type == F_WRLCK && !(afr_up(set) & ~part->lacks & ~granted) &&
+        afr_send(set, holders, part, F_WRLCK, GF_LOCK_PLAIN) != holders)
+        restored = 0;
+    restored = afr_send(set, restored, part, part->type, GF_LOCK_RETAKEN);
+    afr_unlock_on(set, holders & ~restored, part);
+
+    pthread_mutex_lock(&mutex);
+    if ((lock = gf_file_lock_find(&held, part))) {
+        lock->lacks |= holders & ~restored;
+        if (!afr_suffice(set, ~lock->lacks))
+            lock->fd->lk_ctx->is_lost = _gf_true;
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+static int
+afr_restore_locks(void *data)
+{
+    call_frame_t *frame = data;
+    afr_local_t *local = frame->local;
+    gf_file_lock_t *call = local->asked.lock;
+    uint64_t granted = afr_bits(call->set, local->cont.lk.locked_nodes);
+    gf_file_lock_t part;
+
+    pthread_mutex_lock(&mutex);
+    __afr_end_wait(local);
+    part = *call;
+    pthread_mutex_unlock(&mutex);
+    while (!afr_begin_call(local))
+        synctask_usleep(BUSY_MICROSECONDS);
+
+    for (;; part.start = part.end + 1, part.end = call->end) {
+        afr_find_former_lock(&part);
+        afr_restore_part(call, &part, granted);
+        if (part.end == call->end)
+            break;
+    }
+    afr_tend_locks(call->set);
+    return 0;
+}
+
+/* Returns true if it undoes the call. It then calls done with the frame as its
+ * data. An unlock would also take what the owner had in the range before. */
+gf_boolean_t
+afr_restores_locks(call_frame_t *frame, synctask_cbk_t done)
+{
+    afr_local_t *local = frame->local;
+    gf_file_lock_t *call = local->asked.lock;
+
+    if (!call || call->type == F_UNLCK)
+        return _gf_false;
+    if (!synctask_new(call->set->ctx->env, afr_restore_locks, done, NULL,
+                      frame))
+        return _gf_true;
+    local->fd->lk_ctx->is_lost = _gf_true;
+    return _gf_false;
 }

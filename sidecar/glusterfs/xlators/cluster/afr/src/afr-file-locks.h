@@ -20,7 +20,9 @@ afr_ask(call_frame_t *frame, struct gf_flock *flock, synctask_cbk_t wind);
 gf_boolean_t
 afr_asks_again(call_frame_t *frame, synctask_cbk_t wind);
 void
-afr_asked_answered(call_frame_t *frame, gf_boolean_t is_granted);
+afr_asked_granted(call_frame_t *frame);
+gf_boolean_t
+afr_restores_locks(call_frame_t *frame, synctask_cbk_t done);
 void
 afr_asked_end(afr_local_t *local);
 

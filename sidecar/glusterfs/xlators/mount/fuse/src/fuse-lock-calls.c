@@ -105,6 +105,8 @@ static void
 fuse_lock_done(fuse_state_t *state)
 {
     fd_lk_insert_and_merge(state->fd, F_SETLK, &state->lk_lock);
+    /* An unlock, too: it may have followed the lock of another thread. */
+    fuse_record_lock(state, state->lk_lock.l_type);
     if (state->lk_lock.l_type == F_UNLCK) {
         if (fuse_asked_lock(state)->lk.type == F_UNLCK)
             fuse_lock_answer(state, fuse_handle_flushed(state));
@@ -112,7 +114,6 @@ fuse_lock_done(fuse_state_t *state)
             fuse_lock_later(state);
         return;
     }
-    fuse_record_lock(state, state->lk_lock.l_type);
     fuse_lock_unlist(state);
     if (fuse_is_about_file(state))
         fuse_finish_lock(state);
