@@ -3,16 +3,35 @@
 from __future__ import annotations
 
 import os
+import signal
 import stat
-from collections.abc import Callable
+import struct
+import subprocess
+import time
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
 
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
-from tests.integration.rebalance.moves import CLIENTS, LINK_FILE, NODES, SETS, Folder, data_files
+from tests.integration.rebalance.moves import (
+    CLIENTS,
+    LINK_FILE,
+    NODES,
+    REBALANCE,
+    SETS,
+    Folder,
+    data_files,
+    has_ended,
+)
+from tests.waiting import PATIENCE
 
 SOURCE, COPY = SETS
 MOVER, CLIENT = CLIENTS
 MODE, MOVING = 0o2666, 0o3666
 """The mode of the file, and of its source during the move."""
+ACL = struct.pack("<I" + "HHi" * 5, 2, *(1, 6, -1), *(2, 4, 7), *(4, 0, -1), *(16, 4, -1), *(32, 0, -1))
+"""Lets user 7 read."""
 STEPS = {
     "the source is marked": (MOVING, LINK_FILE),
     "the copy is finished": (MOVING, MODE),
@@ -42,3 +61,43 @@ def after(folder: Folder, step: str) -> Callable[[], bool]:
     files = [folder.on(node) / folder.file for node in NODES]
     source, copy = STEPS[step]
     return lambda: [stat.S_IMODE(file.stat().st_mode) for file in files] == [source, source, copy, copy]
+
+
+def movers_on(machines: Iterable[Path]) -> list[Path]:
+    """Returns their folders in /proc. A program that searched for them would miss a step on a busy host."""
+    found = []
+    for process in (process for root in machines for process in (root / "proc").glob("[0-9]*")):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            if b"process-name\0rebalance" in (process / "cmdline").read_bytes():
+                found.append(process)
+    return found
+
+
+@contextmanager
+def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[None]:
+    """Stops the movers after that step; they may have sent the next. Sends them `then` after the block."""
+    pool, reached = folder.pool, after(folder, step)
+    sources = [pool.files(node) for node in SOURCE]
+    # The command returns seconds after the movers have begun.
+    command = subprocess.Popen(["nsenter", *pool.into(1), "gluster", *REBALANCE, "start", "force"])
+    deadline = time.monotonic() + PATIENCE
+
+    def send(what: signal.Signals) -> None:
+        for mover in movers_on(sources):
+            with suppress(FileNotFoundError, ProcessLookupError), ExitStack() as later:
+                process = os.open(mover, os.O_DIRECTORY)
+                later.callback(os.close, process)
+                signal.pidfd_send_signal(process, what)
+
+    while not reached():
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
+    send(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        send(then)
+        command.wait()
+        wait_for("the rebalance has ended", lambda: not movers_on(map(pool.files, NODES)))
+        if not has_ended(pool, REBALANCE):  # glusterd can miss the death of a mover
+            pool.gluster(1, *REBALANCE, "stop")

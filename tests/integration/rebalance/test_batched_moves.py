@@ -9,15 +9,11 @@ import os
 import random
 import signal
 import stat
-import struct
-import subprocess
 import threading
-import time
 import xml.etree.ElementTree as ET
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -27,14 +23,15 @@ from tests.integration.bare import await_bricks, bare, heal, remount, slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.rebalance.move_steps import (
+    ACL,
     CLIENT,
     COPY,
     MODE,
     SOURCE,
     STEPS,
-    after,
     assert_one_plain_file,
     misplaced,
+    stopped_batch,
 )
 from tests.integration.rebalance.moves import (
     AS_USER,
@@ -44,7 +41,6 @@ from tests.integration.rebalance.moves import (
     Folder,
     cut_one_set,
     data_files,
-    has_ended,
     run_to_end,
     two_sets,
 )
@@ -54,8 +50,6 @@ from tests.waiting import PATIENCE
 pytestmark = [pytest.mark.lab]
 
 FILES = 200
-ACL = struct.pack("<I" + "HHi" * 5, 2, *(1, 6, -1), *(2, 4, 7), *(4, 0, -1), *(16, 4, -1), *(32, 0, -1))
-"""Lets user 7 read."""
 
 
 def described(folder: Path) -> dict[str, tuple[object, ...]]:
@@ -162,46 +156,6 @@ def folder(slow: Pool, request: pytest.FixtureRequest) -> Iterator[Folder]:
     folder = misplaced(slow, name, f"echo data > $F && chmod {MODE:o} $F && sync $F")
     yield folder
     slow.shell(CLIENT, f"rm -r /m/{name}")
-
-
-def movers_on(machines: Iterable[Path]) -> list[Path]:
-    """Returns their folders in /proc. A program that searched for them would miss a step on a busy host."""
-    found = []
-    for process in (process for root in machines for process in (root / "proc").glob("[0-9]*")):
-        with suppress(FileNotFoundError, ProcessLookupError):
-            if b"process-name\0rebalance" in (process / "cmdline").read_bytes():
-                found.append(process)
-    return found
-
-
-@contextmanager
-def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[None]:
-    """Stops the movers after that step; they may have sent the next. Sends them `then` after the block."""
-    pool, reached = folder.pool, after(folder, step)
-    sources = [pool.files(node) for node in SOURCE]
-    # The command returns seconds after the movers have begun.
-    command = subprocess.Popen(["nsenter", *pool.into(1), "gluster", *REBALANCE, "start", "force"])
-    deadline = time.monotonic() + PATIENCE
-
-    def send(what: signal.Signals) -> None:
-        for mover in movers_on(sources):
-            with suppress(FileNotFoundError, ProcessLookupError), ExitStack() as later:
-                process = os.open(mover, os.O_DIRECTORY)
-                later.callback(os.close, process)
-                signal.pidfd_send_signal(process, what)
-
-    while not reached():
-        assert time.monotonic() < deadline
-        time.sleep(0.005)
-    send(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        send(then)
-        command.wait()
-        wait_for("the rebalance has ended", lambda: not movers_on(map(pool.files, NODES)))
-        if not has_ended(pool, REBALANCE):  # glusterd can miss the death of a mover
-            pool.gluster(1, *REBALANCE, "stop")
 
 
 @pytest.mark.thorough

@@ -41,6 +41,10 @@
 /* In each reply: the applications' requests a second. */
 #define GF_MOVE_DEMAND "glusterfs.move-demand"
 
+/* In the xdata of a setxattr of CTIME_MDATA_XDATA_KEY: these times replace all
+ * three, unless the stored ctime is later. */
+#define GF_MOVE_TIMES "glusterfs.move-times"
+
 #define GF_MOVE_MOST_FILES 32
 
 /* FILL to RETIRE are on the disk before the reply. */

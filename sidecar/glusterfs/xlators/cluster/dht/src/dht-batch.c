@@ -15,13 +15,22 @@
  *
  * Names are created and removed through AFR. The other steps (moves.h) go
  * straight to the bricks, and a file goes on only if all copies have taken the
- * step. AFR's own lock on both ends keeps changes and heals out meanwhile. */
+ * step. AFR's own locks on both ends keep changes and heals out meanwhile. */
 
 #include "dht-mover.h"
 
 #define MOST_COPIES 8
 
-enum { SOURCE_MOVE, NAME, SOURCE_AFR, COPY_MOVE, COPY_AFR, LOCKS };
+enum {
+    SOURCE_MOVE,
+    SOURCE_DATA,
+    SOURCE_ATTRS,
+    NAME,
+    COPY_MOVE,
+    COPY_DATA,
+    COPY_ATTRS,
+    LOCKS
+};
 
 typedef struct {
     syncbarrier_t *barrier;
@@ -138,11 +147,13 @@ dht_is_arbiter(xlator_t *set, xlator_list_t *copy)
 static void
 dht_batch_ask_lock(batch_t *batch, file_t *file, int lock, short type)
 {
-    gf_boolean_t at_source = lock == SOURCE_MOVE || lock == SOURCE_AFR;
-    gf_boolean_t of_afr = lock == SOURCE_AFR || lock == COPY_AFR;
-    xlator_t *set = at_source ? batch->from : batch->to;
-    /* In AFR's domain, the whole range covers contents and attributes. */
-    struct gf_flock whole = {.l_type = type};
+    gf_boolean_t of_afr = lock != SOURCE_MOVE && lock != COPY_MOVE;
+    xlator_t *set = lock < NAME ? batch->from : batch->to;
+    struct gf_flock range = {.l_type = type};
+
+    /* Bricks give this range a domain of its own, so no other covers it. */
+    if (lock == SOURCE_ATTRS || lock == COPY_ATTRS)
+        range.l_start = LLONG_MAX - 1;
 
     if (lock == NAME)
         ASK(batch, &file->locks[lock], dht_batch_lock_cbk, set, entrylk,
@@ -152,7 +163,7 @@ dht_batch_ask_lock(batch_t *batch, file_t *file, int lock, short type)
     else
         ASK(batch, &file->locks[lock], dht_batch_lock_cbk, set, inodelk,
             of_afr ? set->name : DHT_FILE_MIGRATE_DOMAIN, &file->loc, F_SETLK,
-            &whole, NULL);
+            &range, NULL);
 }
 
 static void
@@ -350,10 +361,10 @@ dht_batch_add(batch_t *batch, dht_container_t *listed)
 static void
 dht_batch_run(batch_t *batch)
 {
-    dht_batch_lock(batch, SOURCE_MOVE, SOURCE_AFR);
+    dht_batch_lock(batch, SOURCE_MOVE, NAME);
     dht_batch_step(batch, batch->from, GF_MOVE_READ);
     dht_batch_create_links(batch);
-    dht_batch_lock(batch, COPY_MOVE, COPY_AFR);
+    dht_batch_lock(batch, COPY_MOVE, COPY_ATTRS);
     dht_batch_step(batch, batch->to, GF_MOVE_FILL);
     dht_batch_step(batch, batch->from, GF_MOVE_MARK);
     dht_batch_step(batch, batch->to, GF_MOVE_PUBLISH);

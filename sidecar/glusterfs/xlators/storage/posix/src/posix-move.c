@@ -164,6 +164,9 @@ posix_move_clear(int fd, struct stat *seen)
             if (size < 0 || mem_0filled(counters, size))
                 return _gf_false;
         } else if (HAS_PREFIX(key, "user.") || HAS_PREFIX(key, "system.") ||
+                   HAS_PREFIX(key, "trusted.overlay.") ||
+                   (HAS_PREFIX(key, "security.") &&
+                    strcmp(key, "security.selinux")) ||
                    !strcmp(key, GF_XATTR_MDATA_KEY)) {
             if (sys_fremovexattr(fd, key))
                 return _gf_false;

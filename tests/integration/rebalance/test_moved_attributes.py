@@ -1,0 +1,151 @@
+"""A growth or shrink keeps all attributes, also those that change while it runs.
+
+The tests fail without sidecar/patches/rebalance-attributes.patch or dht-moved-descriptors.patch.
+"""
+
+import fcntl
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from functools import partial
+
+import pytest
+
+from tests.integration.bare import await_bricks, remount, slow_disk
+from tests.integration.commands import wait_for
+from tests.integration.rebalance.move_steps import (
+    ACL,
+    CLIENT,
+    COPY,
+    MODE,
+    MOVER,
+    SOURCE,
+    after,
+    misplaced,
+    stopped_batch,
+)
+from tests.integration.rebalance.moves import MIGRATE, NODES, REBALANCE, run_to_end, stopped_move, two_sets
+from tests.integration.sharing.pools import DUMP
+from tests.simulation.pool import host
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
+CHANGES = {
+    "utime": lambda file: os.utime(file, (1000, 2000)),
+    "setxattr": lambda file: os.setxattr(file, "user.new", b"new", os.XATTR_CREATE),
+    "removexattr": lambda file: os.removexattr(file, "user.old"),
+    "acl": lambda file: os.setxattr(file, ACCESS, ACL),
+}
+CREATE = f"echo data > $F && chmod {MODE:o} $F && setfattr -n user.old -v old $F && touch -d @5 $F"
+
+
+def with_acls(pool, client):
+    """Returns a new mount, which has nothing cached."""
+    pool.shell(client, f"umount -l /acl; mkdir -p /acl && mount -t glusterfs -o acl {host(1)}:/data /acl")
+    return pool.files(client) / "acl"
+
+
+def attributes(path):
+    status = path.lstat()
+    xattrs = {key: os.getxattr(path, key) for key in os.listxattr(path) if "glusterfs" not in key}
+    return status.st_mode, status.st_uid, status.st_atime_ns, status.st_mtime_ns, xattrs
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    """The delays let a test stop the mover between two steps."""
+    with two_sets(tmp_path_factory.mktemp("attributes"), slow_disk("getxattr,fsetattr", 0.2)) as pool:
+        yield pool
+
+
+@pytest.fixture
+def name(pool, request):
+    yield (name := "".join(filter(str.isalnum, request.node.name)))
+    pool.shell(CLIENT, f"rm -r /m/{name}")
+
+
+@pytest.mark.parametrize("change", CHANGES)
+@pytest.mark.parametrize("way", ["batch", "single", "dead mover"])
+def test_a_change_during_a_move_is_kept(pool, name, way, change):
+    folder = misplaced(pool, name, CREATE)
+    pool.shell(CLIENT, f"F=/data/{name} && {CREATE}")
+    CHANGES[change](on_ext4 := pool.files(CLIENT) / "data" / name)
+    file = with_acls(pool, CLIENT) / name / folder.file
+    with ThreadPoolExecutor() as threads, ExitStack() as stack:
+        if way == "batch":
+            stopped = stopped_batch(folder, "the source is marked", signal.SIGCONT)
+        else:
+            file = os.open(file, os.O_RDWR)  # so no lookup leads to the copy
+            stack.callback(os.close, file)
+            stack.callback(remount, pool, MOVER, bricks=len(NODES))
+            then = signal.SIGCONT if way == "single" else signal.SIGKILL
+            stopped = stopped_move(folder, MOVER, after(folder, "the copy is finished"), then)
+        with stopped:
+            call = threads.submit(CHANGES[change], file)
+            wait_for(
+                "the call has ended, or waits",
+                lambda: call.done() or any("BLOCKED" in pool.shell(node, DUMP) for node in NODES),
+            )
+        call.result()
+    assert attributes(with_acls(pool, CLIENT) / name / folder.file) == attributes(on_ext4)
+
+
+@pytest.mark.parametrize("create", ["truncate -s 1M $F", "mkfifo $F"], ids=["file", "fifo"])
+def test_a_move_neither_drops_nor_adds_attributes(pool, name, create):
+    folder = misplaced(pool, name, f"{create} && setfattr -n security.a -v a $F && touch -d @5 $F")
+    file = with_acls(pool, CLIENT) / name / folder.file
+    os.setxattr(file.parent, DEFAULT, ACL)
+    before = attributes(file), file.stat().st_ctime_ns
+    for node in COPY:
+        os.setxattr(folder.on(node) / folder.file, "user.old", b"from an earlier attempt")
+    run_to_end(pool, REBALANCE, "force")
+    assert not os.path.lexists(folder.on(SOURCE[0]) / folder.file)
+    with_acls(pool, CLIENT)
+    assert (attributes(file), file.stat().st_ctime_ns) == before
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        lambda file: [file.truncate(length) for length in (3, 2, 1)],
+        lambda file: fcntl.lockf(file, fcntl.LOCK_UN),
+        lambda file: os.lockf(file.fileno(), os.F_TEST, 0),
+    ],
+    ids=["truncate", "unlock", "getlk"],
+)
+def test_a_descriptor_follows_a_file_that_a_lookup_has_followed(pool, name, use):
+    folder = misplaced(pool, name, CREATE)
+    with (path := with_acls(pool, CLIENT) / name / folder.file).open("r+b", buffering=0) as file:
+        file.write(b"D")
+        os.fsync(file)
+        folder.run(MOVER, MIGRATE)
+        path.chmod(0o600)
+        use(file)
+        assert os.pread(file.fileno(), 1, 0) == b"D"
+
+
+def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
+    with two_sets(tmp_path, {}) as pool:
+        top, gluster = with_acls(pool, CLIENT) / "top", partial(pool.gluster, 1)
+        for folder in (folders := [top / str(number) for number in range(20)]):
+            folder.mkdir(parents=True)
+            os.setxattr(folder, "security.a", b"a")
+            (folder / "only on one set").touch()
+        os.setxattr(top, DEFAULT, ACL)
+
+        def look():
+            with_acls(pool, CLIENT)
+            return [attributes(folder) for folder in folders]
+
+        before = look()
+        for leaving in (COPY, SOURCE):
+            if leaving == SOURCE:
+                gluster("volume", "add-brick", "data", *(f"{host(node)}:/data/new" for node in COPY), "force")
+                run_to_end(pool, REBALANCE)
+                assert look() == before
+            removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in leaving))
+            run_to_end(pool, removal)
+            gluster(*removal, "commit")
+            await_bricks(pool, CLIENT, 2)
+            assert look() == before
