@@ -90,8 +90,9 @@ PARTS = {
         for options in ("default", "product")
     },
     "differential": Part(
-        files("integration/sharing/test_differential.py"), ("-n", "2", "-rP"), {"DIFFERENTIAL_MINUTES": "30"}
+        files("integration/sharing/test_differential.py"), ("-n", "2", "-s"), {"DIFFERENTIAL_MINUTES": "30"}
     ),
+    "known-faults": Part(files("differential/test_known_faults.py"), ("-s",)),
     "operator": Part(OPERATOR, ("-n", "2", "-rP"), {"OPERATOR_MINUTES": "30"}),
     "old-kernel": Part(OLD_KERNEL),
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),

@@ -1,4 +1,4 @@
-"""Where a claim may differ from ext4. Each difference quotes its line of docs/sharing.md."""
+"""Where a claim may differ from ext4. Each difference quotes its line of the manual."""
 
 import os
 import stat
@@ -27,6 +27,7 @@ class Allowed:
     errors: tuple[str, ...] = ()
     """For a refusal. Such a call must change nothing, so ext4 does not get it."""
     applies: Callable[[Step], bool] = lambda _: False
+    page: str = "sharing.md"
 
 
 def _allocates_past_the_end(step):
@@ -96,6 +97,14 @@ ALLOWED = {
     "O_DIRECT": Allowed("`O_DIRECT` needs no alignment"),
     "length of a folder": Allowed("the `st_size` of a folder"),
     "two kinds of locks": Allowed("`flock` and `fcntl` locks on one file conflict"),
+    # Only beside an event.
+    "bricks leave": Allowed(
+        "when the emptied bricks leave the volume, an operation can fail", page="clients.md"
+    ),
+    "sticky before a growth": Allowed("Remove the sticky bit from such files before you add a second"),
+    "deleted file": Allowed("the contents are gone and calls on the descriptors fail"),
+    "unsynced writes": Allowed("If the client process dies, writes are lost unless"),
+    "call in a crash": Allowed("calls and listings in progress fail", page="clients.md"),
 }
 
 

@@ -10,6 +10,7 @@ import fcntl
 import json
 import mmap
 import os
+import signal
 import stat
 import struct
 import sys
@@ -303,6 +304,14 @@ def survey(targets, with_contents):
     return described
 
 
+def survey_below(folder):
+    os.chdir(folder)
+    try:
+        return survey(paths(), True)
+    finally:
+        os.chdir("/")
+
+
 def await_tick():
     """Afterwards, ext4 gives a change another time than the last."""
     now = time.clock_gettime_ns(time.CLOCK_REALTIME)
@@ -323,6 +332,13 @@ def as_user(user, name, *arguments):
     finally:
         os.seteuid(0)
         os.setegid(0)
+
+
+def then_kill(client, *call):
+    """The client gets no time to send what it has delayed."""
+    result = as_user(*call)
+    os.kill(client, signal.SIGKILL)
+    return result
 
 
 if __name__ == "__main__":

@@ -1,12 +1,14 @@
 """Makes each call on a claim and on ext4, and compares what they answer and what they then hold."""
 
 import os
+import time
 from collections import Counter
 from dataclasses import dataclass, field
 
 from gluster_sidecar.claims.meter import NAME_BYTES
 
 from tests.differential.allowed import ALLOWED, PUNCH_HOLE, Step, refusal
+from tests.integration.commands import wait_for
 
 ROOT = [0]
 TIMES = ("atime", "mtime", "ctime")
@@ -15,6 +17,7 @@ DATES = ((0, 0), (1_000_000_000, 123_456_789), *FUTURE)
 """The times that calls set, as seconds and nanoseconds. All others come from a clock."""
 _DATES = {seconds * 10**9 + rest for seconds, rest in DATES}
 _QUESTIONS = ("read", "sendfile", "list", "get", "access", "is_")
+_MOST_REPEATS = 100
 _FLAGS_AT = {"open_slot": 2, "set_flags": 1}
 
 
@@ -57,12 +60,40 @@ def is_file(attributes):
     return attributes.get("mode", "").startswith("-")
 
 
+def _kind_of_difference(name, wanted, actual):
+    what = "a file" if is_file(wanted) else "a folder" if is_folder(wanted) else "a special file"
+    if name == "xattrs" and wanted[name].items() - (actual or {}).items():
+        return f"{what} has lost the attribute that a call has set"
+    if name in TIMES and wanted[name] in _DATES:
+        return f"{what} has lost the {name} that a call has set"
+    return f"{what} differs in its {name}"
+
+
+def kept_by_snapshot(survey):
+    """Leaves out what a snapshot does not preserve, and the times that come from a clock."""
+    if _is_error(survey):
+        return {".": survey}
+    tree = Side([]).comparable(survey)
+    for entry in tree.values():
+        if "error" not in entry:
+            entry["xattrs"] = {
+                key: value for key, value in entry.get("xattrs", {}).items() if "trusted." not in key
+            }
+            entry["mode"] = _without_idle_setgid(entry["mode"])
+            entry["size"] *= not is_folder(entry)
+    return tree
+
+
+def _without_idle_setgid(mode):
+    return mode[:6] + mode[6].replace("S", "-") + mode[7:]
+
+
 class Comparison:
     """One sequence of calls. Its methods raise `Difference`."""
 
-    def __init__(self, claim, local, has_acls, counts: Counter, note):
+    def __init__(self, claim, local, has_acls, event, counts: Counter, note):
         """`note` takes the differences after which the sequence can go on."""
-        self.note = note
+        self.note, self.event = note, event
         self.claim, self.local, self.has_acls, self.counts = claim, local, has_acls, counts
         self.machine = 0
         self.slots = [[], []]
@@ -70,14 +101,58 @@ class Comparison:
         self.trace = []
         self.state = {}
         """What ext4 has, by path and by slot of this machine."""
+        self.states, self._read_tree = [], None
+        """All that the tree has gone through, for snapshots."""
+        self.has_differed, self.has_exact_usage = False, True
+        self.follow = lambda *_: None
+        """Gets each call that succeeds, with its result and the state before it."""
+        self._noted = set()
         self.observe()
 
+    def log(self, line):
+        """With the time of day as in GlusterFS's logs."""
+        seconds, fraction = divmod(time.clock_gettime(time.CLOCK_REALTIME), 1)
+        self.trace.append(f"{time.strftime('%T', time.gmtime(seconds))}.{int(1000 * fraction):03} {line}")
+
     def ask(self, side, user, *call):
-        return side.processes[self.machine].as_user(user, *call)
+        """Repeats a call that may fail. It must have changed nothing."""
+        results = []
+
+        def is_answered():
+            results.append(side.processes[self.machine].as_user(user, *call))
+            if is_excused := self.event.bricks_leave and "ENOTCONN" in str(results[-1]):
+                self.allow("bricks leave")
+                self.log(f"{call[0]} is repeated after ENOTCONN")
+            return not is_excused or len(results) > _MOST_REPEATS
+
+        wait_for("the call is answered", is_answered)
+        return results[-1]
+
+    def _ask_then_crash(self, holder, *call):
+        result = self.claim.processes[self.machine].then_kill(holder.pid(), *call)
+        wait_for("a new client serves", lambda: holder.replace() is None)
+        self.log("-- the client is killed right after the next call")
+        self.counts["events: crashes"] += 1
+        self.has_exact_usage = False  # its last charges are lost until a recount
+        return result
+
+    def drop(self, slot):
+        """Closes a descriptor that may be broken."""
+        for side in (self.claim, self.local):
+            self.ask(side, ROOT, "close", slot)
+        self.log(f"{slot} is closed")
+        self.slots[self.machine].remove(slot)
+        self.observe()
+
+    def keep_states(self, read_tree):
+        self._read_tree = read_tree
+        self.observe()
 
     def observe(self):
         self.paths = self.ask(self.local, ROOT, "paths")
         self.state = self.ask(self.local, ROOT, "survey", self.paths + self.slots[self.machine], False)
+        if self._read_tree:
+            self.states.append(self._read_tree())
 
     def allow(self, key):
         assert key in ALLOWED
@@ -87,10 +162,13 @@ class Comparison:
         attributes = self.state[str(slot)]
         return is_folder(attributes) and not attributes["nlink"]
 
-    def call(self, user, name, *arguments, may_have_old_names=False):
-        """Returns whether the call has succeeded."""
-        result = self.ask(self.claim, user, name, *arguments)
-        self.trace.append(f"{'AB'[self.machine]} as {user[0]}: {name}{arguments} = {result}")
+    def call(self, user, name, *arguments, may_have_old_names=False, crashing=None):
+        """Returns whether the call has succeeded. `crashing` is the holder of a client that dies after it."""
+        if crashing:
+            result = self._ask_then_crash(crashing, user, name, *arguments)
+        else:
+            result = self.ask(self.claim, user, name, *arguments)
+        self.log(f"{'AB'[self.machine]} as {user[0]}: {name}{arguments} = {result}")
         if key := refusal(self._step(name, arguments), result):
             self.allow(key)
             if name == "fallocate" and "s" in self.state[str(arguments[0])]["mode"].lower():
@@ -119,7 +197,10 @@ class Comparison:
             self.slots[self.machine].append(arguments[1])
         elif name == "close":
             self.slots[self.machine].remove(arguments[0])
+        before = self.state
         self.observe()
+        if succeeded:
+            self.follow(name, arguments, result, before)
         return succeeded
 
     def _punches_past_the_end(self, slot, mode, offset):
@@ -159,9 +240,8 @@ class Comparison:
 
     def compare_tree(self, with_contents):
         """With the contents, it opens every file and folder."""
-        last_call = self.trace[-1].partition(": ")[2].partition("(")[0]
         if with_contents and (listed := self.ask(self.claim, ROOT, "paths")) != self.paths:
-            raise Difference(f"listings differ after {last_call}", f"{listed}, and on ext4 {self.paths}")
+            raise Difference("listings differ", f"{listed}, and on ext4 {self.paths}")
         targets = self.paths + [slot for slot in self.slots[self.machine] if not self.is_removed_folder(slot)]
         ours, expected = (
             side.comparable(self.ask(side, ROOT, "survey", targets, with_contents))
@@ -169,23 +249,39 @@ class Comparison:
         )
         for target, wanted in expected.items():
             if "error" in ours[target]:
-                raise Difference(f"{ours[target]['error']} after {last_call}", f"for {target}")
+                raise Difference(f"a look gives {ours[target]['error']}", f"for {target}")
             for name, value in wanted.items():
                 if (actual := ours[target].get(name)) != value and not self._may_differ(
                     target, wanted, name, actual
                 ):
                     details = f"{target} ({wanted['mode']}) has {actual}, and on ext4 {value}"
-                    if name not in TIMES:
-                        raise Difference(f"{name} differs after {last_call}", details)
-                    self.note(f"{name} differs after {last_call}", details, self.trace)
+                    kind = _kind_of_difference(name, wanted, actual)
+                    if name not in (*TIMES, "nlink", "xattrs"):
+                        raise Difference(kind, details)
+                    if kind not in self._noted:  # it would show in each later comparison
+                        self._noted.add(kind)
+                        self.note(kind, details, self.trace)
         self.trace[-1] += "; compared all" if with_contents else "; compared"
         self.counts["trees compared"] += 1
+
+    def compare_snapshot(self, tree, span):
+        def mismatches(state):
+            pairs = {path: (tree.get(path), state.get(path)) for path in tree | state}
+            return [
+                f"{path} is {ours}, and was {theirs}"
+                for path, (ours, theirs) in pairs.items()
+                if ours != theirs
+            ]
+
+        self.counts["snapshots compared"] += 1
+        if nearest := min(map(mismatches, self.states[span]), key=len):
+            self.note("a snapshot equals no state", "\n".join(["beside the nearest,", *nearest]), self.trace)
 
     def _may_differ(self, target, attributes, name, actual):
         if name == "size" and is_folder(attributes):
             self.allow("length of a folder")
             return True
-        if name == "mode" and attributes[name] == actual[:6] + actual[6].replace("S", "-") + actual[7:]:
+        if name == "mode" and attributes[name] == _without_idle_setgid(actual):
             self.allow("setgid without effect")
             self.call(ROOT, "chmod", int(target) if target.isdigit() else target, 0o666)
             return True

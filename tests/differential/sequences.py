@@ -1,91 +1,91 @@
-"""The state machine: one machine makes calls, and then hands over as docs/sharing.md says."""
+"""A sequence: one machine makes calls, and then hands over as docs/sharing.md says."""
 
 import fcntl
-import functools
 import itertools
 import os
+import stat
 
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
 from tests.differential import strategies as draw
 from tests.differential.comparison import FUTURE, ROOT, Difference, is_file, is_folder
+from tests.differential.crashes import Unsynced
+from tests.differential.steps import Step
 
 NAMES = ("a", "b", "c", "d é")
 MOST_SLOTS = 4
+MORE_FILES = 12
+"""For a growth or shrink to move. The first two files stay open, so no batch takes them."""
 LOOKS = draw.any_of("attributes", "attributes", "contents", "nothing")
 """After a call. A look flushes and renews caches, so some calls get none."""
 DEPARTURES = draw.any_of("unlock", "close", "fsync")
+LEAST_STEPS = 30
+WEIGHTS = {"crash": {"writes": 8}, "growth": {"sweeps": 5}, "shrink": {"sweeps": 5}}
+"""By event, the steps that give it the most to lose. The others weigh 1."""
 
 
-def until_it_differs(method):
-    """Notes a difference and ends only this sequence, so that one run finds all kinds. Hypothesis could not
-    shrink it: what a cache has depends on the time."""
-
-    @functools.wraps(method)
-    def guarded(self, *arguments, **named):
-        try:
-            if not self.has_differed:
-                method(self, *arguments, **named)
-        except Difference as difference:
-            self.has_differed = True
-            self.run.note(*difference.args, self.both.trace)
-
-    return guarded
-
-
-def calls(name, strategy):
-    """Returns a rule that makes one such call."""
+def calls(strategy):
+    """Returns a step that makes one such call."""
 
     def make(self, user, call, look):
-        if self.make(user, call) is not None and look != "nothing":
-            self.both.compare_tree(with_contents=look == "contents")
+        if self.is_time_to_crash(call):
+            self.make_and_crash(user, call)
+        elif self.make(user, call) is not None:
+            self.look(look)
 
-    make.__name__ = name
-    return rule(user=draw.USERS, call=strategy, look=LOOKS)(until_it_differs(make))
+    return Step(make, user=draw.USERS, call=strategy, look=LOOKS)
 
 
 def hand_over(last_calls, **strategies):
-    """Makes a rule: one last call on this machine, and then the method on the other."""
+    """Makes a step: one last call on this machine, and then the method on the other."""
 
-    def as_rule(method):
+    def as_step(method):
         def change_machine(self, last, departure, drawn):
             if self.make(ROOT, last):
                 self.leave(departure)
                 method(self, **drawn)
                 self.catch_up()
 
-        change_machine.__name__ = method.__name__
         drawn = st.fixed_dictionaries({"user": draw.USERS, **strategies})
-        return rule(last=last_calls, departure=DEPARTURES, drawn=drawn)(until_it_differs(change_machine))
+        return Step(change_machine, last=last_calls, departure=DEPARTURES, drawn=drawn)
 
-    return as_rule
+    return as_step
 
 
-class Sequence(RuleBasedStateMachine):
+class Sequence:
     def __init__(self, run):
-        super().__init__()
-        self.run, self.both, self.has_differed = run, None, False
-        self.slot_numbers, self.picks = itertools.count(), itertools.count(run.counts["sequences"])
+        self.run, self.both = run, None
+        self.slot_numbers, self.picks = itertools.count(), itertools.count(run.random.randrange(60))
         self.seen = [{}, {}]
         """The state in which each machine has left the tree."""
         self.checked_slot = None
         self.takes_names = self.has_old_names = False
         """Whether this machine has removed or renamed a name in its turn, and the other in the last."""
-        self.has_exact_usage = True
 
-    @initialize(
-        has_acls=st.booleans(),
-        family=draw.LOCK_FAMILIES,
-        umask=draw.any_of(0, 0o002, 0o027),
-        flags=draw.any_of(0, 0, 0, os.O_DIRECT, os.O_APPEND),
-        is_extended=st.booleans(),
-    )
-    @until_it_differs
+    def play(self):
+        """A difference ends only this sequence, so that one run finds all kinds. It is not shrunk, because
+        what a cache has depends on the time."""
+        try:
+            BEGINNING.take(self, self.run.seed, self.run.random)
+            self.take_steps()
+            self.leave("close")
+            self.catch_up()
+        except Difference as difference:
+            self.both.has_differed, self.both.has_exact_usage = True, False
+            self.run.note(*difference.args, self.both.trace)
+        finally:
+            if self.both:
+                self.run.end(self.both)
+
     def begin(self, has_acls, family, umask, flags, is_extended):
         self.both, self.family = self.run.begin(has_acls, umask), family
+        self.event, self.unsynced = self.both.event, Unsynced(self.both)
+        self.both.follow = self.unsynced.follow
         for folder in ("./a", "./a/b"):
             self.make([draw.ALICE, draw.TEAM], ("mkdir", folder, 0o777))
+        for number in range(MORE_FILES if self.event.kind in ("growth", "shrink") else 0):
+            folder = (".", "./a", "./a/b")[number % 3]
+            self.make([draw.ALICE, draw.TEAM], ("mknod", f"{folder}/{number}", stat.S_IFREG | 0o666))
         for _ in self.seen:
             for file, length in (("./b", 1024), ("./a/b/c", 70_144)):
                 self.make(
@@ -103,16 +103,36 @@ class Sequence(RuleBasedStateMachine):
             self.make(ROOT, ("open_slot", "./b", draw.NEW_SLOT, os.O_RDONLY, 0))
             self.make(ROOT, ("sendfile", self.slots[-1]))
             self.catch_up()
+        self.run.start_event(self.both)
 
-    opens = calls("opens", draw.OPENS)
-    adds_name = calls("adds_name", draw.NEW_NAMES)
-    removes_name = calls("removes_name", draw.LOST_NAMES)
-    changes_attributes = calls("changes_attributes", draw.ATTRIBUTES)
-    writes = calls("writes", draw.writes(draw.OPEN_FILE))
-    allocates = calls("allocates", draw.allocates(draw.OPEN_FILE))
-    changes_contents = calls("changes_contents", draw.CONTENTS)
-    asks = calls("asks", draw.QUESTIONS)
-    uses_descriptor = calls("uses_descriptor", draw.DESCRIPTORS)
+    def take_steps(self):
+        steps = {name: step for name, step in vars(Sequence).items() if isinstance(step, Step)}
+        weights = [WEIGHTS.get(self.event.kind, {}).get(name, 1) for name in steps]
+        while self.event.steps < LEAST_STEPS or self.event.goes_on:
+            [step] = self.run.random.choices(list(steps.values()), weights)
+            step.take(self, self.run.seed, self.run.random)
+            self.event.count_step()
+
+    def look(self, at):
+        if at != "nothing":
+            self.both.compare_tree(with_contents=at == "contents")
+
+    def sweep(self, calls):
+        for path in self.choices("entry"):
+            for name, _, *arguments in calls:
+                self.make(ROOT, (name, path, *arguments))
+        self.look("contents")
+
+    sweeps = Step(sweep, calls=draw.SWEEPS)
+    opens = calls(draw.OPENS)
+    adds_name = calls(draw.NEW_NAMES)
+    removes_name = calls(draw.LOST_NAMES)
+    changes_attributes = calls(draw.ATTRIBUTES)
+    writes = calls(draw.writes(draw.OPEN_FILE))
+    allocates = calls(draw.allocates(draw.OPEN_FILE))
+    changes_contents = calls(draw.CONTENTS)
+    asks = calls(draw.QUESTIONS)
+    uses_descriptor = calls(draw.DESCRIPTORS)
 
     # -- changes of machine. The first calls come before anything else could renew a cache.
 
@@ -155,6 +175,7 @@ class Sequence(RuleBasedStateMachine):
         self.both.machine = 1 - self.both.machine
         self.has_old_names, self.takes_names = self.takes_names, False
         self.both.observe()
+        self.drop_deleted_files()
         self.both.counts["changes of machine"] += 1
 
     def make_first(self, user, call):
@@ -164,7 +185,7 @@ class Sequence(RuleBasedStateMachine):
         succeeded = self.make(user, call, may_have_old_names=self.has_old_names)
         if succeeded and call[0] == "unlink":
             self.both.allow("old length is freed")
-            self.has_exact_usage = False
+            self.both.has_exact_usage = False
         return succeeded
 
     def has_old_way(self, user):
@@ -191,16 +212,26 @@ class Sequence(RuleBasedStateMachine):
         self.both.compare_names(self.choices("changed"))
         self.both.compare_tree(with_contents=True)
 
-    def teardown(self):
-        if self.both:
-            self.end()
-            if self.has_exact_usage:
-                self.run.expect_usage(None if self.has_differed else self.both.usage(), self.both.trace)
+    # -- events
 
-    @until_it_differs
-    def end(self):
-        self.leave("close")
-        self.catch_up()
+    def is_time_to_crash(self, call):
+        """Mostly after a write, when the client has something to lose. A refused fallocate is followed by
+        a call on its descriptor."""
+        chance = {"write": 0.8, "fallocate": 0}.get(call[0], 0.1)
+        return self.event.crashes_left and self.run.random.random() < chance
+
+    def make_and_crash(self, user, call):
+        if self.make(user, call, crashing=self.run.holder(self.both)) is not None:
+            self.event.crashes_left -= 1
+            self.unsynced.recover()
+            self.look("contents")
+
+    def drop_deleted_files(self):
+        """They do not move off a replica set that leaves."""
+        for slot in self.choices("open file") if self.event.kind == "shrink" else ():
+            if not self.both.state[str(slot)]["nlink"]:
+                self.both.allow("deleted file")
+                self.both.drop(slot)
 
     # -- from what was drawn to a call
 
@@ -222,8 +253,16 @@ class Sequence(RuleBasedStateMachine):
             and is_folder(self.both.state.get(str(arguments[0]), {}))
         ):
             return self.both.allow("folder in the future")
+        if (
+            self.event.kind == "growth"
+            and name in ("open_slot", "mknod", "chmod")
+            and arguments[-1] & stat.S_ISVTX
+        ):
+            self.both.allow("sticky before a growth")
+            arguments[-1] &= ~stat.S_ISVTX
         succeeded = None if None in arguments else self.both.call(user, name, *arguments, **options)
         self.takes_names |= bool(succeeded) and name in ("unlink", "rmdir", "rename")
+        self.drop_deleted_files()
         return succeeded
 
     def resolve(self, pick):
@@ -257,3 +296,13 @@ class Sequence(RuleBasedStateMachine):
             "checked slot": [self.checked_slot],
             "family": [self.family],
         }[kind]
+
+
+BEGINNING = Step(
+    Sequence.begin,
+    has_acls=st.booleans(),
+    family=draw.LOCK_FAMILIES,
+    umask=draw.any_of(0, 0o002, 0o027),
+    flags=draw.any_of(0, 0, 0, os.O_DIRECT, os.O_APPEND),
+    is_extended=st.booleans(),
+)

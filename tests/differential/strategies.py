@@ -112,6 +112,23 @@ def locks(name, *kinds):
     return call(name, OPEN_FILE, FAMILY, any_of(*kinds), any_of(0, 5, 10), any_of(0, 5, 10))
 
 
+def attributes(target):
+    return st.one_of(
+        call("chmod", target, MODES),
+        call("chown", target, any_of(-1, ALICE, BOB), any_of(-1, TEAM, ALICE)),
+        call("utimens", target, WHEN, WHEN),
+        call(
+            "setxattr",
+            target,
+            any_of("user.a", "user.b", "trusted.overlay.a"),
+            any_of("61", "", "00ff" * 99),
+            any_of(0, 1, 2),
+        ),
+        call("setxattr", target, any_of(ACCESS_ACL, DEFAULT_ACL), ACLS, 0),
+        call("removexattr", target, XATTRS),
+    )
+
+
 OPENS = st.one_of(
     opens(pick("file"), 0, os.O_DIRECT),
     opens(pick("file"), os.O_DIRECT),
@@ -136,20 +153,9 @@ LOST_NAMES = st.one_of(
     call("unlink", OLD_NAME),
     call("rmdir", OLD_NAME),
 )
-ATTRIBUTES = st.one_of(
-    call("chmod", ANYTHING, MODES),
-    call("chown", ANYTHING, any_of(-1, ALICE, BOB), any_of(-1, TEAM, ALICE)),
-    call("utimens", ANYTHING, WHEN, WHEN),
-    call(
-        "setxattr",
-        ANYTHING,
-        any_of("user.a", "user.b", "trusted.overlay.a"),
-        any_of("61", "", "00ff" * 99),
-        any_of(0, 1, 2),
-    ),
-    call("setxattr", ANYTHING, any_of(ACCESS_ACL, DEFAULT_ACL), ACLS, 0),
-    call("removexattr", ANYTHING, XATTRS),
-)
+ATTRIBUTES = attributes(ANYTHING)
+SWEEPS = st.tuples(attributes(None), call("utimens", None, WHEN, WHEN))
+"""For all entries in turn, as by `rsync -a`."""
 CONTENTS = st.one_of(
     resizes(OPEN_FILE),
     call("truncate", pick("file", "entry"), OFFSETS),

@@ -69,10 +69,10 @@ def mount_for(pool, client, directory, place, bricks, options=()):
         f"umount -l {place} 2>/dev/null; mkdir -p {place};"
         f" glusterfs {arguments} --volfile-server={host(1)} --volfile-id=/data {place}",
     )
-    _await_bricks(pool, client, place, bricks)
+    await_bricks_at(pool, client, place, bricks)
 
 
-def _await_bricks(pool, client, place, bricks):
+def await_bricks_at(pool, client, place, bricks):
     connections = f"cat {place}/.meta/graphs/active/*-client-*/private || true"
     wait_for(
         "it reaches all bricks", lambda: pool.shell(client, connections).count("connected = 1") == bricks
@@ -110,7 +110,7 @@ class Claims:
     def await_bricks(self):
         """Waits until the pods' clients and the controller's have all bricks again."""
         for client, place in ((A, "/controller"), (A, "/pods"), (B, "/pods")):
-            _await_bricks(self.pool, client, place, self.bricks)
+            await_bricks_at(self.pool, client, place, self.bricks)
 
     def recount(self):
         """Counts as a new leader does, and then corrects."""

@@ -14,9 +14,9 @@ from gluster_sidecar.csi.holder.fuse_client import Client
 
 losses = []
 
-def mount(options):
+def mount(options, place):
     global client
-    client = Client({PLACE[1:]!r}, "data", options, Path("/"), Path("/var/log/glusterfs"))
+    client = Client(place[1:], "data", options, Path("/"), Path("/var/log/glusterfs"))
     client.on_loss = lambda loss: losses.append([loss.is_lock, loss.name])
     return replace()
 
@@ -67,11 +67,11 @@ def unmount():
 
 
 @contextmanager
-def held_mount(pool, machine, options=()):
-    """Yields a `Remote` with the functions of `HOLDER`. The mount is at `PLACE`."""
+def held_mount(pool, machine, options=(), place=PLACE):
+    """Yields a `Remote` with the functions of `HOLDER`."""
     holder = Remote(pool.enter(machine), "/", HOLDER + PROGRAMS)
     try:
-        assert holder.mount(options) is None
+        assert holder.mount(options, place) is None
         yield holder
         holder.unmount()
     finally:

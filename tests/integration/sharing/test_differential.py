@@ -1,18 +1,20 @@
-"""A claim on two machines answers as ext4 does, but for tests/differential/allowed.py."""
+"""A claim on two machines answers as ext4 does, also during maintenance and faults.
+
+tests/differential/allowed.py has the exceptions.
+"""
 
 import pytest
 
-from tests.differential.runs import differences
+from tests.differential.runs import differences_beside_events
 from tests.integration.claims.provisioned import claims_on
-from tests.integration.sharing.pools import CLIENTS
+from tests.integration.sharing.pools import LAYOUTS
 
 pytestmark = pytest.mark.lab
-SEQUENCES = 40
 
 
 @pytest.mark.parametrize(
-    ("layout", "seed"), [pytest.param("1x3", 1, marks=pytest.mark.thorough), ("2x2", 1001)]
+    ("layout", "seed"), [("1x3", 1), pytest.param("2x2", 1001, marks=pytest.mark.thorough)]
 )
 def test_random_calls_give_what_they_give_on_ext4(tmp_path, layout, seed):
     with claims_on(tmp_path, layout, disk_size="8G") as claims:
-        assert differences(claims, CLIENTS, "/data", SEQUENCES, seed) == []
+        assert differences_beside_events(claims, LAYOUTS[layout][1], seed) == []
