@@ -25,6 +25,8 @@
 #define REFRESH GF_NANOSECONDS(30, 0)
 /* A brick that only restarts keeps its vote. */
 #define VOTES_FOR GF_NANOSECONDS(600, 0)
+/* The year 2200. Sums of later times could overflow, so those are ignored. */
+#define MAX_SECONDS 7258118400
 
 struct gf_brick_clock {
     struct list_head list;
@@ -97,7 +99,8 @@ __floor_update(int64_t time, int64_t uptime)
 void
 gf_clock_note_request(const struct timespec *stamp)
 {
-    if (!stamp->tv_sec)
+    if (stamp->tv_sec <= 0 || stamp->tv_sec > MAX_SECONDS ||
+        stamp->tv_nsec < 0 || stamp->tv_nsec > GF_NANOSECONDS(1, 0))
         return;
     pthread_mutex_lock(&mutex);
     __floor_update(GF_NANOSECONDS(stamp->tv_sec, stamp->tv_nsec),
@@ -217,6 +220,8 @@ gf_clock_read_reply(gf_brick_clock_t **clock, const char *brick, int64_t asked,
         return;
     dict_del_sizen(xdata, KEY_CLOCK);
     dict_del_sizen(xdata, KEY_FLOOR);
+    if (time < 0 || time > GF_NANOSECONDS(MAX_SECONDS, 0))
+        return;
 
     pthread_mutex_lock(&mutex);
     if (*clock || (*clock = __brick_named(brick)))
