@@ -213,7 +213,7 @@ posix_move_fill(request_t *request, posix_gate_t *gate, data_t *record,
     gf_boolean_t is_filled = _gf_false;
 
     if (priv->disk_space_full || sizeof(*head) + length + size > record->len ||
-        dict_unserialize(xattrs, length, &gate->xattrs) ||
+        posix_unserialize_xattrs(xattrs, length, &gate->xattrs) ||
         !(gate->guard = fd_create(gate->inode, GF_CLIENT_PID_DEFRAG)))
         return _gf_false;
     fd_bind(gate->guard);

@@ -64,6 +64,9 @@ gf_boolean_t
 posix_read_xattrs(int fd, dict_t *xattrs);
 
 int
+posix_unserialize_xattrs(char *packed, size_t length, dict_t **xattrs);
+
+int
 posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid,
               int fd);
 

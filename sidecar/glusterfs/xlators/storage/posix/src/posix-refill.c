@@ -215,6 +215,30 @@ posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
 
 /* -- the sink */
 
+/* Returns 0 or -1. dict_unserialize() takes a key without its NUL, and reports
+ * no error after the first pair. */
+int
+posix_unserialize_xattrs(char *packed, size_t length, dict_t **xattrs)
+{
+    uint32_t count = 0;
+    uint32_t sizes[2]; /* of a key without its NUL, and of its value */
+    size_t at = sizeof(count);
+
+    if (length < at)
+        return -1;
+    memcpy(&count, packed, sizeof(count));
+    for (count = be32toh(count); count && at + sizeof(sizes) < length;
+         count--) {
+        memcpy(sizes, packed + at, sizeof(sizes));
+        at += sizeof(sizes) + be32toh(sizes[0]);
+        if (at >= length || packed[at++])
+            return -1;
+        at += be32toh(sizes[1]);
+    }
+    return count || at != length ? -1
+                                 : dict_unserialize(packed, length, xattrs);
+}
+
 static int
 posix_set_one_xattr(dict_t *xattrs, char *key, data_t *value, void *fd)
 {
@@ -232,13 +256,14 @@ posix_draft(xlator_t *this, record_t *record)
     dict_t *xattrs = dict_new();
     int fd = openat(priv->dirfd, ".", O_TMPFILE | O_WRONLY, 0600);
 
-    if (fd >= 0 && (!xattrs || !head->xattrs_length ||
-                    dict_unserialize(record->xattrs,
-                                     be32toh(head->xattrs_length), &xattrs) ||
-                    sys_pwrite(fd, record->contents, size, 0) != size ||
-                    sys_fchown(fd, be32toh(head->uid), be32toh(head->gid)) ||
-                    dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
-                    sys_fchmod(fd, be32toh(head->mode)))) {
+    if (fd >= 0 &&
+        (!xattrs || !head->xattrs_length ||
+         posix_unserialize_xattrs(record->xattrs, be32toh(head->xattrs_length),
+                                  &xattrs) ||
+         sys_pwrite(fd, record->contents, size, 0) != size ||
+         sys_fchown(fd, be32toh(head->uid), be32toh(head->gid)) ||
+         dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
+         sys_fchmod(fd, be32toh(head->mode)))) {
         sys_close(fd);
         fd = -1;
     }
