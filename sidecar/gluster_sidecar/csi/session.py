@@ -26,6 +26,7 @@ _HEADER: Final = struct.Struct("=II")
 _SERVER: Final = struct.Struct("=160xI")
 _FUTEX_TID_MASK: Final = 0x3FFFFFFF
 _REQUESTS_START: Final = 4096
+_MAX_REQUESTS: Final = 1 << 20
 _REQUEST: Final = struct.Struct("=8xQ112x")
 _ANSWER: Final = struct.Struct("=IiQ")
 _LONGEST_REQUEST: Final = 2 << 20
@@ -54,7 +55,7 @@ class Session:
         wait in the kernel for one of these requests, and keep the device open."""
         version, count = _HEADER.unpack(os.pread(self.record, _HEADER.size, 0).ljust(_HEADER.size, b"\0"))
         if version == _VERSION:
-            records = os.pread(self.record, count * _REQUEST.size, _REQUESTS_START)
+            records = os.pread(self.record, min(count, _MAX_REQUESTS) * _REQUEST.size, _REQUESTS_START)
             for (unique,) in _REQUEST.iter_unpack(records):
                 self._fail(unique)
         os.set_blocking(self.device, False)
