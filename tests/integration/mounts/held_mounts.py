@@ -2,6 +2,9 @@
 
 from contextlib import contextmanager
 
+from lab import releases, rootfs
+from tests.integration.bare import power_on
+from tests.integration.commands import run
 from tests.sharing.remote import PROGRAMS, Remote
 from tests.simulation.pool import host
 
@@ -52,6 +55,9 @@ def has_lookup():
 def set_version(version):
     os.pwrite(client.mount.record, version.to_bytes(4, sys.byteorder), 0)
 
+def flip_node_count():
+    os.pwrite(client.mount.record, bytes([os.pread(client.mount.record, 1, 15)[0] ^ 0x40]), 15)
+
 def replace_and_kill_in_the_offer():
     def kill():
         while os.pread(client.mount.record, 1, 20) != b"\\2":  # the phase
@@ -76,3 +82,19 @@ def held_mount(pool, machine, options=(), place=PLACE):
         holder.unmount()
     finally:
         holder.stop()
+
+
+def power_on_release(pool, machine, release, folder):
+    """Starts a machine with that release's image, which it unpacks into the folder."""
+    rootfs.unpack(releases.image_archive(release, print), folder)
+    today, pool.rootfs = pool.rootfs, folder
+    try:
+        power_on(pool, machine)
+    finally:
+        pool.rootfs = today
+
+
+def upgrade_glusterfs(pool, machine):
+    """The machine's next client is today's."""
+    programs = "usr/sbin/glusterfs* usr/lib/*/glusterfs usr/lib/*/libg[fl]*"
+    run("sh", "-c", f"cd {pool.rootfs} && tar -c {programs} | tar -C {pool.files(machine)}/ -x")

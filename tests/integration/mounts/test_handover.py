@@ -13,9 +13,10 @@ from gluster_sidecar.claims.meter import NAME_BYTES, Meter
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.csi.holder.targets import LIMITING
 
+from lab import releases
 from tests.integration.claims.provisioned import MIB, A, B, claims_on
 from tests.integration.commands import wait_for
-from tests.integration.mounts.held_mounts import PLACE, held_mount
+from tests.integration.mounts.held_mounts import PLACE, held_mount, power_on_release, upgrade_glusterfs
 from tests.integration.security.pods import USER, check_that_a_lock_stays, check_that_a_tree_stays, pod_in
 from tests.integration.sharing.pools import DUMP, cut_off, traffic
 from tests.sharing.remote import applications, numbered_lines
@@ -174,6 +175,41 @@ def test_the_old_client_goes_on_if_the_new_one_fails(holder, start, other):
     assert not is_free(other, "open-0")
     assert holder.replace() is None
     assert not is_free(other, "open-0")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("how", ["replace", "crash"])
+def test_a_damaged_state_is_refused(holder, how):
+    holder.flip_node_count()
+    refusal = getattr(holder, how)()
+    holder.flip_node_count()
+    assert "the mount's state is damaged: a table has an impossible length" in refusal
+    assert holder.replace() is None
+
+
+@pytest.mark.thorough
+def test_the_state_of_0_3_0_is_taken_over_whole(claims, record, other, tmp_path):
+    pool, machine, folder = claims.pool, B + 1, f"{PLACE}/{directory(record.shown)}"
+    other.create_many("many", 300)
+    power_on_release(pool, machine, releases.V0_3_0, tmp_path)
+    with (
+        held_mount(pool, machine, [f"xlator-option={LIMITING}"]) as holder,
+        applications([pool.enter(machine)], folder) as start,
+        closing(os.scandir(pool.files(machine) / folder[1:] / "many")) as listing,
+    ):
+        application, waiter, held = start(0), start(0), locked(other, "wanted")
+        fds, names = application.open_many(10), [next(listing).name]
+        application.write("n" * 255, "the longest name")
+        waiter.begin("lock", "flock", waiter.call("open", "wanted", CREATE), "LOCK_EX")
+        await_waiter(pool)
+        upgrade_glusterfs(pool, machine)
+        assert holder.replace() is None
+        assert application.use_many(fds) == ["before after"]
+        assert sorted([*names, *(entry.name for entry in listing)]) == sorted(other.call("listdir", "many"))
+        other.lock("flock", held, "LOCK_UN")
+        waiter.end()
+        assert not any(is_free(other, name) for name in ("open-0", "wanted"))
+        assert holder.reported() == []
 
 
 def test_a_crash_breaks_only_descriptors_with_locks_or_unsent_writes(holder, start, other):

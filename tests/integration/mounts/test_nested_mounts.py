@@ -7,10 +7,10 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 
-from lab import releases, rootfs
-from tests.integration.bare import bricks_away, power_on
-from tests.integration.commands import run, wait_for
-from tests.integration.mounts.held_mounts import PLACE, held_mount
+from lab import releases
+from tests.integration.bare import bricks_away
+from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import PLACE, held_mount, power_on_release, upgrade_glusterfs
 from tests.integration.mounts.nested_mounts import FILES, LONG_NAME, POINTS, assert_mounted, container
 from tests.integration.sharing.pools import CLIENTS, LAYOUTS, cut_off, option, shared_volume
 from tests.sharing.remote import applications
@@ -171,19 +171,14 @@ def test_a_new_graph_and_a_new_client_unmount_nothing(pool, start, other):
 
 
 @pytest.mark.thorough
-def test_an_upgrade_unmounts_nothing_and_protects_the_older_mounts(pool, folder, tmp_path, monkeypatch):
-    machine, today = B + 1, pool.rootfs
-    rootfs.unpack(releases.image_archive(releases.V0_3_0, print), tmp_path)
-    monkeypatch.setattr(pool, "rootfs", tmp_path)
-    power_on(pool, machine)
+def test_an_upgrade_unmounts_nothing_and_protects_the_older_mounts(pool, folder, tmp_path):
+    machine = B + 1
+    power_on_release(pool, machine, releases.V0_3_0, tmp_path)
     with (
         held_mount(pool, machine, ONLY_LOOKUPS) as holder,
         container(pool, machine, f"{PLACE}/{folder}") as application,
     ):
-        programs = "usr/sbin/glusterfs* usr/lib/*/glusterfs usr/lib/*/libg[fl]*"
-        run(
-            "sh", "-c", f"tar -C {today} -c $(cd {today}; echo {programs}) | tar -C {pool.files(machine)}/ -x"
-        )
+        upgrade_glusterfs(pool, machine)
         assert holder.replace() is None
         with bricks_away(pool, B, NODES, "brick"):
             wait_for("calls fail", lambda: "ok" not in application.outcomes(POINTS))

@@ -66,6 +66,13 @@ fuse_handle_free(uint32_t handle)
     pthread_mutex_unlock(&mutex);
 }
 
+/* Needs no lock for a handle in a request, which cannot end meanwhile. */
+gf_boolean_t
+fuse_handle_exists(uint64_t handle)
+{
+    return handle < FUSE_MOST_HANDLES && bases[handle];
+}
+
 /* Returns a reference to the base, or NULL. */
 fd_t *
 fuse_handle_fd(uint64_t handle)
@@ -73,7 +80,7 @@ fuse_handle_fd(uint64_t handle)
     fd_t *base = NULL;
 
     pthread_mutex_lock(&mutex);
-    if (handle < FUSE_MOST_HANDLES && bases[handle])
+    if (fuse_handle_exists(handle))
         base = fd_ref(bases[handle]);
     pthread_mutex_unlock(&mutex);
     return base;

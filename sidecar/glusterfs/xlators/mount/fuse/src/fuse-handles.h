@@ -38,6 +38,8 @@ uint64_t
 fuse_handle_new(xlator_t *this, fd_t *base);
 void
 fuse_handle_free(uint32_t handle);
+gf_boolean_t
+fuse_handle_exists(uint64_t handle);
 fuse_handle_record_t *
 fuse_handle_record(fd_t *base);
 fd_t *

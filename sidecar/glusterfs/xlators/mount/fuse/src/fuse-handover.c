@@ -189,6 +189,8 @@ fuse_inherit_nodes(xlator_t *this, inode_table_t *table)
     uint64_t id = FUSE_FIRST_RECORD;
     inode_t *inode = NULL;
 
+    if (ret == -EEXIST)
+        fuse_give_up(this, FUSE_DAMAGED "a file has two records", 0);
     for (; !ret && id < fuse_session->node_end; id++) {
         if (!(inode = fuse_ino_to_inode(id, this)))
             continue;
@@ -263,9 +265,14 @@ void
 fuse_take_over(xlator_t *this)
 {
     fuse_private_t *priv = this->private;
+    gf_boolean_t has_offer = _gf_false;
+    const char *damage = NULL;
 
     fuse_await_graph(this);
-    if (fuse_ask_for_offer(this)) {
+    has_offer = fuse_ask_for_offer(this);
+    if ((damage = fuse_session_damage(has_offer)))
+        fuse_give_up(this, damage, 0);
+    if (has_offer) {
         fuse_inherit(this);
         fuse_accept_offer(this);
         fuse_requests_inherit(this);

@@ -369,10 +369,11 @@ fuse_listing_inherit(xlator_t *this, fd_t *base)
 {
     fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
     fuse_handle_record_t *record = fuse_handle_record(base);
-    char *start = fuse_session->listings + record->listing_start;
+    char *start = NULL;
 
-    if (!record->listing_size)
+    if (!record->listing_size || !fuse_listing_is_valid(record))
         return 0;
+    start = fuse_session->listings + record->listing_start;
     if (!(fdctx->listing = calloc(1, sizeof(*fdctx->listing))))
         return -ENOMEM;
     EACH_ENTRY(entry, start, start + record->listing_size)

@@ -301,6 +301,8 @@ fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
     gf_uuid_copy(attr.ia_gfid, record->gfid);
     if (!blank || !(inode = inode_link(blank, NULL, NULL, &attr)))
         return -ENOMEM;
+    if (inode != blank)
+        return -EEXIST;
     WITH_NODE(node, this, inode)
     {
         pthread_mutex_lock(&mutex);
@@ -325,13 +327,14 @@ int
 fuse_nodes_inherit(xlator_t *this, inode_table_t *table)
 {
     fuse_node_record_t *records = fuse_session->nodes;
-    uint64_t id = 0;
+    uint64_t id = FUSE_FIRST_RECORD;
+    int ret = 0;
 
-    for (id = FUSE_FIRST_RECORD; id < fuse_session->node_end; id++) {
+    for (; !ret && id < fuse_session->node_end; id++) {
         if (!records[id].lookups)
             fuse_free_record(&free_list, id);
-        else if (fuse_node_inherit(this, table, id))
-            return -ENOMEM;
+        else
+            ret = fuse_node_inherit(this, table, id);
     }
-    return 0;
+    return ret;
 }

@@ -81,6 +81,7 @@ fuse_begin_read(fuse_reader_t *reader)
     list_add(&reader->list, &reading);
     number = fuse_take_record(&free_list, &fuse_session->request_end,
                               FUSE_MOST_REQUESTS);
+    fuse_session->requests[number].is_parked = 0;
     pthread_mutex_unlock(&mutex);
     return number;
 }
@@ -173,7 +174,8 @@ fuse_requests_rest(xlator_t *this)
 /* -- parked requests */
 
 /* Frees the state of a short request, which begins again at fuse_unpark(): on
- * another graph perhaps, or in another process. */
+ * another graph perhaps, or in another process. fuse_parked_is_valid() must
+ * know its opcode. */
 void
 fuse_park(fuse_state_t *state)
 {
@@ -264,10 +266,11 @@ fuse_requests_inherit(xlator_t *this)
     for (; number < fuse_session->request_end; number++) {
         record = &fuse_session->requests[number];
         __fuse_repeat_lookup(record, number);
-        if (record->is_parked) {
+        if (record->is_parked && fuse_parked_is_valid(number)) {
             parked++;
             continue;
         }
+        record->is_parked = 0;
         failure.unique = record->header.unique;
         /* See fuse_spare_mounts(). */
         failure.error = record->header.opcode == FUSE_LOOKUP ? -ENOMEM : -EIO;

@@ -22,6 +22,7 @@
 #define VARIABLE "GLUSTERFS_FUSE_SESSION"
 
 fuse_session_t *fuse_session;
+static int file = -1;
 static int reports = -1;
 
 gf_boolean_t
@@ -67,7 +68,6 @@ fuse_session_attach(xlator_t *this)
     fuse_private_t *priv = this->private;
     const char *given = getenv(VARIABLE);
     uint32_t version = 0;
-    int file = -1;
 
     if (!given)
         file = memfd_create("glusterfs-session", MFD_CLOEXEC);
@@ -89,11 +89,25 @@ fuse_session_attach(xlator_t *this)
                strerror(errno));
         return -1;
     }
-    sys_close(file);
+    fcntl(file, F_SETFD, FD_CLOEXEC);
     madvise(fuse_session, sizeof(*fuse_session), MADV_DONTDUMP);
+    if (!version && fuse_session->agreed.major) {
+        fuse_session_report("failed " FUSE_DAMAGED "it has no version");
+        return -1;
+    }
     if (!version)
         fuse_session_format(fuse_session);
     return 0;
+}
+
+/* Returns how much of the record has ever been touched. */
+uint64_t
+fuse_session_bytes(void)
+{
+    struct stat attr;
+
+    return sys_fstat(file, &attr) ? sizeof(*fuse_session)
+                                  : attr.st_blocks * 512;
 }
 
 /* The limits are far beyond what a client's memory holds. */

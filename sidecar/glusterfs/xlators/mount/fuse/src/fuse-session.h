@@ -22,6 +22,7 @@
 #include "fuse-common.h"
 
 #define FUSE_SESSION_VERSION 1
+#define FUSE_DAMAGED "the mount's state is damaged: "
 
 /* Only the part in use takes memory. */
 #define FUSE_MOST_REQUESTS (1 << 20)
@@ -146,10 +147,23 @@ fuse_session_report(const char *format, ...)
     __attribute__((format(printf, 1, 2)));
 int
 fuse_session_attach(xlator_t *this);
+uint64_t
+fuse_session_bytes(void);
 uint32_t
 fuse_take_record(fuse_free_list_t *list, uint32_t *end, uint32_t most);
 void
 fuse_free_record(fuse_free_list_t *list, uint32_t number);
+
+/* fuse-damage.c */
+const char *
+fuse_session_damage(gf_boolean_t has_offer);
+gf_boolean_t
+fuse_listing_is_valid(fuse_handle_record_t *handle);
+gf_boolean_t
+fuse_request_is_known(fuse_in_header_t *finh,
+                      gf_boolean_t (*has_handle)(uint64_t));
+gf_boolean_t
+fuse_parked_is_valid(uint32_t number);
 
 /* fuse-queues.c */
 void
