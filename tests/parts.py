@@ -94,6 +94,7 @@ PARTS = {
     ),
     "known-faults": Part(files("differential/test_known_faults.py"), ("-s",)),
     "operator": Part(OPERATOR, ("-n", "2", "-rP"), {"OPERATOR_MINUTES": "30"}),
+    "fuzz": Part(files("fuzz/test_*.py"), ("-rP",), {"FUZZ_MINUTES": os.environ.get("FUZZ_MINUTES", "10")}),
     "old-kernel": Part(OLD_KERNEL),
     "rebuild": Part(files("lab/glusterfs/test_rebuild.py")),
     "controller": Part(CONTROLLER, SIDE_BY_SIDE),

@@ -60,17 +60,23 @@ def toolchain(say: Say, more: str = "") -> Path:
     return cache.hold(cache.obtain(cache.folder(kind, *pins), make))
 
 
-def _run(script: Path, source: Path, place: Path, say: Say, options: Collection[str] = ()) -> Path:
-    """Runs the script in the toolchain, and returns its log. Raises LabError with its first error."""
+def command(root: Path, source: Path, place: Path, script: Path) -> list[str]:
+    """Returns a command that runs the script in a toolchain, without a network and with an empty /tmp.
+
+    `source` is /src there. The folders `objects` and `out` of `place` are /build and /out.
+    """
     for name in ("objects", "out"):
         (place / name).mkdir(parents=True, exist_ok=True)
     alone = (*DIES_WITH_US, *OWN_MOUNTS, "unshare", "--net", "--pid", "--kill-child")
-    places = map(str, (toolchain(say), source, place, script))
+    return [*alone, "sh", "-c", _ENTER, "sh", *map(str, (root, source, place, script))]
+
+
+def _run(script: Path, source: Path, place: Path, say: Say, options: Collection[str] = ()) -> Path:
+    """Runs the script in the toolchain, and returns its log. Raises LabError with its first error."""
+    arguments = [*command(toolchain(say), source, place, script), *options]
     log = place / "build.log"
     with log.open("w") as output:
-        done = subprocess.run(
-            [*alone, "sh", "-c", _ENTER, "sh", *places, *options], stdout=output, stderr=output
-        )
+        done = subprocess.run(arguments, stdout=output, stderr=output)
     text = log.read_text(errors="replace")
     if done.returncode:
         errors = [line for line in text.splitlines() if "error" in line.lower()]
