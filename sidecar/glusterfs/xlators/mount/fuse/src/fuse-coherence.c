@@ -78,9 +78,11 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             !(state->is_retry && IA_ISREG(inode->ia_type))) {
             seconds = (double)(expiry - now) / GF_SEC_IN_NS;
             node->entry_expiry = expiry;
-            /* Other answers are applied under the parent's lock. */
-            if (IA_ISDIR(inode->ia_type) && state->finh->opcode == FUSE_LOOKUP)
-                fuse_note_caller(state, node->index.id);
+            /* A listing has many names, so it is noted for their parent. */
+            if (IA_ISDIR(inode->ia_type))
+                fuse_note_caller(state, state->finh->opcode == FUSE_READDIRPLUS
+                                            ? node->parent
+                                            : node->index.id);
             /* Its other names could not be cached for as long. */
             if (attr->ia_nlink == 1 && fuse_lease_grant(state, node, inode)) {
                 node->lease.name = _gf_true;

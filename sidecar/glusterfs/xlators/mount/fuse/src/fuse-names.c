@@ -52,8 +52,12 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
 {
     fuse_expiry_t *expiry = caa_container_of(job, fuse_expiry_t, job);
 
-    if (expiry->is_folder)
+    /* The parent's lock does not order this after a listing: some kernels take
+     * it only for a name that they have already. */
+    if (expiry->is_folder) {
         fuse_await_callers(expiry->nodeid);
+        fuse_await_callers(expiry->parent);
+    }
     fuse_expire_dentry(this, expiry->parent, expiry->name);
     pthread_mutex_lock(&mutex);
     list_del(&expiry->list);
