@@ -3,18 +3,39 @@
 import errno
 import os
 import secrets
-from contextlib import contextmanager
+import subprocess
+from contextlib import ExitStack, contextmanager
 
 import pytest
 
+from lab import releases, rootfs
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount
 from tests.integration.sharing.pools import CLIENTS, LAYOUTS, shared_volume
-from tests.sharing.remote import applications
+from tests.sharing.remote import PROGRAMS, Remote, applications
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 A = CLIENTS[0]
 NODES = LAYOUTS["1x3"][0]
+PAGE = 4096
+AIO = """
+import ctypes, platform, struct
+
+AIO_CALLS = {"x86_64": (206, 209, 208, 207), "aarch64": (0, 2, 4, 1)}
+
+def write_at_once(fd, page, offsets):
+    setup, submit, get_events, destroy = AIO_CALLS[platform.machine()]
+    syscall, context, count = ctypes.CDLL(None).syscall, ctypes.c_ulong(), len(offsets)
+    data, events = ctypes.create_string_buffer(page.encode()), ctypes.create_string_buffer(32 * count)
+    iocb = struct.Struct("=Q8xH2xIQQq16x")
+    requests = [iocb.pack(offset, 1, fd, ctypes.addressof(data), len(page), offset) for offset in offsets]
+    assert syscall(setup, count, ctypes.byref(context)) == 0
+    assert syscall(submit, context, count, (ctypes.c_char_p * count)(*requests)) == count
+    assert syscall(get_events, context, count, count, events, None) == count
+    syscall(destroy, context)
+    return [offset for offset, result in struct.iter_unpack("=Q8xq8x", events) if result == len(page)]
+"""
+"""Uses Linux's native AIO, as InnoDB and QEMU do. Returns the offsets whose write has succeeded."""
 
 
 @pytest.fixture(scope="module")
@@ -65,6 +86,7 @@ def full_disks(pool):
     for node in NODES:
         pool.shell(node, "rm /data/full")
     wait_for("the bricks have room", has_room)
+    pool.shell(A, "truncate -s 0 /m/probe")  # or the next probe would fit into its place
 
 
 def test_each_descriptor_learns_of_a_crash(holder, application):
@@ -110,3 +132,68 @@ def test_another_close_does_not_swallow_the_error_of_a_full_disk(pool, applicati
     assert application.read("table").count("x") < 500_000
     application.write("table", "new")
     assert two_syncs(application, opened(application)) == [0, 0]
+
+
+def test_a_second_crash_does_not_repeat_the_error(holder, application):
+    writer, syncer = opened(application), opened(application)
+    application.pwrite(writer, "page")
+    for results in ([errno.EIO, 0], [0, 0]):
+        assert holder.crash() is None
+        assert two_syncs(application, syncer) == results
+    assert errno_of(application, "close", writer) == errno.EIO
+
+
+def test_a_writer_survives_hand_overs_after_a_disk_was_full(pool, holder, application):
+    writer, passer_by = opened(application), opened(application)
+    with full_disks(pool):
+        application.pwrite(writer, "x" * 500_000, 1 << 20)
+        errno_of(application, "close", passer_by)
+    for _ in range(2):
+        assert holder.replace() is None
+    application.pwrite(writer, "more")
+    assert errno_of(application, "close", writer) == errno.ENOSPC
+    assert application.read("table").startswith("more")
+
+
+def test_a_write_does_not_succeed_as_part_of_one_that_fails(pool):
+    """write-behind joins adjacent writes, even when its window is too full to acknowledge them."""
+    application = Remote(pool.enter(A), "/m/joined", AIO + PROGRAMS)
+    try:
+        filler, direct = opened(application), opened(application, flags=os.O_RDWR | os.O_DIRECT)
+        application.call("ftruncate", filler, 16 << 20)
+        with full_disks(pool):
+            application.each([("pwrite", filler, "f" * 600_000, offset) for offset in (4 << 20, 8 << 20)])
+            written = application.write_at_once(direct, "x" * PAGE, [*range(0, 64 * PAGE, PAGE)])
+        application.call("fsync", direct)
+        contents = application.read("table")
+    finally:
+        application.stop()
+    assert contents.count("f") == 1_200_000
+    assert [offset for offset in written if contents[offset] != "x"] == []
+
+
+@contextmanager
+def programs_of(release, pool, folder):
+    """Clients that start meanwhile are those of that release."""
+    rootfs.unpack(releases.image_archive(release, print), folder)
+    patterns = ("usr/sbin/glusterfsd", "usr/lib/*/glusterfs", "usr/lib/*/libg[fl]*.so.0.0.1")
+    paths = [str(path.relative_to(folder)) for pattern in patterns for path in folder.glob(pattern)]
+    subprocess.run(["cp", "-a", "--parents", *paths, pool.files(A) / "data"], cwd=folder, check=True)
+    pool.shell(A, " && ".join(f"mount --bind /data/{path} /{path}" for path in paths))
+    yield
+    pool.shell(A, " && ".join(f"umount -l /{path}" for path in paths))
+
+
+def test_a_loss_under_0_3_0_is_reported_after_the_upgrade(pool, tmp_path):
+    with ExitStack() as stack:
+        with programs_of(releases.V0_3_0, pool, tmp_path):
+            holder = stack.enter_context(held_mount(pool, A))
+            application = stack.enter_context(applications([pool.enter(A)], f"{PLACE}/upgrade"))(0)
+            writer, syncer, unharmed = opened(application), opened(application), opened(application, "other")
+            application.pwrite(writer, "page")
+            assert holder.crash() is None
+            application.pwrite(unharmed, "page")
+        for results in ([errno.EIO, 0], [0, 0]):
+            assert holder.replace() is None
+            assert two_syncs(application, syncer) == results
+        assert two_syncs(application, unharmed) == [0, 0]

@@ -116,6 +116,7 @@ __fuse_mark_dirty(fuse_fd_ctx_t *fdctx, uint16_t errors)
     if (!record->is_dirty)
         fdctx->errors_when_clean = errors;
     fdctx->written = gf_now_ns();
+    record->is_loss_counted = 0;
     record->is_dirty = 1;
 }
 
@@ -127,7 +128,7 @@ fuse_handle_written(fuse_state_t *state)
     fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
 
     /* write-behind keeps none of these. */
-    if (base->flags & O_DSYNC)
+    if (state->fd->flags & O_DSYNC)
         return;
     LOCK(&base->lock);
     __fuse_mark_dirty(fdctx, state->write_errors);
@@ -153,7 +154,7 @@ fuse_handle_deferred(xlator_t *this, dict_t *xdata)
 
 /* The bricks have answered the handle's writes from before that time. Returns
  * an error if one may be lost: another handle's flush may have given it up. */
-int
+static int
 fuse_handle_clean(fd_t *base, uint64_t time)
 {
     fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
@@ -167,7 +168,7 @@ fuse_handle_clean(fd_t *base, uint64_t time)
         error = fuse_error_since(record->node, &fdctx->errors_when_clean);
     fdctx->close_error = error ?: fdctx->close_error;
     if (fdctx->written < time)
-        record->is_dirty = 0;
+        record->is_dirty = record->is_loss_counted = 0;
     UNLOCK(&base->lock);
     return error;
 }
@@ -190,11 +191,29 @@ int
 fuse_handle_synced(fuse_state_t *state, int error)
 {
     fd_t *base = state->resolve.fd;
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
     int own = fuse_handle_clean(base, error ? 0 : state->began);
     int any = fuse_errors_check_and_advance(fuse_handle_record(base));
 
-    fuse_handle_ctx(base)->close_error = 0;
+    LOCK(&base->lock);
+    fdctx->close_error = 0;
+    UNLOCK(&base->lock);
     return error ?: (any ?: own);
+}
+
+/* The writes from before that time are stored, or counted as lost. Records for
+ * a successor whether the close must fail. */
+void
+fuse_handle_drained(fd_t *base, uint64_t time)
+{
+    fuse_fd_ctx_t *fdctx = fuse_handle_ctx(base);
+    fuse_handle_record_t *record = fuse_handle_record(base);
+    int error = fuse_handle_clean(base, time);
+
+    LOCK(&base->lock);
+    if ((error || fdctx->close_error) && fdctx->written < time)
+        record->is_dirty = record->is_loss_counted = 1;
+    UNLOCK(&base->lock);
 }
 
 /* -- all handles, while no request runs */
@@ -257,6 +276,9 @@ fuse_handle_inherit(xlator_t *this, uint32_t handle, inode_t *inode)
     fdctx->open_flags = record->open_flags;
     fdctx->is_direct = record->is_direct;
     fdctx->was_locked = record->has_locks;
+    fdctx->errors_when_clean = fuse_errors_count(record->node);
+    if (record->is_loss_counted)
+        fdctx->close_error = fuse_session->nodes[record->node].write_errno;
     fdctx->lost_position = IA_ISDIR(inode->ia_type);
     fuse_count_open(this, base, inode, _gf_false);
     WITH_NODE(node, this, inode)

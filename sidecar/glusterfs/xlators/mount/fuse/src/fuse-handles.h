@@ -48,8 +48,8 @@ void
 fuse_handle_written(fuse_state_t *state);
 void
 fuse_handle_deferred(xlator_t *this, dict_t *xdata);
-int
-fuse_handle_clean(fd_t *base, uint64_t time);
+void
+fuse_handle_drained(fd_t *base, uint64_t time);
 int
 fuse_handle_flushed(fuse_state_t *state);
 int

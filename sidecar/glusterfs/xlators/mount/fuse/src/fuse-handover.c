@@ -11,8 +11,9 @@
  *
  *   WANTED   The successor has reached the bricks.
  *   OFFERED  The server has paused, sent all that it held back, and recorded
- * its locks and listings. READY    The successor has opened all files, and
- * holds the locks too. LEFT     The server has released its locks, and ends.
+ *            its locks and listings.
+ *   READY    The successor has opened all files, and holds the locks too.
+ *   LEFT     The server has released its locks, and ends.
  *
  * Until READY, the server can go back to SERVING, and has lost nothing. So the
  * successor changes no record before it serves. If it finds the server dead, it
@@ -246,15 +247,21 @@ static int
 fuse_check_handle(xlator_t *this, fd_t *base)
 {
     fuse_handle_record_t *record = fuse_handle_record(base);
+    gf_boolean_t has_lost = record->is_broken ||
+                            (record->has_locks &&
+                             fuse_session->phase != FUSE_LEFT);
     fd_t *fd = NULL;
 
-    if (record->is_dirty && fuse_session->phase != FUSE_LEFT)
+    /* Also after an offer, because 0.3.0 has counted none of its losses. */
+    if (record->is_dirty && !record->is_loss_counted) {
         fuse_write_lost(this, base->inode, EIO);
-    if (record->is_broken || (fuse_session->phase != FUSE_LEFT &&
-                              (record->has_locks || record->is_dirty))) {
+        has_lost = _gf_true;
+    }
+    if (has_lost) {
         fd = fuse_active_fd(base);
         fuse_release_locks(base, fd);
         fuse_break_handle(this, base);
+        fuse_handle_drained(base, gf_now_ns());
         fd_unref(fd);
     }
     return 0;

@@ -57,10 +57,11 @@ fuse_settle_handle(xlator_t *this, fd_t *base)
 {
     fuse_handle_record_t *record = fuse_handle_record(base);
     fd_t *fd = fuse_active_fd(base);
+    uint64_t start = gf_now_ns();
 
-    if (record->is_dirty &&
-        (fuse_flush_writes(fd) || fuse_handle_clean(base, gf_now_ns())))
+    if (record->is_dirty && fuse_flush_writes(fd))
         fuse_break_handle(this, base);
+    fuse_handle_drained(base, start);
     /* Even without news: a lock on what a move has left proves nothing. */
     if (record->has_locks)
         fuse_follow_file(fd);

@@ -61,7 +61,9 @@ typedef struct {
     uint16_t open_flags;
     uint16_t seen_errors; /* of the node's; 0.3.0 writes 0, and ignores it */
     uint8_t is_direct;
-    uint8_t is_dirty; /* has writes that no flush has followed */
+    /* To 0.3.0, these two are one flag. */
+    uint8_t is_dirty : 1;        /* has writes that no flush has confirmed */
+    uint8_t is_loss_counted : 1; /* none is under way, but its close fails */
     uint8_t has_locks;
     uint8_t is_broken; /* has lost locks or writes */
     /* Only in an offer: its part of the listings. */
