@@ -2,16 +2,21 @@
 
 import itertools
 import os
+import signal
+import stat
 import threading
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from functools import partial
+from uuid import UUID
 
+from gluster_sidecar.claims import meter
 from gluster_sidecar.contract.claims import DATA, FOLDER
 from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
 from tests.integration.claims.provisioned import await_bricks_at
 from tests.integration.commands import wait_for
+from tests.integration.rebalance.move_steps import movers_on, signal_movers
 from tests.integration.rebalance.moves import REBALANCE, is_link_file, run_to_end
 from tests.simulation.pool import host
 
@@ -27,7 +32,16 @@ OPTIONS = (
 """Those that remove a translator give each client a new graph."""
 STEPS_BETWEEN = 10
 CRASHES = 3
+PAUSE_SECONDS, POLL_SECONDS = 1, 0.002
+MOVING = stat.S_ISVTX | stat.S_ISGID
 MOST_PASSES = 5
+
+
+def _is_moving(path):
+    try:
+        return os.lstat(path).st_mode & MOVING == MOVING
+    except FileNotFoundError:
+        return False
 
 
 class Event:
@@ -37,7 +51,7 @@ class Event:
         self.kind, self._action, self._future = kind, action, None
         self.crashes_left = CRASHES if kind == "crash" else 0
         """The sequence kills its client itself."""
-        self.bricks_leave = False
+        self.files_move = self.bricks_leave = False
         self.wants_steps = True
         self.snapshots = []
         """Each has its record, and the range of the sequence's states that it may show."""
@@ -103,17 +117,17 @@ class Maintenance:
         self.bricks += [(node, folder) for node in self.second_nodes]
         event.say("a replica set is added")
         self.gluster("add-brick", "data", *self._second_set(), "force")
-        with self._counting_moves(record):
+        with self._counting_moves(record, event):
             event.say("the rebalance starts")
-            run_to_end(self.pool, REBALANCE, "force")  # or a file would stay on the emptier disk
+            self._move_slowly(record, event, REBALANCE, "force")  # or a file would stay on the emptier disk
         self._end(event, "growths")
 
     def shrink(self, record, event):
         removal = ("volume", "remove-brick", "data", *self._second_set())
-        with self._counting_moves(record):
+        with self._counting_moves(record, event):
             for passes in itertools.count(1):
                 event.say("the removal of a replica set starts")
-                run_to_end(self.pool, removal)
+                self._move_slowly(record, event, removal)
                 if not (left := self._files(self.bricks[-1])):
                     break
                 assert passes < MOST_PASSES, f"these files do not move: {left}"
@@ -164,6 +178,28 @@ class Maintenance:
             event.snapshots.append((snapshot, slice(first, len(event.both.states) + 1)))
             self._end(event, "snapshots")
 
+    def _move_slowly(self, record, event, *command):
+        """Pauses the movers in the middle of each move, or hardly a call would meet one."""
+        machines = {self.pool.files(node) for node, _ in self.bricks}
+        handles = {
+            f"{self._root(brick)}/.glusterfs/{gfid[0]:02x}/{gfid[1]:02x}/{UUID(bytes=gfid)}"
+            for brick in self.bricks[:: self.copies]
+            for gfid in self._files(brick, f"{record.id}/{DATA}")
+        }
+        event.files_move = True
+        with ThreadPoolExecutor(1) as threads:
+            task = threads.submit(run_to_end, self.pool, *command)
+            while not wait([task], POLL_SECONDS).done:
+                if any(map(_is_moving, handles)):
+                    signal_movers(movers := movers_on(machines), signal.SIGSTOP)
+                    wait([task], PAUSE_SECONDS)
+                    handles -= (moving := set(filter(_is_moving, handles)))
+                    signal_movers(movers, signal.SIGCONT)
+                    event.say(f"the movers go on after a pause, with {len(moving)} files")
+                    self.counts["events: moves paused"] += len(moving)
+        event.files_move = False
+        task.result()
+
     def _end(self, event, name):
         self._await_clients()
         event.say("done")
@@ -203,12 +239,19 @@ class Maintenance:
                     continue
         return files
 
+    def _has_meter(self, brick, record):
+        return self._root(brick) / FOLDER / record.id / meter.FILE in self._files(brick, record.id).values()
+
     @contextmanager
-    def _counting_moves(self, record):
+    def _counting_moves(self, record, event):
         """Counts only files of the running sequence."""
         sets = self.bricks[:: self.copies]
         before = [self._files(brick, f"{record.id}/{DATA}") for brick in sets]
+        had_meter = self._has_meter(sets[0], record)
         yield
+        if had_meter != self._has_meter(sets[0], record):
+            event.both.allow("meter moves")
+            event.both.has_exact_usage = False
         for former, brick in zip(before, reversed(sets), strict=True):
             moved = former.keys() & self._files(brick, f"{record.id}/{DATA}").keys()
             self.counts["events: files moved"] += len(moved)

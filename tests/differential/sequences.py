@@ -20,7 +20,7 @@ LOOKS = draw.any_of("attributes", "attributes", "contents", "nothing")
 """After a call. A look flushes and renews caches, so some calls get none."""
 DEPARTURES = draw.any_of("unlock", "close", "fsync")
 LEAST_STEPS = 30
-WEIGHTS = {"crash": {"writes": 8}, "growth": {"sweeps": 5}, "shrink": {"sweeps": 5}}
+WEIGHTS = {"crash": {"writes": 8}, "move": {"sweeps": 5, "sweeps_times": 30}}
 """By event, the steps that give it the most to lose. The others weigh 1."""
 
 
@@ -66,7 +66,7 @@ class Sequence:
         """A difference ends only this sequence, so that one run finds all kinds. It is not shrunk, because
         what a cache has depends on the time."""
         try:
-            BEGINNING.take(self, self.run.seed, self.run.random)
+            self.begin(**self.run.random.choice(BEGINNING.examples(self.run.seed)))
             self.take_steps()
             self.leave("close")
             self.catch_up()
@@ -103,27 +103,33 @@ class Sequence:
             self.make(ROOT, ("open_slot", "./b", draw.NEW_SLOT, os.O_RDONLY, 0))
             self.make(ROOT, ("sendfile", self.slots[-1]))
             self.catch_up()
-        self.run.start_event(self.both)
 
     def take_steps(self):
         steps = {name: step for name, step in vars(Sequence).items() if isinstance(step, Step)}
-        weights = [WEIGHTS.get(self.event.kind, {}).get(name, 1) for name in steps]
+        examples = {step: step.examples(self.run.seed) for step in steps.values()}
+        self.run.start_event(self.both)
         while self.event.steps < LEAST_STEPS or self.event.goes_on:
+            favoured = WEIGHTS.get("move" if self.event.files_move else self.event.kind, {})
+            weights = [favoured.get(name, 1) for name in steps]
             [step] = self.run.random.choices(list(steps.values()), weights)
-            step.take(self, self.run.seed, self.run.random)
+            step.method(self, **self.run.random.choice(examples[step]))
             self.event.count_step()
 
     def look(self, at):
         if at != "nothing":
             self.both.compare_tree(with_contents=at == "contents")
 
-    def sweep(self, calls):
+    def sweep(self, call, look):
+        """Makes the call on all entries, as `chmod -R` does."""
+        name, _, *arguments = call
         for path in self.choices("entry"):
-            for name, _, *arguments in calls:
-                self.make(ROOT, (name, path, *arguments))
-        self.look("contents")
+            self.make(ROOT, (name, path, *arguments))
+        self.look(look)
 
-    sweeps = Step(sweep, calls=draw.SWEEPS)
+    sweeps = Step(sweep, call=draw.attributes(None), look=st.just("contents"))
+    sweeps_times = Step(
+        sweep, call=draw.call("utimens", None, draw.WHEN, draw.WHEN), look=st.just("attributes")
+    )
     opens = calls(draw.OPENS)
     adds_name = calls(draw.NEW_NAMES)
     removes_name = calls(draw.LOST_NAMES)

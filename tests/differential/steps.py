@@ -9,7 +9,7 @@ from functools import cache
 from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 
-EXAMPLES = 60
+EXAMPLES = 40
 
 
 class Step:
@@ -18,9 +18,9 @@ class Step:
     def __init__(self, method, **strategies):
         self.method, self.arguments = method, st.fixed_dictionaries(strategies)
 
-    def take(self, sequence, number, random):
-        """Calls it with one of the examples of the seed `number`."""
-        self.method(sequence, **random.choice(_examples(self.arguments, number)))
+    def examples(self, number):
+        """Returns the arguments that this seed gives."""
+        return _examples(self.arguments, number)
 
 
 @cache

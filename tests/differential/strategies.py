@@ -154,8 +154,6 @@ LOST_NAMES = st.one_of(
     call("rmdir", OLD_NAME),
 )
 ATTRIBUTES = attributes(ANYTHING)
-SWEEPS = st.tuples(attributes(None), call("utimens", None, WHEN, WHEN))
-"""For all entries in turn, as by `rsync -a`."""
 CONTENTS = st.one_of(
     resizes(OPEN_FILE),
     call("truncate", pick("file", "entry"), OFFSETS),

@@ -24,7 +24,7 @@ def old_image(tmp_path_factory):
     ("event", "fault"),
     [
         ("crash", "fsync succeeds after a lost write"),
-        ("resize", "a file has lost the .* that a call has set"),
+        ("resize", "a file (has lost the|differs in its) (mtime|atime|attribute)"),
     ],
     ids=["crash", "resize"],
 )

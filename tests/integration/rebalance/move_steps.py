@@ -73,6 +73,14 @@ def movers_on(machines: Iterable[Path]) -> list[Path]:
     return found
 
 
+def signal_movers(movers: Iterable[Path], what: signal.Signals) -> None:
+    for mover in movers:
+        with suppress(FileNotFoundError, ProcessLookupError), ExitStack() as later:
+            process = os.open(mover, os.O_DIRECTORY)
+            later.callback(os.close, process)
+            signal.pidfd_send_signal(process, what)
+
+
 @contextmanager
 def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[None]:
     """Stops the movers after that step; they may have sent the next. Sends them `then` after the block."""
@@ -82,21 +90,14 @@ def stopped_batch(folder: Folder, step: str, then: signal.Signals) -> Iterator[N
     command = subprocess.Popen(["nsenter", *pool.into(1), "gluster", *REBALANCE, "start", "force"])
     deadline = time.monotonic() + PATIENCE
 
-    def send(what: signal.Signals) -> None:
-        for mover in movers_on(sources):
-            with suppress(FileNotFoundError, ProcessLookupError), ExitStack() as later:
-                process = os.open(mover, os.O_DIRECTORY)
-                later.callback(os.close, process)
-                signal.pidfd_send_signal(process, what)
-
     while not reached():
         assert time.monotonic() < deadline
         time.sleep(0.005)
-    send(signal.SIGSTOP)
+    signal_movers(movers_on(sources), signal.SIGSTOP)
     try:
         yield
     finally:
-        send(then)
+        signal_movers(movers_on(sources), then)
         command.wait()
         wait_for("the rebalance has ended", lambda: not movers_on(map(pool.files, NODES)))
         if not has_ended(pool, REBALANCE):  # glusterd can miss the death of a mover
