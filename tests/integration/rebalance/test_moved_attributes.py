@@ -1,6 +1,7 @@
 """A growth or shrink keeps all attributes, also those that change while it runs.
 
-The tests fail without sidecar/patches/rebalance-attributes.patch or dht-moved-descriptors.patch.
+The tests fail without sidecar/patches/rebalance-attributes.patch, rebalance-shown-modes.patch or
+dht-moved-descriptors.patch.
 """
 
 import fcntl
@@ -89,6 +90,12 @@ def test_a_change_during_a_move_is_kept(pool, name, way, change):
             )
         call.result()
     assert attributes(with_acls(pool, CLIENT) / name / folder.file) == attributes(on_ext4)
+
+
+def test_a_moving_file_shows_its_setgid_bit(pool, name):
+    folder = misplaced(pool, name, CREATE)
+    with stopped_move(folder, MOVER, after(folder, "the source is marked"), signal.SIGCONT):
+        assert (with_acls(pool, CLIENT) / name / folder.file).stat().st_mode & 0o7777 == MODE
 
 
 @pytest.mark.parametrize("create", ["truncate -s 1M $F", "mkfifo $F"], ids=["file", "fifo"])

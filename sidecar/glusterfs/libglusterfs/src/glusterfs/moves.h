@@ -28,6 +28,13 @@
 /* In that reply: how many sets the volume has, without those that leave. */
 #define GF_STAYING_SETS "glusterfs.staying-sets"
 
+/* -- modes */
+
+/* In ia_attributes. Sticky and setgid together mark a file as moving; these
+ * say which of them is its own. */
+#define GF_OWN_SETGID (1ULL << 50)
+#define GF_OWN_STICKY (1ULL << 51)
+
 /* -- batches of small files */
 
 /* A getxattr of this name runs one step. Only a rebalance may send it. Its

@@ -144,6 +144,24 @@ posix_move_mark(request_t *request, posix_gate_t *gate, const char *role)
            !sys_fsetxattr(gate->fd, DHT_LINKTO, other, strlen(other) + 1, 0);
 }
 
+/* Tells what the mode of a moving file hides. Uses `fd` without a `path`. */
+void
+posix_add_own_mode(struct iatt *attr, const char *path, int fd)
+{
+    char mark[512] = "";
+    unsigned int mode = 0;
+    ssize_t length = 0;
+
+    if (!IA_ISREG(attr->ia_type) || !attr->ia_prot.sticky ||
+        !attr->ia_prot.sgid)
+        return;
+    length = path ? sys_lgetxattr(path, MOVING_KEY, mark, sizeof(mark) - 1)
+                  : sys_fgetxattr(fd, MOVING_KEY, mark, sizeof(mark) - 1);
+    if (length > 0 && sscanf(mark, "source %*s %o", &mode) == 1)
+        attr->ia_attributes |= (mode & S_ISGID ? GF_OWN_SETGID : 0) |
+                               (mode & S_ISVTX ? GF_OWN_STICKY : 0);
+}
+
 /* Removes what a link file has from its folder's ACL or an earlier attempt.
  * Fails if it is no link file, or waits for a heal. */
 static gf_boolean_t

@@ -49,6 +49,9 @@ posix_open_at_gate(call_frame_t *frame, xlator_t *this, loc_t *loc,
 /* posix-move.c */
 
 void
+posix_add_own_mode(struct iatt *attr, const char *path, int fd);
+
+void
 posix_note_demand(call_frame_t *frame);
 
 int
