@@ -20,6 +20,13 @@
 
 /* The kernel has either of two sets of attributes. */
 #define MIXED 0
+#define WALKERS 1021
+
+/* By thread ID: the inode numbers of the folders in its latest lookups. */
+static struct {
+    _Atomic uint64_t found;
+    _Atomic uint64_t refused;
+} walkers[WALKERS];
 
 static void
 fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
@@ -33,6 +40,21 @@ fuse_node_set_name(fuse_node_t *node, inode_t *parent, uint64_t nodeid,
     node->parent = nodeid;
     node->entry_loss_time = 0;
     node->is_rename_noticed = node->is_loss_reported = _gf_false;
+}
+
+/* A second try has found the file. See fuse-retry.c. */
+static void
+fuse_watch_for_next_walk(fuse_state_t *state, inode_t *inode)
+{
+    uint64_t folder = state->finh->nodeid;
+
+    WITH_NODE(node, state->this, inode)
+    {
+        if (fuse_dentry_is_cached(node, gf_now_ns()))
+            folder = node->parent;
+    }
+    fuse_retry_watch(state, folder);
+    fuse_drop_attr(state->this, folder);
 }
 
 /* Returns for how many seconds the kernel may cache the name. */
@@ -51,12 +73,17 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
     if (IA_ISDIR(inode->ia_type) && !fuse_is_uncached(state->this, IA_IFDIR))
         limit = fuse_folder_entry_expiry(state, parent, name);
     expiry = min(expiry, limit);
+    if (state->is_retry && IA_ISREG(inode->ia_type))
+        fuse_watch_for_next_walk(state, inode);
 
     WITH_NODE(node, state->this, inode)
     {
         if (IA_ISREG(inode->ia_type) && fuse_dentry_is_cached(node, now) &&
             !fuse_node_has_name(node, parent, name))
             continue;
+        /* The kernel has one dentry for a folder, and moves it. */
+        if (IA_ISDIR(inode->ia_type))
+            node->is_rename_noticed = !fuse_node_has_name(node, parent, name);
         /* The news that the name is lost has overtaken this answer. */
         if (state->began < node->entry_loss_time)
             continue;
@@ -150,6 +177,41 @@ fuse_is_forced_lookup(fuse_state_t *state)
     return forced;
 }
 
+/* Whether the thread may just have reached this folder by its former name, from
+ * a lookup or from the kernel's cache. If that name has another parent, the
+ * kernel notices by itself. */
+static gf_boolean_t
+fuse_finds_renamed_folder(fuse_state_t *state, struct iatt *attr)
+{
+    int walker = state->finh->pid % WALKERS;
+    int scope = fuse_scope(state);
+    uint64_t now = gf_now_ns();
+    gf_boolean_t finds = _gf_false;
+    inode_t *inode = NULL;
+
+    if ((inode = inode_find(state->itable, attr->ia_gfid))) {
+        WITH_NODE(node, state->this, inode)
+        {
+            if (node->parent != state->finh->nodeid ||
+                node->is_rename_noticed ||
+                fuse_node_has_name(node, state->loc.parent, state->loc.name))
+                continue;
+            if (walkers[walker].found == attr->ia_ino)
+                finds = _gf_true;
+            else if (!state->is_retry ||
+                     walkers[walker].refused != attr->ia_ino)
+                finds = fuse_dentry_is_cached(node, now) &&
+                        !(node->is_loss_reported &&
+                          fuse_names_are_expired(scope, now, node->index.id));
+        }
+        inode_unref(inode);
+    }
+    walkers[walker].found = finds ? 0 : attr->ia_ino;
+    if (finds)
+        walkers[walker].refused = attr->ia_ino;
+    return finds;
+}
+
 /* Whether this lookup is the first to show that a name in the kernel's cache is
  * gone. The kernel must then walk its paths again: it takes a rename between
  * two names of one file for done, without a request. */
@@ -160,6 +222,8 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     gf_boolean_t finds = _gf_false;
     inode_t *inode = NULL;
 
+    if (IA_ISDIR(attr->ia_type) && loc->parent && loc->name)
+        return fuse_finds_renamed_folder(state, attr);
     if (!IA_ISREG(attr->ia_type) || attr->ia_nlink != 1 || !loc->parent ||
         !loc->name || !(inode = inode_find(state->itable, attr->ia_gfid)))
         return _gf_false;
@@ -173,7 +237,7 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
         node->lease.is_revoked |= finds && node->lease.inode;
     }
     inode_unref(inode);
-    return finds;
+    return finds && !state->is_retry;
 }
 
 uint64_t
@@ -235,6 +299,9 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             node->attr = *attr;
         }
     }
+    if (IA_ISDIR(inode->ia_type) &&
+        fuse_retry_passes(state, inode_to_fuse_nodeid(inode)))
+        return 0;
     if (!IA_ISREG(inode->ia_type))
         return priv->attribute_timeout;
 

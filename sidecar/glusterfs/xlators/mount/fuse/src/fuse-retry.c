@@ -12,7 +12,11 @@
  *
  * Its lookups go past all caches, and open the file that they find. That pin
  * keeps the file alive until the kernel opens it, and the open is as of the
- * lookup. Requests belong to a second try if they come from the same thread. */
+ * lookup. Requests belong to a second try if they come from the same thread.
+ *
+ * A call such as stat() ends without an open, and the thread's next one could
+ * reach the pinned file by a stale name. So the kernel may not cache the
+ * attributes of that name's folder meanwhile: a new walk then asks for them. */
 
 #include <glusterfs/timer.h>
 
@@ -29,6 +33,7 @@ typedef struct {
     uint64_t until;
     int lookups;
     fd_t *pin;
+    uint64_t folder; /* a node ID: where the kernel may know the pinned file */
 } fuse_retry_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -151,11 +156,50 @@ fuse_retry_found(fuse_state_t *state, fd_t *pin)
     if ((retry = __fuse_retry_of(state->finh->pid))) {
         spare = retry->pin;
         retry->pin = pin;
+        retry->refused = pin ? retry->refused : 0;
         retry->lookups++;
         __fuse_retry_extend(retry);
     }
     pthread_mutex_unlock(&mutex);
     fuse_unpin(spare);
+}
+
+void
+fuse_retry_watch(fuse_state_t *state, uint64_t folder)
+{
+    fuse_retry_t *retry = NULL;
+
+    pthread_mutex_lock(&mutex);
+    if ((retry = __fuse_retry_of(state->finh->pid)))
+        retry->folder = folder;
+    pthread_mutex_unlock(&mutex);
+}
+
+/* The kernel is about to get a folder's attributes. Ends the pin of a thread
+ * that walks there again. Returns whether another still watches the folder. */
+gf_boolean_t
+fuse_retry_passes(fuse_state_t *state, uint64_t folder)
+{
+    fuse_retry_t *retry = NULL;
+    gf_boolean_t is_watched = _gf_false;
+    fd_t *spare = NULL;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(retry, &retries, list)
+    {
+        if (!retry->pin || retry->folder != folder)
+            continue;
+        if (retry->thread == state->finh->pid) {
+            spare = retry->pin;
+            retry->pin = NULL;
+            retry->refused = 0;
+        } else {
+            is_watched = _gf_true;
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    fuse_unpin(spare);
+    return is_watched;
 }
 
 /* Whether an open is a second try. The same file comes again if the path does

@@ -215,6 +215,10 @@ gf_boolean_t
 fuse_is_retry(fuse_state_t *state);
 void
 fuse_retry_found(fuse_state_t *state, fd_t *pin);
+void
+fuse_retry_watch(fuse_state_t *state, uint64_t folder);
+gf_boolean_t
+fuse_retry_passes(fuse_state_t *state, uint64_t folder);
 gf_boolean_t
 fuse_retry_opens(fuse_state_t *state);
 void
