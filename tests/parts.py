@@ -92,7 +92,10 @@ PARTS = {
     "differential": Part(
         files("integration/sharing/test_differential.py"), ("-n", "2", "-s"), {"DIFFERENTIAL_MINUTES": "30"}
     ),
-    "known-faults": Part(files("differential/test_known_faults.py"), ("-s",)),
+    "overlap": Part(
+        files("integration/sharing/test_overlap.py"), ("-n", "2", "-s"), {"OVERLAP_MINUTES": "30"}
+    ),
+    "known-faults": Part(files("*/test_known_faults.py"), ("-s",)),
     "operator": Part(OPERATOR, ("-n", "2", "-rP"), {"OPERATOR_MINUTES": "30"}),
     "fuzz": Part(files("fuzz/test_*.py"), ("-rP",), {"FUZZ_MINUTES": os.environ.get("FUZZ_MINUTES", "10")}),
     "old-kernel": Part(OLD_KERNEL),

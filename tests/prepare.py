@@ -17,6 +17,7 @@ def main(lab_only: bool) -> int:
             return 0
         rootfs.image()
         programs.sanity(say)
+        programs.linearizable(say)
         seaweedfs.weed()
         rest_server.ensure(say)
         releases.image_archive(releases.NEWEST, say)

@@ -88,7 +88,7 @@ KUBERNETES_PROVIDER: Final = Program(
 
 LOGIND: Final = Program("logind", "(a stand-in)", (".",), QUICK)
 
-LINEARIZABLE: Final = Program("linearizable", "(porcupine v1.3.1)", (".",), (NO_DEBUG,))
+LINEARIZABLE: Final = Program("linearizable", "(porcupine v1.3.1)", (".", "./overlap"), (NO_DEBUG,))
 
 
 def pause(say: Say) -> Path:

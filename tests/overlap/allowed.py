@@ -1,0 +1,17 @@
+"""Where overlapping calls may differ from a local disk. Each difference quotes its line of docs/sharing.md.
+
+The model in lab/tools/linearizable/overlap names a key where it makes room for that difference.
+"""
+
+ALLOWED = {
+    "same rename twice": "both calls may succeed, although the file is renamed only once",
+    "file with both names": "During a rename across replica sets, the file briefly has both names",
+    "folder rename under way": "Once the rename of a folder has returned, no call on any node",
+    "chdir to a removed folder": "`chdir` a folder that was removed",
+    "stale entry": "A call can be refused because of a stale directory entry",
+    "removed folder": "any call on or in a folder that was removed",
+    "downgrade that grows": "downgrades some bytes and also locks new ones",
+    "flock upgrade": "two holders that upgrade at once may both give theirs up",
+    "refused flock": "a refused `flock` with `LOCK_NB` keeps the lock",
+}
+IN_ONE_SET = [key for key in ALLOWED if key != "file with both names"]

@@ -1,0 +1,40 @@
+"""The checker refuses wrong histories, whatever the table allows."""
+
+from dataclasses import replace
+
+import pytest
+
+from lab.paths import CHECKOUT
+from tests.overlap.allowed import ALLOWED
+from tests.overlap.calls import Call
+from tests.overlap.checker import checker
+
+OPEN = Call("open", "/f", flag="O_CREAT", inode=1)
+READ_LOCK = Call("lock", family="fcntl", mode="shared")
+
+
+@pytest.mark.parametrize("key", ALLOWED)
+def test_an_allowed_difference_is_in_the_manual(key):
+    assert ALLOWED[key] in " ".join((CHECKOUT / "docs/sharing.md").read_text().split())
+
+
+@pytest.mark.tools
+@pytest.mark.parametrize(
+    ("first", "second", "right", "wrong"),
+    [
+        (READ_LOCK, replace(READ_LOCK, mode="exclusive"), "EAGAIN", "ok"),
+        (READ_LOCK, replace(READ_LOCK, waits=True), "ok", "blocked"),
+        (Call("rename", "/f", "/g"), replace(OPEN, flag=""), "ENOENT", "ok"),
+        (Call("rename", "/a", "/b"), Call("chdir", "/a"), "ENOENT", "ok"),
+        (Call("unlink", "/f"), Call("unlink", "/f"), "ENOENT", "ok"),
+    ],
+)
+def test_only_the_right_result_fits(first, second, right, wrong):
+    turns = [(0, Call("mkdir", "/a")), (0, OPEN), (1, OPEN), (0, first), (1, second)]
+    *before, last = (
+        replace(call, process=side, machine=side, begin=2 * turn, end=2 * turn + 1, result="ok")
+        for turn, (side, call) in enumerate(turns)
+    )
+    with checker() as check:
+        assert check([*before, replace(last, result=right)], ALLOWED).fits
+        assert check([*before, misfit := replace(last, result=wrong)], ALLOWED).misfit == misfit
