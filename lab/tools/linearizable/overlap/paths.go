@@ -119,6 +119,13 @@ func (c pathCall) isExcused(s state) bool {
 		metRemoved && c.Result == "ESTALE" && c.allows("removed folder")
 }
 
+func (c pathCall) wasRenamedElsewhere(s state, i inode) bool {
+	return slices.ContainsFunc(s.entries, func(e entry) bool {
+		creator := &c.Calls[e.creator]
+		return !e.isRemoved && e.inode == i && creator.Kind == "rename" && creator.Machine != c.Machine
+	})
+}
+
 // All errors that apply. Which of several a call returns is not specified.
 func (c pathCall) errors(s state) (errors []string) {
 	add := func(name string, applies bool) {
@@ -138,6 +145,7 @@ func (c pathCall) errors(s state) (errors []string) {
 		add("EISDIR", c.isFolder(subject))
 	case "mkdir":
 		add("EEXIST", subject != missing)
+		add("ESTALE", c.wasRenamedElsewhere(s, subject) && c.allows("mkdir of a new name"))
 	case "rmdir":
 		add("ENOTDIR", c.isFile(subject))
 		add("ENOTEMPTY", s.hasEntries(subject))
