@@ -119,17 +119,15 @@ class Sequence:
         if at != "nothing":
             self.both.compare_tree(with_contents=at == "contents")
 
-    def sweep(self, call, look):
+    def sweep(self, call):
         """Makes the call on all entries, as `chmod -R` does."""
         name, _, *arguments = call
         for path in self.choices("entry"):
             self.make(ROOT, (name, path, *arguments))
-        self.look(look)
+        self.look("contents")  # cached attributes would hide a loss until the next sweep covers it
 
-    sweeps = Step(sweep, call=draw.attributes(None), look=st.just("contents"))
-    sweeps_times = Step(
-        sweep, call=draw.call("utimens", None, draw.WHEN, draw.WHEN), look=st.just("attributes")
-    )
+    sweeps = Step(sweep, call=draw.attributes(None))
+    sweeps_times = Step(sweep, call=draw.call("utimens", None, draw.WHEN, draw.WHEN))
     opens = calls(draw.OPENS)
     adds_name = calls(draw.NEW_NAMES)
     removes_name = calls(draw.LOST_NAMES)
