@@ -104,7 +104,6 @@ ALLOWED = {
     "sticky before a growth": Allowed("Remove the sticky bit from such files before you add a second"),
     "deleted file": Allowed("the contents are gone and calls on the descriptors fail"),
     "unsynced writes": Allowed("If the client process dies, writes are lost unless"),
-    "meter moves": Allowed("report can be lost while the PVC's meter", page="claims.md"),
     "call in a crash": Allowed("calls and listings in progress fail", page="clients.md"),
 }
 

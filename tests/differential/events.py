@@ -10,7 +10,6 @@ from contextlib import contextmanager
 from functools import partial
 from uuid import UUID
 
-from gluster_sidecar.claims import meter
 from gluster_sidecar.contract.claims import DATA, FOLDER
 from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
@@ -51,7 +50,7 @@ class Event:
         self.kind, self._action, self._future = kind, action, None
         self.crashes_left = CRASHES if kind == "crash" else 0
         """The sequence kills its client itself."""
-        self.files_move = self.bricks_leave = False
+        self.files_move = self.bricks_leave = self.files_are_closed = False
         self.wants_steps = True
         self.snapshots = []
         """Each has its record, and the range of the sequence's states that it may show."""
@@ -81,7 +80,7 @@ class Event:
             self._stepped.wait_for(lambda: self.steps >= wanted or not self.wants_steps)
 
     def finish(self):
-        self.wants_steps = False
+        self.wants_steps, self.files_are_closed = False, True
         self.count_step()
         if self._future:
             self._future.result()
@@ -117,14 +116,14 @@ class Maintenance:
         self.bricks += [(node, folder) for node in self.second_nodes]
         event.say("a replica set is added")
         self.gluster("add-brick", "data", *self._second_set(), "force")
-        with self._counting_moves(record, event):
+        with self._counting_moves(record):
             event.say("the rebalance starts")
             self._move_slowly(record, event, REBALANCE, "force")  # or a file would stay on the emptier disk
         self._end(event, "growths")
 
     def shrink(self, record, event):
         removal = ("volume", "remove-brick", "data", *self._second_set())
-        with self._counting_moves(record, event):
+        with self._counting_moves(record):
             for passes in itertools.count(1):
                 event.say("the removal of a replica set starts")
                 self._move_slowly(record, event, removal)
@@ -134,6 +133,7 @@ class Maintenance:
                 self.pool.gluster(1, *removal, "stop")
                 if passes > 1:  # a locked file with several links stays until it is closed
                     event.wants_steps = False
+                    wait_for("the sequence has ended", lambda: event.files_are_closed)
         event.say("the emptied bricks leave")
         event.bricks_leave = True
         self.pool.gluster(1, *removal, "force")
@@ -239,19 +239,12 @@ class Maintenance:
                     continue
         return files
 
-    def _has_meter(self, brick, record):
-        return self._root(brick) / FOLDER / record.id / meter.FILE in self._files(brick, record.id).values()
-
     @contextmanager
-    def _counting_moves(self, record, event):
+    def _counting_moves(self, record):
         """Counts only files of the running sequence."""
         sets = self.bricks[:: self.copies]
         before = [self._files(brick, f"{record.id}/{DATA}") for brick in sets]
-        had_meter = self._has_meter(sets[0], record)
         yield
-        if had_meter != self._has_meter(sets[0], record):
-            event.both.allow("meter moves")
-            event.both.has_exact_usage = False
         for former, brick in zip(before, reversed(sets), strict=True):
             moved = former.keys() & self._files(brick, f"{record.id}/{DATA}").keys()
             self.counts["events: files moved"] += len(moved)

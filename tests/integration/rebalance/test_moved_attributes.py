@@ -5,15 +5,21 @@ dht-moved-descriptors.patch.
 """
 
 import fcntl
+import itertools
 import os
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 
 import pytest
+from gluster_sidecar.claims import meter
+from gluster_sidecar.contract.claims import DATA, FOLDER, directory
 
 from tests.integration.bare import await_bricks, remount, slow_disk
+from tests.integration.claims.provisioned import MIB, mount_for
 from tests.integration.commands import wait_for
 from tests.integration.rebalance.move_steps import (
     ACL,
@@ -24,14 +30,25 @@ from tests.integration.rebalance.move_steps import (
     SOURCE,
     after,
     misplaced,
+    movers_on,
+    signal_movers,
     stopped_batch,
 )
-from tests.integration.rebalance.moves import MIGRATE, NODES, REBALANCE, run_to_end, stopped_move, two_sets
+from tests.integration.rebalance.moves import (
+    MIGRATE,
+    NODES,
+    REBALANCE,
+    is_link_file,
+    run_to_end,
+    stopped_move,
+    two_sets,
+)
 from tests.integration.sharing.pools import DUMP
 from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
+DELAY = 0.2
 CHANGES = {
     "utime": lambda file: os.utime(file, (1000, 2000)),
     "setxattr": lambda file: os.setxattr(file, "user.new", b"new", os.XATTR_CREATE),
@@ -53,10 +70,14 @@ def attributes(path):
     return status.st_mode, status.st_uid, status.st_atime_ns, status.st_mtime_ns, xattrs
 
 
+def has_waiter(pool):
+    return any("BLOCKED" in pool.shell(node, DUMP) for node in NODES)
+
+
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory):
     """The delays let a test stop the mover between two steps."""
-    with two_sets(tmp_path_factory.mktemp("attributes"), slow_disk("getxattr,fsetattr", 0.2)) as pool:
+    with two_sets(tmp_path_factory.mktemp("attributes"), slow_disk("getxattr,fsetattr", DELAY)) as pool:
         yield pool
 
 
@@ -84,12 +105,51 @@ def test_a_change_during_a_move_is_kept(pool, name, way, change):
             stopped = stopped_move(folder, MOVER, after(folder, "the copy is finished"), then)
         with stopped:
             call = threads.submit(CHANGES[change], file)
-            wait_for(
-                "the call has ended, or waits",
-                lambda: call.done() or any("BLOCKED" in pool.shell(node, DUMP) for node in NODES),
-            )
+            wait_for("the call has ended, or waits", lambda: call.done() or has_waiter(pool))
         call.result()
     assert attributes(with_acls(pool, CLIENT) / name / folder.file) == attributes(on_ext4)
+
+
+@pytest.fixture
+def claim(pool):
+    """A claim's folder with a misplaced meter. Meanwhile, /m is mounted as the controller mounts it."""
+    mount_for(pool, CLIENT, FOLDER, "/m", len(NODES))
+    pool.shell(CLIENT, f"mkdir /m/{FOLDER}")
+    for number in itertools.count():  # only in some folders does the name belong on COPY
+        folder = misplaced(pool, f"{FOLDER}/{number}", CREATE)
+        folder.run(CLIENT, f"mv $F {meter.FILE} && mkdir {DATA}")
+        if (folder.on(COPY[0]) / meter.FILE).exists():
+            break
+    meter.Meter(pool.files(CLIENT) / "m" / folder.name).set(limit=MIB)
+    yield replace(folder, file=meter.FILE)
+    pool.shell(CLIENT, f"rm -r /m/{FOLDER}")
+    remount(pool, CLIENT, bricks=len(NODES))
+
+
+@pytest.mark.parametrize("size", [MIB, 0], ids=["single", "batch"])
+def test_each_charge_counts_once_while_the_meter_moves(pool, claim, size):
+    """A busy meter moves singly, as a large file does. The mover stops for a charge at each slow step."""
+    claim.run(CLIENT, f"truncate -s {size} $F")
+    mount_for(pool, CLIENT, directory("any"), "/pods", len(NODES))
+    data = pool.files(CLIENT) / "pods" / claim.name / DATA
+    source, copy = (meter.Meter(claim.on(one[0])) for one in (SOURCE, COPY))
+    (data / "0").mkdir()
+    wait_for("the meter has counters", source.used)
+    with stopped_batch(claim, "the source is marked", signal.SIGCONT):
+        movers = movers_on(map(pool.files, SOURCE))
+        for names in itertools.count(2):
+            before = copy.used()
+            (data / str(names)).mkdir()
+            wait_for("it has arrived, or waits", lambda old=before: copy.used() != old or has_waiter(pool))
+            if not is_link_file(copy.folder / claim.file):
+                break
+            signal_movers(movers, signal.SIGCONT)
+            time.sleep(DELAY / 2)
+            signal_movers(movers, signal.SIGSTOP)
+            time.sleep(DELAY)
+    (data / "0").rmdir()
+    wait_for("the last charge has arrived", lambda: copy.counters().freed)
+    assert copy.counters() == meter.Counters(names * meter.NAME_BYTES, meter.NAME_BYTES)
 
 
 def test_a_moving_file_shows_its_setgid_bit(pool, name):

@@ -12,14 +12,17 @@
 
 #include "dht-common.h"
 
-/* dht-held-xattrs.c. The first two return whether they have taken the call
- * over. They get either `loc` or `fd`. */
+/* dht-held-xattrs.c. These return whether they have taken the call over. The
+ * first two get either `loc` or `fd`. */
 gf_boolean_t
 dht_holds_setxattr(call_frame_t *frame, loc_t *loc, fd_t *fd, dict_t *xattrs,
                    int flags, dict_t *xdata);
 gf_boolean_t
 dht_holds_removexattr(call_frame_t *frame, loc_t *loc, fd_t *fd,
                       const char *key, dict_t *xdata);
+gf_boolean_t
+dht_holds_xattrop(call_frame_t *frame, loc_t *loc, gf_xattrop_flags_t flags,
+                  dict_t *xattrs, dict_t *xdata);
 
 /* dht-attributes.c */
 gf_boolean_t

@@ -99,3 +99,39 @@ dht_holds_removexattr(call_frame_t *frame, loc_t *loc, fd_t *fd,
         STACK_UNWIND_STRICT(removexattr, frame, -1, ENOMEM, NULL);
     return _gf_true;
 }
+
+/* -- additions, as to the meter of a claim */
+
+static int
+dht_held_xattrop_cbk(call_frame_t *frame, void *holder, xlator_t *this,
+                     int op_ret, int op_errno, dict_t *sums, dict_t *xdata)
+{
+    dht_let_go(holder);
+    STACK_UNWIND_STRICT(xattrop, frame, op_ret, op_errno, sums, xdata);
+    return 0;
+}
+
+static int
+dht_held_xattrop(call_frame_t *frame, xlator_t *this, loc_t *loc,
+                 gf_xattrop_flags_t flags, dict_t *xattrs, dict_t *xdata)
+{
+    call_frame_t *holder = dht_holder(frame);
+
+    STACK_WIND_COOKIE(frame, dht_held_xattrop_cbk, holder, this,
+                      this->fops->xattrop, loc, flags, xattrs, xdata);
+    return 0;
+}
+
+gf_boolean_t
+dht_holds_xattrop(call_frame_t *frame, loc_t *loc, gf_xattrop_flags_t flags,
+                  dict_t *xattrs, dict_t *xdata)
+{
+    call_stub_t *stub = NULL;
+
+    if (!dht_must_hold(frame, loc->inode) || !dht_has_app_xattr(xattrs))
+        return _gf_false;
+    stub = fop_xattrop_stub(frame, dht_held_xattrop, loc, flags, xattrs, xdata);
+    if (dht_hold(frame, loc->inode, stub))
+        STACK_UNWIND_STRICT(xattrop, frame, -1, ENOMEM, NULL, NULL);
+    return _gf_true;
+}
