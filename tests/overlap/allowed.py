@@ -9,7 +9,6 @@ ALLOWED = {
     "folder rename under way": "Once the rename of a folder has returned, no call on any node",
     "chdir to a removed folder": "`chdir` a folder that was removed",
     "stale entry": "A call can be refused because of a stale directory entry",
-    "mkdir of a new name": "can fail with `ESTALE` instead of `EEXIST`",
     "removed folder": "any call on or in a folder that was removed",
     "downgrade that grows": "downgrades some bytes and also locks new ones",
     "flock upgrade": "two holders that upgrade at once may both give theirs up",

@@ -38,3 +38,16 @@ def test_only_the_right_result_fits(first, second, right, wrong):
     with checker() as check:
         assert check([*before, replace(last, result=right)], ALLOWED).fits
         assert check([*before, misfit := replace(last, result=wrong)], ALLOWED).misfit == misfit
+
+
+@pytest.mark.tools
+@pytest.mark.parametrize(("returns", "fits"), [(9, True), (5, False)])
+def test_the_renaming_machine_knows_the_old_name_until_the_rename_returns(returns, fits):
+    calls = [
+        Call("mkdir", "/a", begin=0, end=1, result="ok"),
+        Call("rename", "/a", "/b", begin=2, end=returns, result="ok"),
+        Call("chdir", "/a", process=1, machine=1, begin=3, end=4, result="ENOENT"),
+        Call("chdir", "/a", process=2, begin=6, end=7, result="ok"),
+    ]
+    with checker() as check:
+        assert check(calls, ALLOWED).fits == fits

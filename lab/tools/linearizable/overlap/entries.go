@@ -8,7 +8,7 @@ type entry struct {
 	folder, inode inode
 	name          byte
 	isRemoved     bool
-	knownTo       uint8 // after its removal: the processes of the other machine, a bit each
+	knownTo       uint8 // after its removal: the processes that may still know it, a bit each
 	renamedBy     uint8 // the bit of the process whose rename has yet to return
 }
 

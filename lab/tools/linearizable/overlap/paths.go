@@ -119,13 +119,6 @@ func (c pathCall) isExcused(s state) bool {
 		metRemoved && c.Result == "ESTALE" && c.allows("removed folder")
 }
 
-func (c pathCall) wasRenamedElsewhere(s state, i inode) bool {
-	return slices.ContainsFunc(s.entries, func(e entry) bool {
-		creator := &c.Calls[e.creator]
-		return !e.isRemoved && e.inode == i && creator.Kind == "rename" && creator.Machine != c.Machine
-	})
-}
-
 // All errors that apply. Which of several a call returns is not specified.
 func (c pathCall) errors(s state) (errors []string) {
 	add := func(name string, applies bool) {
@@ -145,7 +138,6 @@ func (c pathCall) errors(s state) (errors []string) {
 		add("EISDIR", c.isFolder(subject))
 	case "mkdir":
 		add("EEXIST", subject != missing)
-		add("ESTALE", c.wasRenamedElsewhere(s, subject) && c.allows("mkdir of a new name"))
 	case "rmdir":
 		add("ENOTDIR", c.isFile(subject))
 		add("ENOTEMPTY", s.hasEntries(subject))
@@ -218,22 +210,34 @@ func (c pathCall) link(s state, folder inode, name byte, i inode) state {
 	return s.with(entry{creator: int16(c.index), folder: folder, name: name, inode: i})
 }
 
-func (c pathCall) unlink(s state, i inode, renamedBy uint8) state {
-	var remote uint8
+func (c pathCall) remoteProcesses() (remote uint8) {
 	for other := range c.Calls {
 		if c.Calls[other].Machine != c.Machine && len(c.Allowed) > 0 {
 			remote |= 1 << c.Calls[other].Process
 		}
 	}
+	return remote
+}
+
+func (c pathCall) unlink(s state, i inode, renamedBy uint8) state {
+	knownTo := c.remoteProcesses()
+	if renamedBy != 0 && c.isFolder(i) && c.allows("folder rename under way") {
+		knownTo = ^renamedBy // its own kernel moves the name last
+	}
 	return s.edited(func(e *entry) {
 		if !e.isRemoved && e.inode == i {
-			e.isRemoved, e.knownTo, e.renamedBy = true, remote, renamedBy
+			e.isRemoved, e.knownTo, e.renamedBy = true, knownTo, renamedBy
 		}
 	})
 }
 
 func (c pathCall) endRename(s state) []state {
-	return []state{s.edited(func(e *entry) { e.renamedBy &^= 1 << c.Process })}
+	return []state{s.edited(func(e *entry) {
+		if e.renamedBy == 1<<c.Process {
+			e.renamedBy = 0
+			e.knownTo &= c.remoteProcesses()
+		}
+	})}
 }
 
 func (c pathCall) tree(s state) []state {
