@@ -6,7 +6,9 @@ from contextlib import suppress
 
 import pytest
 
-from tests.integration.sharing.pools import applications, shared_volume
+from tests.integration.bare import slow_disk
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, DUMP, LAYOUTS, applications, cut_off, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -45,3 +47,46 @@ def test_only_one_of_two_equal_renames_of_a_folder_succeeds(start):
                 worker.end()
                 successes += 1
         assert successes == 1
+
+
+def test_a_name_that_a_rename_has_taken_exists(start):
+    a, b = start(0), start(1)
+    b.call("mknod", "file")
+    for kind in ("mkdir", "mknod"):
+        for call in (["mkdir"], ["mkfifo"], ["link", "file"], ["symlink", "file"]):
+            old, new = f"draft-{kind}-{call[0]}", f"final-{kind}-{call[0]}"
+            a.call(kind, old)
+            b.stat(old)
+            a.call("rename", old, new)
+            with pytest.raises(FileExistsError):
+                b.call(*call, new)
+
+
+def is_locked(pool, name):
+    return any(f"basename={name}" in pool.shell(node, DUMP) for node in (1, 3))
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_a_folder_that_a_rename_saves_from_removal_stays_usable(tmp_path, layout):
+    with shared_volume(tmp_path, layout, slow_disk("rename", 2)) as pool, applications(pool) as start:
+        a, b = start(0), start(1)
+        a.call("mkdir", "current")
+        b.call("mkdir", "next")
+        held = [b.call("open", name, os.O_RDONLY) for name in ("current", "next")]
+
+        a.begin("call", "rename", "current", "first")
+        wait_for("the rename has its locks", lambda: a.has_answered() or is_locked(pool, "current"))
+        b.call("rename", "next", "current")
+        a.end()
+
+        b.stat("current")
+        with cut_off(pool, CLIENTS[1], *LAYOUTS[layout][0]):
+            b.begin("call", "rmdir", "current")
+            a.call("rename", "current", "second")
+            a.call("mkdir", "current")
+        b.end()
+
+        for name in ("first", "second"):
+            a.call("mknod", f"{name}/file")
+        assert [b.call("listdir", fd) for fd in held] == [["file"], ["file"]]
+        assert sorted(a.call("listdir", ".")) == ["first", "second"]

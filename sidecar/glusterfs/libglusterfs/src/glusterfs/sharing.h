@@ -37,6 +37,10 @@
 /* In a rename: fail with EEXIST if the new name exists. */
 #define GF_RENAME_NOREPLACE "glusterfs.rename-noreplace"
 
+/* In an rmdir or a rename: the GFID of the folder that it is to remove. Fail
+ * with ESTALE if that has lost the name. */
+#define GF_VICTIM "glusterfs.victim"
+
 /* In an open: the bricks must have the file open before the reply. */
 #define GF_OPEN_NOW "glusterfs.open-now"
 

@@ -12,6 +12,8 @@
  * when an answer was applied, so we read in /proc whether the thread
  * has run. */
 
+#include <sys/syscall.h>
+
 #include <glusterfs/syscall.h>
 
 #include "fuse-session.h"
@@ -19,6 +21,9 @@
 #define SLOTS 1021
 /* Processor time in which a thread surely gets past the answer. */
 #define PROGRESS (MILLISECOND / 5)
+/* Of the protocol. Before that, /proc/PID/syscall may wait for an execve() that
+ * waits for us. */
+#define LINUX_5_10 32
 
 typedef struct {
     uint32_t thread;
@@ -119,4 +124,38 @@ fuse_await_callers(uint64_t nodeid)
             slot->nodeid = 0;
     }
     pthread_mutex_unlock(&mutex);
+}
+
+/* Whether a lookup is known to come from mkdir() or its like. It blocks. */
+gf_boolean_t
+fuse_caller_creates_name(fuse_state_t *state)
+{
+    fuse_private_t *priv = state->this->private;
+    uint64_t deadline = gf_now_ns() + SLACK;
+    char text[64];
+
+    if (priv->proto_minor < LINUX_5_10)
+        return _gf_false;
+    /* The call shows once the thread sleeps. */
+    while (
+        strstr(fuse_read_proc(state->finh->pid, "syscall", text, sizeof(text)),
+               "running") &&
+        gf_now_ns() < deadline)
+        gf_nanosleep(PROGRESS);
+
+    switch (atoi(text)) {
+#ifdef SYS_mkdir
+        case SYS_link:
+        case SYS_mkdir:
+        case SYS_mknod:
+        case SYS_symlink:
+#endif
+        case SYS_bind:
+        case SYS_linkat:
+        case SYS_mkdirat:
+        case SYS_mknodat:
+        case SYS_symlinkat:
+            return _gf_true;
+    }
+    return _gf_false;
 }

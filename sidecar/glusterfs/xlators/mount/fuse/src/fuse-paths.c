@@ -172,6 +172,20 @@ fuse_means_other_folder(fuse_state_t *state)
     return is_lost;
 }
 
+/* The kernel marks the folder that it takes for removed as dead. If that has
+ * only been renamed meanwhile, it would stay empty on this machine. */
+static int
+fuse_name_victim(fuse_state_t *state)
+{
+    loc_t *loc = state->finh->opcode == FUSE_RMDIR ? &state->loc : &state->loc2;
+
+    if (!fuse_takes_folder_away(state) || !loc->inode)
+        return 0;
+    if (!state->xdata && !(state->xdata = dict_new()))
+        return -ENOMEM;
+    return dict_set_gfuuid(state->xdata, GF_VICTIM, loc->inode->gfid, true);
+}
+
 /* -- requests by path */
 
 static gf_boolean_t
@@ -198,6 +212,8 @@ fuse_judge_path(fuse_state_t *state)
         fuse_send_stale(state);
     } else if (fuse_means_other_folder(state)) {
         fuse_send_stale(state);
+    } else if (fuse_name_victim(state)) {
+        fuse_fail_entry(state, ENOMEM);
     } else {
         if (opcode != FUSE_CREATE)
             fuse_retry_done(state);

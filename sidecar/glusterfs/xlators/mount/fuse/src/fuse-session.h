@@ -189,6 +189,8 @@ void
 fuse_note_caller(fuse_state_t *state, uint64_t nodeid);
 void
 fuse_await_callers(uint64_t nodeid);
+gf_boolean_t
+fuse_caller_creates_name(fuse_state_t *state);
 
 /* fuse-requests.c */
 ssize_t
