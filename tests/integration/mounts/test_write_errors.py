@@ -12,7 +12,7 @@ from lab import releases, rootfs
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount
-from tests.integration.sharing.pools import CLIENTS, LAYOUTS, shared_volume
+from tests.integration.sharing.pools import CLIENTS, LAYOUTS, PATIENT, cut_off, shared_volume
 from tests.sharing.remote import PROGRAMS, Remote, applications
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -93,23 +93,20 @@ def full_disks(pool):
 def test_fsync_covers_the_writes_that_a_graph_switch_has_not_waited_for(tmp_path):
     size, offsets = 64 * PAGE, list(range(0, 12 * PAGE, PAGE))  # they overlap, so they go one by one
     with (
-        shared_volume(tmp_path, "1x3", slow_disk("write", 0.5), disk_size="512M") as pool,
+        shared_volume(tmp_path, "1x3", PATIENT | slow_disk("write", 0.5)) as pool,
         ExitStack() as stack,
     ):
         application = Remote(pool.enter(A), "/m", AIO + PROGRAMS)
         stack.callback(application.stop)
         fd = opened(application, flags=os.O_RDWR | os.O_CREAT | os.O_DIRECT)
         application.call("ftruncate", fd, offsets[-1] + size)
-        pool.shell(3, "fsfreeze --freeze /data")
-        try:
+        with cut_off(pool, A, 3, match="meta length gt 1400"):
             application.begin("write_at_once", fd, "x" * size, offsets)
             pool.gluster(1, "volume", "set", "data", "performance.read-ahead", "on")
             wait_for(
                 "the switch stops waiting",
                 lambda: "stay on the old graph" in pool.shell(A, "cat /var/log/glusterfs/m.log"),
             )
-        finally:
-            pool.shell(3, "fsfreeze --unfreeze /data")
         assert sorted(application.end()) == offsets
         application.call("fsync", fd)
         assert pool.shell(1, "cat /data/brick/table").count("x") == offsets[-1] + size

@@ -18,6 +18,8 @@ LAYOUTS = {"1x3": ((1, 2, 3), 3), "2x2": ((1, 2, 3, 4), 2)}
 """The nodes, and the copies in a set."""
 CLIENT = "$(pgrep -f 'glusterfs .*/m$')"
 """For a shell on a machine: the process of its mount."""
+PATIENT = {"network.ping-timeout": "300", "client.tcp-user-timeout": "300", "server.tcp-user-timeout": "300"}
+"""Volume options with which connections outlast a `cut_off`."""
 DUMP = (
     "rm -f /run/gluster/*.dump.*; kill -USR1 $(pidof glusterfsd) &&"
     " until cat /run/gluster/*.dump.* 2>/dev/null; do sleep 0.1; done"
@@ -100,12 +102,12 @@ def traffic(pool, client, counter, brick, point="/m"):
 
 
 @contextmanager
-def cut_off(pool, client, *nodes):
-    """Drops what that client sends to these nodes."""
+def cut_off(pool, client, *nodes, match=""):
+    """Drops what that client sends to these nodes, or only the packets that an nft expression matches."""
     pool.shell(client, "nft add table ip t; nft add chain ip t out '{ type filter hook output priority 0; }'")
     try:
         for node in nodes:
-            pool.shell(client, f"nft add rule ip t out ip daddr {address(node)} drop")
+            pool.shell(client, f"nft add rule ip t out ip daddr {address(node)} {match} drop")
         yield
     finally:
         pool.shell(client, "nft delete table ip t")

@@ -8,7 +8,15 @@ import pytest
 
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
-from tests.integration.sharing.pools import CLIENTS, DUMP, LAYOUTS, applications, cut_off, shared_volume
+from tests.integration.sharing.pools import (
+    CLIENTS,
+    DUMP,
+    LAYOUTS,
+    PATIENT,
+    applications,
+    cut_off,
+    shared_volume,
+)
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -68,7 +76,10 @@ def is_locked(pool, name):
 
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_a_folder_that_a_rename_saves_from_removal_stays_usable(tmp_path, layout):
-    with shared_volume(tmp_path, layout, slow_disk("rename", 2)) as pool, applications(pool) as start:
+    with (
+        shared_volume(tmp_path, layout, PATIENT | slow_disk("rename", 2)) as pool,
+        applications(pool) as start,
+    ):
         a, b = start(0), start(1)
         a.call("mkdir", "current")
         b.call("mkdir", "next")

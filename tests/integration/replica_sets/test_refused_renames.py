@@ -1,0 +1,68 @@
+"""A folder's rename is refused because its target has just got a file on one replica set."""
+
+import errno
+
+import pytest
+
+from tests.integration.bare import slow_disk
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+SETS = (1, 3)
+"""A node of each."""
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    with shared_volume(tmp_path_factory.mktemp("renames"), "2x2", slow_disk("rename", 4)) as pool:
+        yield pool
+
+
+def errno_of(application):
+    try:
+        application.end()
+    except OSError as error:
+        return error.errno
+    return 0
+
+
+def sets_with(pool, path):
+    return [node for node in SETS if pool.shell(node, f"ls -d /data/brick/{path} 2>/dev/null; true").strip()]
+
+
+def file_for_each_set(pool, application, folder, top):
+    """Returns a name for each set, and leaves the folder empty."""
+    names = [f"{folder}/{number}" for number in range(20)]
+    application.each([("call", "mknod", name) for name in names])
+    chosen = {node: pool.shell(node, f"ls /data/brick/{top}/{folder}").split()[0] for node in SETS}
+    application.each([("call", "unlink", name) for name in names])
+    return chosen
+
+
+def test_the_set_that_has_replaced_the_target_renames_the_folder_back(pool):
+    with applications(pool) as start:
+        a, top = start(0), start.name
+        a.call("mkdir", "source")
+        a.call("mkdir", "target")
+        a.begin("call", "rename", "source", "target")
+        wait_for("one set has renamed it", lambda: len(sets_with(pool, f"{top}/source")) < 2)
+        for node in sets_with(pool, f"{top}/source"):
+            for copy in (node, node + 1):
+                pool.shell(copy, f"touch /data/brick/{top}/target/file")
+        assert errno_of(a) == errno.ENOTEMPTY
+        assert sets_with(pool, f"{top}/source") == list(SETS)
+
+
+def test_a_target_that_appears_during_the_rename_stays_on_all_sets(pool):
+    with applications(pool) as start:
+        workers, top = {"a": start(0), "b": start(1)}, start.name
+        for node in SETS:
+            for name, worker in workers.items():
+                worker.call("mkdir", name)
+                worker.call("mknod", f"{name}/{file_for_each_set(pool, worker, name, top)[node]}")
+            for name, worker in workers.items():
+                worker.begin("call", "rename", name, "target")
+            assert sorted(map(errno_of, workers.values())) == [0, errno.ENOTEMPTY]
+            assert sets_with(pool, f"{top}/target") == list(SETS)
+            pool.shell(CLIENTS[0], f"rm -r /m/{top}/*")
