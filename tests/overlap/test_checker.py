@@ -51,3 +51,36 @@ def test_the_renaming_machine_knows_the_old_name_until_the_rename_returns(return
     ]
     with checker() as check:
         assert check(calls, ALLOWED).fits == fits
+
+
+def remote_rename(path, target, result, begin, flag=""):
+    return Call("rename", path, target, flag, process=1, machine=1, begin=begin, end=30, result=result)
+
+
+NOREPLACE = "RENAME_NOREPLACE"
+MOVE = Call("rename", "/b", "/a/c", begin=10, end=20, result="ok")
+RENAME = replace(MOVE, target="/c")
+VISIT = Call("chdir", "/b", process=3, machine=1, begin=8, end=9, result="ok")
+
+
+@pytest.mark.tools
+@pytest.mark.parametrize(
+    ("calls", "fits"),
+    [
+        ([RENAME, remote_rename("/b", "/c", "ok", 15)], True),
+        ([RENAME, remote_rename("/b", "/c", "ok", 25)], False),
+        ([replace(RENAME, flag=NOREPLACE), remote_rename("/b", "/c", "ok", 15, NOREPLACE)], False),
+        ([MOVE, remote_rename("/b", "/a/c", "ok", 15)], False),
+        ([VISIT, MOVE, remote_rename("/a/c", "/d", "ESTALE", 25)], True),
+        ([MOVE, remote_rename("/a/c", "/d", "ESTALE", 25)], False),
+        ([VISIT, RENAME, remote_rename("/c", "/a/d", "ESTALE", 25)], False),
+        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/a", "ESTALE", 15)], True),
+        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/a", "ESTALE", 25)], False),
+        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/c", "ESTALE", 15)], False),
+    ],
+)
+def test_the_allowances_for_renamed_folders_are_narrow(calls, fits):
+    paths = enumerate(["/a", "/b", "/b/d"])
+    setup = [Call("mkdir", path, begin=2 * turn, end=2 * turn + 1, result="ok") for turn, path in paths]
+    with checker() as check:
+        assert check(setup + calls, ALLOWED).fits == fits

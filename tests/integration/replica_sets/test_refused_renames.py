@@ -51,7 +51,7 @@ def test_the_set_that_has_replaced_the_target_renames_the_folder_back(pool):
             for copy in (node, node + 1):
                 pool.shell(copy, f"touch /data/brick/{top}/target/file")
         assert errno_of(a) == errno.ENOTEMPTY
-        assert sets_with(pool, f"{top}/source") == list(SETS)
+        assert sets_with(pool, f"{top}/source") == sets_with(pool, f"{top}/target") == list(SETS)
 
 
 def test_a_target_that_appears_during_the_rename_stays_on_all_sets(pool):

@@ -21,9 +21,48 @@ from tests.integration.sharing.pools import (
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 
+def is_locked(pool, name):
+    return any(f"basename={name}" in pool.shell(node, DUMP) for node in (1, 3))
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_a_folder_that_a_rename_saves_from_removal_stays_usable(tmp_path, layout):
+    with (
+        shared_volume(tmp_path, layout, PATIENT | slow_disk("rename", 2)) as pool,
+        applications(pool) as start,
+    ):
+        a, b = start(0), start(1)
+        a.call("mkdir", "current")
+        b.call("mkdir", "next")
+        held = [b.call("open", name, os.O_RDONLY) for name in ("current", "next")]
+
+        a.begin("call", "rename", "current", "first")
+        wait_for("the rename has its locks", lambda: a.has_answered() or is_locked(pool, "current"))
+        b.call("rename", "next", "current")
+        a.end()
+
+        b.stat("current")
+        with cut_off(pool, CLIENTS[1], *LAYOUTS[layout][0]):
+            b.begin("call", "rmdir", "current")
+            a.call("rename", "current", "second")
+            a.call("mkdir", "current")
+        b.end()
+
+        for name in ("first", "second"):
+            a.call("mknod", f"{name}/file")
+        assert [b.call("listdir", fd) for fd in held] == [["file"], ["file"]]
+        assert sorted(a.call("listdir", ".")) == ["first", "second"]
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    with shared_volume(tmp_path_factory.mktemp("names"), "2x2", PATIENT) as pool:
+        yield pool
+
+
 @pytest.fixture
-def start(tmp_path):
-    with shared_volume(tmp_path, "2x2") as pool, applications(pool) as start:
+def start(pool):
+    with applications(pool) as start:
         yield start
 
 
@@ -57,6 +96,21 @@ def test_only_one_of_two_equal_renames_of_a_folder_succeeds(start):
         assert successes == 1
 
 
+def test_a_slow_rename_loses_each_race_for_the_same_folder(pool, start):
+    a, b = start(0), start(1)
+    a.call("mkdir", "step-0")
+    for number in range(4):
+        old, new = f"step-{number}", f"step-{number + 1}"
+        with cut_off(pool, CLIENTS[1]):
+            # In one shell, so that the old name is still cached when the rename begins.
+            cache = f"cd /m/{start.name} && for i in 1 2 3; do ls -l . {old}; done"
+            pool.shell(CLIENTS[1], f"{cache} && nft add rule ip t out ip protocol tcp drop")
+            b.begin("call", "rename", old, new)
+            a.call("rename", old, new)
+        with pytest.raises(FileNotFoundError):
+            b.end()
+
+
 def test_a_name_that_a_rename_has_taken_exists(start):
     a, b = start(0), start(1)
     b.call("mknod", "file")
@@ -68,36 +122,3 @@ def test_a_name_that_a_rename_has_taken_exists(start):
             a.call("rename", old, new)
             with pytest.raises(FileExistsError):
                 b.call(*call, new)
-
-
-def is_locked(pool, name):
-    return any(f"basename={name}" in pool.shell(node, DUMP) for node in (1, 3))
-
-
-@pytest.mark.parametrize("layout", LAYOUTS)
-def test_a_folder_that_a_rename_saves_from_removal_stays_usable(tmp_path, layout):
-    with (
-        shared_volume(tmp_path, layout, PATIENT | slow_disk("rename", 2)) as pool,
-        applications(pool) as start,
-    ):
-        a, b = start(0), start(1)
-        a.call("mkdir", "current")
-        b.call("mkdir", "next")
-        held = [b.call("open", name, os.O_RDONLY) for name in ("current", "next")]
-
-        a.begin("call", "rename", "current", "first")
-        wait_for("the rename has its locks", lambda: a.has_answered() or is_locked(pool, "current"))
-        b.call("rename", "next", "current")
-        a.end()
-
-        b.stat("current")
-        with cut_off(pool, CLIENTS[1], *LAYOUTS[layout][0]):
-            b.begin("call", "rmdir", "current")
-            a.call("rename", "current", "second")
-            a.call("mkdir", "current")
-        b.end()
-
-        for name in ("first", "second"):
-            a.call("mknod", f"{name}/file")
-        assert [b.call("listdir", fd) for fd in held] == [["file"], ["file"]]
-        assert sorted(a.call("listdir", ".")) == ["first", "second"]

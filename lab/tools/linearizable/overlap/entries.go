@@ -10,6 +10,7 @@ type entry struct {
 	isRemoved     bool
 	knownTo       uint8 // after its removal: the processes that may still know it, a bit each
 	renamedBy     uint8 // the bit of the process whose rename has yet to return
+	movedFor      uint8 // the processes whose kernel may know this folder under another parent
 }
 
 func (s state) lookup(folder inode, name byte) inode {
@@ -31,13 +32,17 @@ func (s state) stale(process int, folder inode, name byte) (entries []entry) {
 	return entries
 }
 
-func (s state) parent(child inode) inode {
+func (s state) entryOf(child inode) entry {
 	for _, e := range s.entries {
 		if !e.isRemoved && e.inode == child {
-			return e.folder
+			return e
 		}
 	}
-	return missing
+	return entry{folder: missing}
+}
+
+func (s state) parent(child inode) inode {
+	return s.entryOf(child).folder
 }
 
 func (s state) exists(i inode) bool {

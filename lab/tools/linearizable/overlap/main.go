@@ -8,13 +8,12 @@ import (
 	"log"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 )
 
-// Of one history. A search may take exponential time.
-const patience = 30 * time.Second
+// Of one history. A search may take exponential time, and no verdict may depend on the machine's load.
+const maxSteps = 50_000_000
 
 // tests/overlap/calls.py explains the fields.
 type call struct {
@@ -66,12 +65,28 @@ func (h *history) operations() []porcupine.Operation {
 	return operations
 }
 
+// Counts its steps, and refuses all after maxSteps, which ends the search.
+func limitedModel(steps *int) porcupine.Model {
+	limited := model
+	limited.Step = func(current, input, output any) []any {
+		if *steps++; *steps > maxSteps {
+			return nil
+		}
+		return model.Step(current, input, output)
+	}
+	return limited.ToModel()
+}
+
 func (h *history) check() verdict {
 	operations := h.operations()
-	if result := porcupine.CheckOperationsTimeout(model, operations, patience); result != porcupine.Illegal {
-		return verdict{result, -1}
+	steps := 0
+	if porcupine.CheckOperations(limitedModel(&steps), operations) {
+		return verdict{porcupine.Ok, -1}
 	}
-	_, info := porcupine.CheckOperationsVerbose(model, operations, patience)
+	if steps > maxSteps {
+		return verdict{porcupine.Unknown, -1}
+	}
+	_, info := porcupine.CheckOperationsVerbose(model.ToModel(), operations, 0)
 	var longest []int
 	for _, order := range info.PartialLinearizations()[0] {
 		if len(order) > len(longest) {

@@ -29,7 +29,8 @@ type process struct {
 type progress struct {
 	reached   [2]inode // on the way to Path and Target
 	metStale  bool     // the process may know a former entry of a name that it has passed
-	isMisled  bool     // it has followed one
+	metMoved  bool     // it has passed a folder that its kernel may be unable to move
+	isMisled  bool     // it has followed a former entry
 	mustYield bool     // a flock has met an obstacle, and still has its former lock
 }
 
@@ -65,7 +66,7 @@ func (h *history) actions(index int) []action {
 
 var hashSeed = maphash.MakeSeed()
 
-var model = (&porcupine.NondeterministicModel{
+var model = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{&state{}} },
 	Step: func(current, input, _ any) (next []any) {
 		before, step := current.(*state), input.(step)
@@ -93,4 +94,4 @@ var model = (&porcupine.NondeterministicModel{
 		}
 		return hash
 	},
-}).ToModel()
+}

@@ -69,6 +69,7 @@ func (c pathCall) descend(s state, side int, name byte) []state {
 	stale := s.stale(c.Process, folder, name)
 	p.metStale = p.metStale || c.Result != "ok" && len(stale) > 0
 	p.reached[side] = s.lookup(folder, name)
+	p.metMoved = p.metMoved || c.meetsMovedFolder(s, p.reached[side])
 	next, wasMisled := []state{s}, p.isMisled
 	for _, e := range stale {
 		isValid := e.renamedBy != 0 && c.allows("folder rename under way")
@@ -106,9 +107,10 @@ func (c pathCall) paths() []string {
 // Whether the call may fail as it did, although it would not on a local disk.
 func (c pathCall) isExcused(s state) bool {
 	p := &s.processes[c.Process]
-	metStale, metRemoved := p.metStale, false
+	metStale, metMoved, metRemoved := p.metStale, p.metMoved, false
 	for side, path := range c.paths() {
 		folder := c.position(s, side)
+		metMoved = metMoved || c.meetsMovedFolder(s, s.lookup(folder, lastName(path)))
 		metRemoved = metRemoved || c.isFolder(folder) && !s.exists(folder) || path[0] != '/' && !s.exists(p.cwd)
 		for _, e := range s.stale(c.Process, folder, lastName(path)) {
 			// An open gets the file that is at its path now.
@@ -116,7 +118,8 @@ func (c pathCall) isExcused(s state) bool {
 		}
 	}
 	return metStale && slices.Contains(staleErrors, c.Result) && c.allows("stale entry") ||
-		metRemoved && c.Result == "ESTALE" && c.allows("removed folder")
+		metRemoved && c.Result == "ESTALE" && c.allows("removed folder") ||
+		metMoved || c.crossesRename(s)
 }
 
 // All errors that apply. Which of several a call returns is not specified.
@@ -166,7 +169,7 @@ func (c pathCall) change(s state) []state {
 	case "open", "mkdir":
 		if subject == missing {
 			subject = firstCreated + inode(c.index)
-			s = c.link(s, folder, name, subject)
+			s = c.link(s, folder, name, subject, 0)
 		}
 		if c.Kind == "open" {
 			return append(next, c.open(s, subject)...)
@@ -176,17 +179,19 @@ func (c pathCall) change(s state) []state {
 	case "rename":
 		folder, name = c.position(s, 1), lastName(c.Target)
 		if target := s.lookup(folder, name); target != subject {
-			s = c.link(c.unlink(c.unlink(s, target, 0), subject, 1<<c.Process), folder, name, subject)
+			movedFor := c.movesFor(s, subject, folder)
+			s = c.link(c.unlink(c.unlink(s, target, 0), subject, 1<<c.Process), folder, name, subject, movedFor)
 		}
 	}
 	return append(next, s)
 }
 
-// What the old name of a renamed file can still do.
+// What the old name of a renamed file or folder can still do.
 func (c pathCall) withBothNames(s state) (next []state) {
 	for _, old := range s.stale(c.Process, c.position(s, 0), lastName(c.Path)) {
 		switch {
 		case c.isFolder(old.inode):
+			next = append(next, only(s, c.repeatsFolderRename(s, old))...)
 		case c.Kind == "open" && old.renamedBy != 0 && c.allows("file with both names"):
 			if c.Flag == "O_EXCL" {
 				next = append(next, only(s, c.Result == "EEXIST")...)
@@ -205,9 +210,9 @@ func (c pathCall) open(s state, file inode) []state {
 	return only(s, c.number(file) == c.Inode)
 }
 
-func (c pathCall) link(s state, folder inode, name byte, i inode) state {
+func (c pathCall) link(s state, folder inode, name byte, i inode, movedFor uint8) state {
 	s = s.refreshed(c.Process, func(e entry) bool { return e.folder == folder && e.name == name })
-	return s.with(entry{creator: int16(c.index), folder: folder, name: name, inode: i})
+	return s.with(entry{creator: int16(c.index), folder: folder, name: name, inode: i, movedFor: movedFor})
 }
 
 func (c pathCall) remoteProcesses() (remote uint8) {

@@ -66,14 +66,22 @@ fuse_read_proc(uint32_t thread, const char *name, char *text, size_t size)
     return text;
 }
 
+gf_boolean_t
+fuse_is_runnable(uint32_t thread)
+{
+    char text[256];
+
+    return strstr(fuse_read_proc(thread, "status", text, sizeof(text)),
+                  "\nState:\tR") != NULL;
+}
+
 /* Returns the processor time of a runnable thread, and 0 for any other. */
 static uint64_t
 fuse_runtime(uint32_t thread)
 {
     char text[256];
 
-    if (!strstr(fuse_read_proc(thread, "status", text, sizeof(text)),
-                "\nState:\tR"))
+    if (!fuse_is_runnable(thread))
         return 0;
     return strtoull(fuse_read_proc(thread, "schedstat", text, sizeof(text)),
                     NULL, 10);

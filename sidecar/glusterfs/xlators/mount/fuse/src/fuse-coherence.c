@@ -25,7 +25,7 @@
 /* By thread ID: the inode numbers of the folders in its latest lookups. */
 static struct {
     _Atomic uint64_t found;
-    _Atomic uint64_t refused;
+    _Atomic uint64_t refused; /* until its second try ends */
 } walkers[WALKERS];
 
 static void
@@ -94,6 +94,8 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
             fuse_mark_dentry_stale(state->this, inode, node, now);
             fuse_serve_queues();
         }
+        if (IA_ISDIR(inode->ia_type) && state->finh->opcode == FUSE_READDIRPLUS)
+            fuse_drop_alias_later(state, node);
         fuse_node_set_name(node, parent, state->finh->nodeid, name);
         if (state->finh->opcode != FUSE_READDIRPLUS)
             node->lookup_time = state->began;
@@ -177,6 +179,20 @@ fuse_is_forced_lookup(fuse_state_t *state)
     return forced;
 }
 
+/* Whether the caller may have passed the locked node's name without a request.
+ * A rename would hold up that name's expiry, but not its timeout. */
+static gf_boolean_t
+fuse_may_hold_dentry(fuse_state_t *state, fuse_node_t *node, int scope)
+{
+    gf_boolean_t is_expired = node->is_loss_reported &&
+                              fuse_names_are_expired(scope, gf_now_ns(),
+                                                     node->index.id);
+
+    if (fuse_dentry_is_cached(node, gf_now_ns()))
+        return !is_expired;
+    return fuse_dentry_is_cached(node, state->began);
+}
+
 /* Whether the thread may just have reached this folder by its former name, from
  * a lookup or from the kernel's cache. If that name has another parent, the
  * kernel notices by itself. */
@@ -185,7 +201,6 @@ fuse_finds_renamed_folder(fuse_state_t *state, struct iatt *attr)
 {
     int walker = state->finh->pid % WALKERS;
     int scope = fuse_scope(state);
-    uint64_t now = gf_now_ns();
     gf_boolean_t finds = _gf_false;
     inode_t *inode = NULL;
 
@@ -200,21 +215,22 @@ fuse_finds_renamed_folder(fuse_state_t *state, struct iatt *attr)
                 finds = _gf_true;
             else if (!state->is_retry ||
                      walkers[walker].refused != attr->ia_ino)
-                finds = fuse_dentry_is_cached(node, now) &&
-                        !(node->is_loss_reported &&
-                          fuse_names_are_expired(scope, now, node->index.id));
+                finds = fuse_may_hold_dentry(state, node, scope);
         }
         inode_unref(inode);
     }
     walkers[walker].found = finds ? 0 : attr->ia_ino;
     if (finds)
         walkers[walker].refused = attr->ia_ino;
+    else if (walkers[walker].refused == attr->ia_ino)
+        walkers[walker].refused = 0;
     return finds;
 }
 
 /* Whether this lookup is the first to show that a name in the kernel's cache is
  * gone. The kernel must then walk its paths again: it takes a rename between
- * two names of one file for done, without a request. */
+ * two names of one file for done, without a request. A lookup that has failed
+ * has no attr. */
 gf_boolean_t
 fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
 {
@@ -222,6 +238,10 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     gf_boolean_t finds = _gf_false;
     inode_t *inode = NULL;
 
+    if (!attr) {
+        walkers[state->finh->pid % WALKERS].refused = 0;
+        return _gf_false;
+    }
     if (IA_ISDIR(attr->ia_type) && loc->parent && loc->name)
         return fuse_finds_renamed_folder(state, attr);
     if (!IA_ISREG(attr->ia_type) || attr->ia_nlink != 1 || !loc->parent ||
@@ -231,7 +251,7 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     WITH_NODE(node, state->this, inode)
     {
         finds = !node->is_rename_noticed &&
-                fuse_dentry_is_cached(node, gf_now_ns()) &&
+                fuse_dentry_is_cached(node, state->began) &&
                 !fuse_node_has_name(node, loc->parent, loc->name);
         node->is_rename_noticed |= finds;
         node->lease.is_revoked |= finds && node->lease.inode;

@@ -95,6 +95,14 @@ fuse_xattrs_listed(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 gf_boolean_t
 fuse_has_no_xattrs(fuse_state_t *state);
 
+/* fuse-aliases.c */
+gf_boolean_t
+fuse_has_alias(fuse_state_t *state, struct iatt *attr);
+void
+fuse_drop_alias(fuse_state_t *state);
+void
+fuse_drop_alias_later(fuse_state_t *state, fuse_node_t *node);
+
 /* fuse-coherence.c */
 double
 fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,

@@ -131,6 +131,17 @@ fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length)
     fuse_notify(this, FUSE_NOTIFY_STORE, &out, sizeof(out), NULL, out.size);
 }
 
+/* This detaches the mounts on and below the name: see fuse-mounts.c. */
+void
+fuse_drop_dentry(xlator_t *this, uint64_t parent, char *name)
+{
+    struct fuse_notify_inval_entry_out out = {.parent = parent,
+                                              .namelen = strlen(name)};
+
+    fuse_notify(this, FUSE_NOTIFY_INVAL_ENTRY, &out, sizeof(out), name,
+                out.namelen + 1);
+}
+
 /* Makes the kernel look the name up at its next use. Before protocol 7.38, it
  * drops the name instead, so one with a mount is left to time out. */
 void

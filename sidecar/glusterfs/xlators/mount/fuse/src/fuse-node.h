@@ -232,6 +232,8 @@ fuse_store(xlator_t *this, uint64_t nodeid, data_t *contents);
 void
 fuse_extend(xlator_t *this, uint64_t nodeid, uint64_t length);
 void
+fuse_drop_dentry(xlator_t *this, uint64_t parent, char *name);
+void
 fuse_expire_dentry(xlator_t *this, uint64_t parent, char *name);
 
 #endif /* _GF_FUSE_NODE_H_ */

@@ -190,6 +190,8 @@ fuse_note_caller(fuse_state_t *state, uint64_t nodeid);
 void
 fuse_await_callers(uint64_t nodeid);
 gf_boolean_t
+fuse_is_runnable(uint32_t thread);
+gf_boolean_t
 fuse_caller_creates_name(fuse_state_t *state);
 
 /* fuse-requests.c */
