@@ -147,7 +147,7 @@ fuse_is_retry(fuse_state_t *state)
 /* A lookup has reached the end of the path: a file, or nothing. Takes over the
  * reference to the pin. */
 void
-fuse_retry_found(fuse_state_t *state, fd_t *pin)
+fuse_retry_found(fuse_state_t *state, uint64_t nodeid, fd_t *pin)
 {
     fuse_retry_t *retry = NULL;
     fd_t *spare = pin;
@@ -156,7 +156,9 @@ fuse_retry_found(fuse_state_t *state, fd_t *pin)
     if ((retry = __fuse_retry_of(state->finh->pid))) {
         spare = retry->pin;
         retry->pin = pin;
-        retry->refused = pin ? retry->refused : 0;
+        /* A file that cannot be pinned must get to its open's own error. */
+        if (!pin && retry->refused != nodeid)
+            retry->refused = 0;
         retry->lookups++;
         __fuse_retry_extend(retry);
     }

@@ -218,7 +218,7 @@ fuse_expect_retry(xlator_t *this, fuse_in_header_t *finh);
 gf_boolean_t
 fuse_is_retry(fuse_state_t *state);
 void
-fuse_retry_found(fuse_state_t *state, fd_t *pin);
+fuse_retry_found(fuse_state_t *state, uint64_t nodeid, fd_t *pin);
 void
 fuse_retry_watch(fuse_state_t *state, uint64_t folder);
 gf_boolean_t
