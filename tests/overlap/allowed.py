@@ -7,7 +7,6 @@ ALLOWED = {
     "same rename twice": "both calls may succeed, although the file is renamed only once",
     "same folder rename twice": "Two equal renames of a folder within one parent can both succeed",
     "moved folder": "a call on the new path can fail with `ESTALE`",
-    "crossing renames": "each moves or replaces a folder on the other's path",
     "file with both names": "During a rename across replica sets, the file briefly has both names",
     "folder rename under way": "Once the rename of a folder has returned, no call on any node",
     "chdir to a removed folder": "`chdir` a folder that was removed",
@@ -17,4 +16,4 @@ ALLOWED = {
     "flock upgrade": "two holders that upgrade at once may both give theirs up",
     "refused flock": "a refused `flock` with `LOCK_NB` keeps the lock",
 }
-IN_ONE_SET = [key for key in ALLOWED if key not in ("file with both names", "crossing renames")]
+IN_ONE_SET = [key for key in ALLOWED if key != "file with both names"]

@@ -1,9 +1,6 @@
 package main
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // The differences from a local disk that follow from another machine's rename of a folder.
 
@@ -41,26 +38,4 @@ func (c pathCall) meetsMovedFolder(s state, folder inode) bool {
 		}
 	}
 	return c.overlaps(func(other call) bool { return other.Machine == c.Machine && other.Path != "" })
-}
-
-// Whether a path of the rename leads through a name that the other one changes.
-func (s state) leadsThrough(rename, other call) bool {
-	names := ""
-	for _, path := range []string{rename.Path, rename.Target} {
-		names += path[:len(path)-1]
-		for i := s.processes[rename.Process].cwd; path[0] != '/' && i >= firstCreated; i = s.parent(i) {
-			names += string(s.entryOf(i).name)
-		}
-	}
-	return strings.ContainsAny(names, string([]byte{lastName(other.Path), lastName(other.Target)}))
-}
-
-func (c pathCall) crossesRename(s state) bool {
-	return c.Kind == "rename" && c.allows("crossing renames") &&
-		slices.Contains([]string{"ESTALE", "ENOENT", "ENOTEMPTY", "EINVAL"}, c.Result) &&
-		c.isFolder(s.lookup(c.position(s, 0), lastName(c.Path))) &&
-		c.overlaps(func(other call) bool {
-			return other.Kind == "rename" && other.Machine != c.Machine &&
-				s.leadsThrough(*c.call, other) && s.leadsThrough(other, *c.call)
-		})
 }

@@ -119,7 +119,7 @@ func (c pathCall) isExcused(s state) bool {
 	}
 	return metStale && slices.Contains(staleErrors, c.Result) && c.allows("stale entry") ||
 		metRemoved && c.Result == "ESTALE" && c.allows("removed folder") ||
-		metMoved || c.crossesRename(s)
+		metMoved
 }
 
 // All errors that apply. Which of several a call returns is not specified.

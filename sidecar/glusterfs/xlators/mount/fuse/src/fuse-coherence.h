@@ -194,4 +194,10 @@ fuse_checks_path(fuse_state_t *state);
 void
 fuse_finish_lock(fuse_state_t *state);
 
+/* fuse-rename-lock.c */
+gf_boolean_t
+fuse_locks_rename(fuse_state_t *state);
+void
+fuse_unlock_rename(fuse_state_t *state);
+
 #endif /* _GF_FUSE_COHERENCE_H_ */
