@@ -13,9 +13,11 @@ SETS = (1, 3)
 """A node of each."""
 
 
-@pytest.fixture(scope="module")
-def pool(tmp_path_factory):
-    with shared_volume(tmp_path_factory.mktemp("renames"), "2x2", slow_disk("rename", 4)) as pool:
+@pytest.fixture(scope="module", params=["ext4", "xfs"])
+def pool(tmp_path_factory, request):
+    """xfs refuses such a rename with EEXIST."""
+    folder = tmp_path_factory.mktemp("renames")
+    with shared_volume(folder, "2x2", slow_disk("rename", 4), file_system=request.param) as pool:
         yield pool
 
 
@@ -50,8 +52,9 @@ def test_the_set_that_has_replaced_the_target_renames_the_folder_back(pool):
         for node in sets_with(pool, f"{top}/source"):
             for copy in (node, node + 1):
                 pool.shell(copy, f"touch /data/brick/{top}/target/file")
-        assert errno_of(a) == errno.ENOTEMPTY
+        refusal = errno_of(a)
         assert sets_with(pool, f"{top}/source") == sets_with(pool, f"{top}/target") == list(SETS)
+        assert refusal == errno.ENOTEMPTY
 
 
 def test_a_target_that_appears_during_the_rename_stays_on_all_sets(pool):
