@@ -123,14 +123,22 @@ class Attributes:
         assert (a.read("f"), stat.S_IMODE(a.stat("f")["mode"])) == ("new", 0o775)
 
     def test_an_open_has_the_right_that_another_machine_has_just_granted(self, start):
+        """The kernel ignores new attributes that an invalidation overtakes, which can cost one try.
+        A cache that kept the old mode would refuse both."""
         a, member = start(0), start(1)
         member.become(MEMBER, GROUP)
+        refused = []
         for name in "fgh":
             a.each([("write", name, "old"), ("call", "chmod", name, 0o444)])
             member.read(name)
             a.call("chmod", name, 0o666)
-            member.write(name, "new")
+            try:
+                member.write(name, "new")
+            except PermissionError:
+                refused.append(name)
+                member.write(name, "new")
             assert a.read(name) == "new"
+        assert len(refused) <= 1
 
     def test_a_write_under_a_lock_drops_the_setuid_that_another_machine_has_set(self, start):
         a, member = start(0), start(1)
