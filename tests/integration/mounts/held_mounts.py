@@ -97,4 +97,6 @@ def power_on_release(pool, machine, release, folder):
 def upgrade_glusterfs(pool, machine):
     """The machine's next client is today's."""
     programs = "usr/sbin/glusterfs* usr/lib/*/glusterfs usr/lib/*/libg[fl]*"
+    if any(pool.rootfs.glob(sanitizer := "usr/lib/*/libasan*")):
+        programs += f" {sanitizer}"
     run("sh", "-c", f"cd {pool.rootfs} && tar -c {programs} | tar -C {pool.files(machine)}/ -x")
