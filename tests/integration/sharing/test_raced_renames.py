@@ -1,6 +1,6 @@
 """Calls meet another machine's rename while that has reached only some bricks."""
 
-import errno
+from errno import EINVAL, EISDIR, ENOENT, ENOTDIR
 
 import pytest
 
@@ -27,11 +27,11 @@ def pool(tmp_path_factory, layout):
         yield pool
 
 
-def succeeds(worker):
+def succeeds(worker, *refusals):
     try:
         worker.end()
     except OSError as error:
-        if error.errno not in (errno.EINVAL, errno.ENOENT):
+        if error.errno not in refusals:
             raise
         return False
     return True
@@ -49,7 +49,7 @@ def test_one_of_two_folders_moves_into_the_other(pool, layout):
                 worker.each([("stat", f"{top}/{name}") for name in FOLDERS])
             for worker, paths in renames:
                 worker.begin("call", "rename", *(f"{top}/{path}" for path in paths))
-            made = [TREES[paths].split() for worker, paths in renames if succeeds(worker)]
+            made = [TREES[paths].split() for worker, paths in renames if succeeds(worker, EINVAL, ENOENT)]
             for node, root in places:
                 assert [sorted(pool.shell(node, f"cd {root}/{start.name}/{top} && find *").split())] == made
 
@@ -66,3 +66,19 @@ def test_a_name_that_is_replaced_all_the_time_is_always_found(pool):
             assert reader.read("f") == "text"
         for writer in writers:
             writer.end()
+
+
+def test_a_deleted_files_name_goes_to_a_new_file_or_to_a_folder(pool):
+    """The deleted file uses up the first of the kernel's two tries."""
+    with applications(pool) as start:
+        mover, writers = start(0), [start(1), start(1)]
+        for turn in range(25):
+            file, folder = f"f{turn}", f"d{turn}"
+            mover.each([("write", file, ""), ("call", "mkdir", folder)])
+            writers[0].each([("stat", file), ("stat", folder)])
+            mover.call("unlink", file)
+            mover.begin("call", "rename", folder, file)
+            for writer in writers:
+                writer.begin("write", file, "text")
+            written = [succeeds(writer, EISDIR) for writer in writers]
+            assert written == [not succeeds(mover, ENOTDIR)] * len(writers)

@@ -134,9 +134,10 @@ fuse_await_callers(uint64_t nodeid)
     pthread_mutex_unlock(&mutex);
 }
 
-/* Whether a lookup is known to come from mkdir() or its like. It blocks. */
+/* Whether a lookup's ESTALE is known to reach the application. The kernel
+ * repeats no mkdir() or its like, and an open() only once. It blocks. */
 gf_boolean_t
-fuse_caller_creates_name(fuse_state_t *state)
+fuse_caller_cannot_retry(fuse_state_t *state)
 {
     fuse_private_t *priv = state->this->private;
     uint64_t deadline = gf_now_ns() + SLACK;
@@ -164,6 +165,13 @@ fuse_caller_creates_name(fuse_state_t *state)
         case SYS_mknodat:
         case SYS_symlinkat:
             return _gf_true;
+#ifdef SYS_open
+        case SYS_creat:
+        case SYS_open:
+#endif
+        case SYS_openat:
+        case SYS_openat2:
+            return state->is_retry;
     }
     return _gf_false;
 }
