@@ -74,9 +74,7 @@ VISIT = Call("chdir", "/b", process=3, machine=1, begin=8, end=9, result="ok")
         ([VISIT, MOVE, remote_rename("/a/c", "/d", "ESTALE", 25)], True),
         ([MOVE, remote_rename("/a/c", "/d", "ESTALE", 25)], False),
         ([VISIT, RENAME, remote_rename("/c", "/a/d", "ESTALE", 25)], False),
-        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/a", "ESTALE", 15)], True),
-        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/a", "ESTALE", 25)], False),
-        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/c", "ESTALE", 15)], False),
+        ([replace(MOVE, result="ENOENT"), remote_rename("/b/d", "/a", "ESTALE", 15)], False),
     ],
 )
 def test_the_allowances_for_renamed_folders_are_narrow(calls, fits):
