@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from gluster_sidecar.contract.volume_options import PROFILES
 
+from tests.integration.bare import slow_disk
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
 from tests.sharing.promises import BusyLogs, Promises
 
@@ -37,8 +38,7 @@ class TestPromises(Promises, BusyLogs):
     pass
 
 
-@pytest.mark.thorough
-def test_sendfile_copies_logs_exactly_while_another_machine_shortens_them(start):
+def assert_exact_copies_of_shortened_logs(start):
     """The kernel's reads of one file must be answered out of order, so many files keep the client busy."""
 
     def follow(seed, writer, reader):
@@ -60,6 +60,18 @@ def test_sendfile_copies_logs_exactly_while_another_machine_shortens_them(start)
     pairs = [(seed, start(0), start(1)) for seed in range(12)]
     with ThreadPoolExecutor(len(pairs)) as threads:
         list(threads.map(lambda pair: follow(*pair), pairs))
+
+
+@pytest.mark.thorough
+def test_sendfile_copies_logs_exactly_while_another_machine_shortens_them(start):
+    assert_exact_copies_of_shortened_logs(start)
+
+
+@pytest.mark.thorough
+def test_sendfile_adds_no_zeros_if_some_reads_take_seconds(tmp_path):
+    uneven = slow_disk("read", 2) | {"delay-gen.delay-percentage": "12"}
+    with shared_volume(tmp_path, "1x3", uneven) as pool, applications(pool) as start:
+        assert_exact_copies_of_shortened_logs(start)
 
 
 def test_a_machine_whose_clock_is_behind_moves_the_times(pool, start):

@@ -184,10 +184,12 @@ fuse_is_lowest_read(fuse_state_t *state)
 
     WITH_NODE(node, state->this, state->resolve.fd->inode)
     {
+        /* A stream of later ones must not starve it. */
         list_for_each_entry(other, &node->reads, reads)
-            is_lowest &= other->off >= state->off;
+            is_lowest &= other->off >= state->off ||
+                         other->began > state->wait.since + SLACK;
     }
-    return is_lowest || waited > SLACK;
+    return is_lowest;
 }
 
 /* For a READ that has found so many bytes. Returns true if it will answer it,
