@@ -90,12 +90,12 @@ def start_volume(
     pool.gluster(nodes[0], "volume", "start", name)
 
 
-def slow_disk(operations: str, seconds: float) -> dict[str, str]:
+def slow_disk(operations: str, seconds: float, percent: int = 100) -> dict[str, str]:
     """Returns the volume options that delay these operations, separated by commas, on every brick."""
     return {
         "debug.delay-gen": "posix",
         "delay-gen.enable": operations,
-        "delay-gen.delay-percentage": "100",
+        "delay-gen.delay-percentage": str(percent),
         "delay-gen.delay-duration": f"{seconds * 1e6:.0f}",
     }
 

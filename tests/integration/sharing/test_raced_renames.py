@@ -9,7 +9,7 @@ from tests.integration.sharing.pools import CLIENTS, LAYOUTS, applications, shar
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
-UNEVEN = slow_disk("rename,lookup", 0.02) | {"delay-gen.delay-percentage": "40"}
+UNEVEN = slow_disk("rename,lookup", 0.02, percent=40)
 """Each brick delays other requests, so the bricks see them in different orders."""
 FOLDERS = ("a", "b", "b/d")
 TREES = {("b", "a/c"): "a a/c a/c/d", ("a", "b/e"): "b b/d b/e", ("a", "b/d/e"): "b b/d b/d/e"}

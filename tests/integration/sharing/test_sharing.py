@@ -69,7 +69,7 @@ def test_sendfile_copies_logs_exactly_while_another_machine_shortens_them(start)
 
 @pytest.mark.thorough
 def test_sendfile_adds_no_zeros_if_some_reads_take_seconds(tmp_path):
-    uneven = slow_disk("read", 2) | {"delay-gen.delay-percentage": "12"}
+    uneven = slow_disk("read", 2, percent=12)
     with shared_volume(tmp_path, "1x3", uneven) as pool, applications(pool) as start:
         assert_exact_copies_of_shortened_logs(start)
 
