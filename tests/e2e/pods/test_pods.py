@@ -202,7 +202,7 @@ def test_a_client_that_dies_comes_back_under_the_pods(cluster: Stack, apps: Any,
         follows.writes_on()
         stays.writes_on()
     for app in (follows, stays):
-        assert len(app.errors()) <= 2, "only a write that was under way fails"
+        assert len(app.errors()) <= 2 * 2, "a crash fails the write under way, and the file's next fsync"
     written = {app.name: app.written() for app in (follows, stays)}
     for name, count in written.items():
         lines = int(cluster.app(f"wc -l < /mnt/glusterfs/{name}"))
