@@ -196,6 +196,27 @@ class Appends:
         assert start(1).read("f") == "new text"
 
 
+def assert_many_readers_follow_logs(start, call, logs, local_lines=100):
+    """Many answers carry its length, and they arrive in any order."""
+    a, b, lines = start(0), start(1), 100
+    readers, meddlers = [start(1) for _ in range(6)], [start(1), start(1)]
+    for number in range(logs):
+        name, length, asks_size = f"log-{number}", (lines + local_lines) * LINE, number % 2
+        a.write(name, "")
+        follows = [
+            (reader, "follow", reader.call("open", name, os.O_RDONLY), length, asks_size)
+            for reader in readers
+        ]
+        seen = together(
+            *follows,
+            *((meddler, "meddle", name, length, call) for meddler in meddlers),
+            (a, "append", name, "a", lines, "open"),
+            (b, "append", name, "b", local_lines, "reopen"),
+        )[: len(readers)]
+        log = a.read(name)
+        assert [wrong_lines(text, log) for text in seen] == [[]] * len(readers)
+
+
 class BusyLogs:
     @pytest.mark.parametrize(
         ("call", "logs"),
@@ -205,24 +226,7 @@ class BusyLogs:
         ],
     )
     def test_many_readers_of_one_machine_follow_a_log(self, start, call, logs):
-        """Many answers carry its length, and they arrive in any order."""
-        a, b, lines = start(0), start(1), 100
-        readers, meddlers = [start(1) for _ in range(6)], [start(1), start(1)]
-        for number in range(logs):
-            name, length, asks_size = f"log-{number}", 2 * lines * LINE, number % 2
-            a.write(name, "")
-            follows = [
-                (reader, "follow", reader.call("open", name, os.O_RDONLY), length, asks_size)
-                for reader in readers
-            ]
-            seen = together(
-                *follows,
-                *((meddler, "meddle", name, length, call) for meddler in meddlers),
-                (a, "append", name, "a", lines, "open"),
-                (b, "append", name, "b", lines, "reopen"),
-            )[: len(readers)]
-            log = a.read(name)
-            assert [wrong_lines(text, log) for text in seen] == [[]] * len(readers)
+        assert_many_readers_follow_logs(start, call, logs)
 
     def test_the_longest_promised_append_lands_in_one_piece(self, start):
         a, b, size = start(0), start(1), 1020 * 1024

@@ -79,6 +79,8 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr);
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr);
 void
+fuse_raise_pinned_length(fuse_state_t *state);
+void
 fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length);
 void
 fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node);

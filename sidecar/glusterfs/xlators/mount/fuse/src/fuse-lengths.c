@@ -63,21 +63,55 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
             !is_proven);
 }
 
+/* Whether a READ or a check has confirmed that this length is a shorter one. */
+static gf_boolean_t
+fuse_is_shortened(fuse_node_t *node, struct iatt *attr)
+{
+    return attr->ia_size < node->i_size &&
+           (node->has_shrunk || (node->check_start > node->growth.time &&
+                                 node->attr.ia_size < node->i_size));
+}
+
+static void
+fuse_start_pin(fuse_state_t *state, fuse_node_t *node)
+{
+    fuse_note_caller(state, node->index.id);
+    node->pin.expiry = gf_now_ns() + PIN_TIME;
+}
+
 /* The kernel never ignores the answer to a SETATTR or a LINK. So these repeat
  * its length, which must then stay for a moment. Returns whether it does so. */
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
-    if (!node->readers || !node->is_size_valid || node->has_shrunk)
+    if (!node->readers || !node->is_size_valid || fuse_is_shortened(node, attr))
         return _gf_false;
 
     node->pin.length = attr->ia_size = fuse_due_length(node);
     node->pin.thread = state->finh->pid;
-    fuse_note_caller(state, node->index.id);
-    /* To take a growth that is under way, the caller also waits for READs. */
-    node->pin.expiry = gf_now_ns() +
-                       (attr->ia_size > node->i_size ? SLACK : PIN_TIME);
+    if (attr->ia_size > node->i_size) {
+        state->pinned.nodeid = node->index.id;
+        state->pinned.length = attr->ia_size;
+        node->pin.expiry = UINT64_MAX;
+    } else {
+        fuse_start_pin(state, node);
+    }
     return _gf_true;
+}
+
+/* Completes the growth that a pinned answer would otherwise carry. Its pages
+ * were dropped when it was announced. It blocks. */
+void
+fuse_raise_pinned_length(fuse_state_t *state)
+{
+    gf_boolean_t links = state->finh->opcode == FUSE_LINK;
+
+    fuse_extend(state->this, state->pinned.nodeid, state->pinned.length);
+    WITH_NODE(node, state->this,
+              links ? state->loc.inode : fuse_kernel_inode(state))
+    {
+        fuse_start_pin(state, node);
+    }
 }
 
 /* The request's answer has this length in its attributes. */
@@ -91,7 +125,7 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
     node->growth.length = 0;
 }
 
-/* Returns whether state->drop.length must wait for a pin. The next pin carries
+/* Returns whether state->drop.length must wait for a pin. The next pin raises
  * it, so it cannot starve. */
 static gf_boolean_t
 fuse_announce_length(fuse_state_t *state)

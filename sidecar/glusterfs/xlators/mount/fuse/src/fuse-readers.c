@@ -48,9 +48,37 @@ fuse_reader_settled(fuse_state_t *state)
 }
 
 static void
-fuse_reader_checked(fuse_state_t *state)
+fuse_reader_settle(fuse_state_t *state)
 {
     fuse_settle_reader(state, fuse_reader_settled);
+}
+
+/* If a READ is about to find that the file is shorter, an invalidation makes
+ * the kernel ignore that, and pad the file with zeros. */
+static gf_boolean_t
+fuse_no_read_finds_end(fuse_state_t *state)
+{
+    uint64_t end = state->check.attr.ia_size;
+    gf_boolean_t finds = _gf_false;
+    fuse_state_t *read = NULL;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        if (state->check.error || end >= node->i_size)
+            continue;
+        /* A stream of later ones must not starve it. */
+        list_for_each_entry(read, &node->reads, reads)
+            finds |= read->off + read->size > end &&
+                     read->began < state->wait.since + SLACK;
+    }
+    return !finds;
+}
+
+static void
+fuse_reader_checked(fuse_state_t *state)
+{
+    state->wait.since = gf_now_ns();
+    fuse_wait(state, fuse_no_read_finds_end, fuse_reader_settle);
 }
 
 /* Checks the file as if the kernel had asked. Returns false without memory. */
