@@ -43,6 +43,14 @@ class Remote:
             raise OSError(error, value)
         return value
 
+    def errno(self):
+        """As `end`, but returns the call's error number, or 0."""
+        try:
+            self.end()
+        except OSError as error:
+            return error.errno
+        return 0
+
     def stop(self):
         self._process.stdin.close()
         self._process.stdout.close()

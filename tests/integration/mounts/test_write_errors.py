@@ -62,11 +62,7 @@ def opened(application, name="table", flags=os.O_RDWR | os.O_CREAT):
 
 
 def errno_of(application, *call):
-    try:
-        application.call(*call)
-    except OSError as error:
-        return error.errno
-    return 0
+    return application.begin("call", *call).errno()
 
 
 def two_syncs(application, fd):

@@ -21,14 +21,6 @@ def pool(tmp_path_factory, request):
         yield pool
 
 
-def errno_of(application):
-    try:
-        application.end()
-    except OSError as error:
-        return error.errno
-    return 0
-
-
 def sets_with(pool, path):
     return [node for node in SETS if pool.shell(node, f"ls -d /data/brick/{path} 2>/dev/null; true").strip()]
 
@@ -52,7 +44,7 @@ def test_the_set_that_has_replaced_the_target_renames_the_folder_back(pool):
         for node in sets_with(pool, f"{top}/source"):
             for copy in (node, node + 1):
                 pool.shell(copy, f"touch /data/brick/{top}/target/file")
-        refusal = errno_of(a)
+        refusal = a.errno()
         assert sets_with(pool, f"{top}/source") == sets_with(pool, f"{top}/target") == list(SETS)
         assert refusal == errno.ENOTEMPTY
 
@@ -66,6 +58,6 @@ def test_a_target_that_appears_during_the_rename_stays_on_all_sets(pool):
                 worker.call("mknod", f"{name}/{file_for_each_set(pool, worker, name, top)[node]}")
             for name, worker in workers.items():
                 worker.begin("call", "rename", name, "target")
-            assert sorted(map(errno_of, workers.values())) == [0, errno.ENOTEMPTY]
+            assert sorted(worker.errno() for worker in workers.values()) == [0, errno.ENOTEMPTY]
             assert sets_with(pool, f"{top}/target") == list(SETS)
             pool.shell(CLIENTS[0], f"rm -r /m/{top}/*")

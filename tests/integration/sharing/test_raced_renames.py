@@ -28,13 +28,9 @@ def pool(tmp_path_factory, layout):
 
 
 def succeeds(worker, *refusals):
-    try:
-        worker.end()
-    except OSError as error:
-        if error.errno not in refusals:
-            raise
-        return False
-    return True
+    error = worker.errno()
+    assert error in (0, *refusals)
+    return not error
 
 
 def test_one_of_two_folders_moves_into_the_other(pool, layout):
