@@ -1,15 +1,20 @@
 """Readers get no zeros while another machine changes a file's length."""
 
 import os
+import time
 
 import pytest
 
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import held_mount
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
+from tests.sharing import remote
 from tests.sharing.promises import assert_many_readers_follow_logs
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+STALE_SECONDS = 4
+"""Twice what docs/sharing.md allows. A test cannot poll instead, because an `fstat` corrects the length."""
 
 
 @pytest.mark.parametrize("call", ["chmod", "link"])
@@ -19,17 +24,22 @@ def test_a_log_grows_beside_calls_whose_answers_set_its_length(tmp_path, call):
         assert_many_readers_follow_logs(start, call, logs=100, local_lines=3)
 
 
-@pytest.mark.parametrize("event", ["local chmod", "remote append"])
-def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path, event):
+@pytest.mark.parametrize(
+    ("event", "reopens"), [("local chmod", True), ("local chmod", False), ("remote append", True)]
+)
+def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path, event, reopens):
     with shared_volume(tmp_path, "1x3", slow_disk("read", 2)) as pool, applications(pool) as start:
         writer, reader, neighbour = start(0), start(1), start(1)
         wchan = f"cat /proc/{reader.call('getpid')}/wchan"
         for name in "abcdefgh":
             fd = writer.call("open", name, os.O_RDWR | os.O_CREAT | os.O_SYNC)
             writer.pwrite(fd, "x" * 400_000, 0)
-            reader.stat(name)
+            source = reader.call("open", name, os.O_RDONLY)
             writer.call("ftruncate", fd, 70_000)
-            reader.begin("copy_in_kernel", reader.call("open", name, os.O_RDONLY), "/tmp/copy", "sendfile")
+            if reopens:
+                reader.call("close", source)
+                source = reader.call("open", name, os.O_RDONLY)
+            reader.begin("copy_in_kernel", source, "/tmp/copy", "sendfile")
             wait_for(
                 "the reader waits for a page",
                 lambda: "_bit" in pool.shell(CLIENTS[1], wchan) or reader.has_answered(),
@@ -40,3 +50,28 @@ def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path,
                 writer.pwrite(fd, "x" * 10, 70_000)
             copy = reader.end()
             assert copy.count("x") == len(copy) >= 70_000
+
+
+@pytest.mark.parametrize("when", ["before", "after"])
+def test_a_new_client_finds_the_end_of_an_open_file_that_was_shortened(tmp_path, when):
+    with (
+        shared_volume(tmp_path, "1x3") as pool,
+        held_mount(pool, CLIENTS[0]) as holder,
+        remote.applications([pool.enter(CLIENTS[0])], "/held") as start_reader,
+        remote.applications([pool.enter(CLIENTS[1])], "/m") as start_writer,
+    ):
+        reader, writer, names = start_reader(0), start_writer(0), [str(number) for number in range(40)]
+        writer.each([("write", name, "x" * 400_000) for name in names])
+        fds = [reader.call("open", name, os.O_RDONLY) for name in names]
+        truncations = [("call", "truncate", name, 70_000) for name in names]
+        if when == "before":
+            writer.each(truncations)
+        assert holder.replace() is None
+        if when == "after":
+            time.sleep(STALE_SECONDS)
+            writer.each(truncations)
+        time.sleep(STALE_SECONDS)
+        assert {reader.call("lseek", fd, 0, os.SEEK_END) for fd in fds[:5]} == {70_000}
+        for fd in fds[5:]:
+            reader.lock("flock", fd, "LOCK_SH")
+            assert len(reader.copy_in_kernel(fd, "/tmp/copy", "sendfile")) == 70_000

@@ -63,13 +63,12 @@ fuse_length_is_unsafe(fuse_node_t *node, struct iatt *attr)
             !is_proven);
 }
 
-/* Whether a READ or a check has confirmed that this length is a shorter one. */
+/* Whether this length is shorter, and not just that of an overtaken answer. */
 static gf_boolean_t
-fuse_is_shortened(fuse_node_t *node, struct iatt *attr)
+fuse_is_shortened(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
     return attr->ia_size < node->i_size &&
-           (node->has_shrunk || (node->check_start > node->growth.time &&
-                                 node->attr.ia_size < node->i_size));
+           (node->has_shrunk || state->began > node->growth.time);
 }
 
 static void
@@ -84,7 +83,8 @@ fuse_start_pin(fuse_state_t *state, fuse_node_t *node)
 gf_boolean_t
 fuse_pin_length(fuse_state_t *state, fuse_node_t *node, struct iatt *attr)
 {
-    if (!node->readers || !node->is_size_valid || fuse_is_shortened(node, attr))
+    if (!node->readers || !node->is_size_valid ||
+        fuse_is_shortened(state, node, attr))
         return _gf_false;
 
     node->pin.length = attr->ia_size = fuse_due_length(node);

@@ -91,7 +91,7 @@ typedef struct fuse_node {
 
     /* -- The kernel's size: fuse-lengths.c and fuse-settle.c */
     uint64_t i_size;
-    gf_boolean_t is_size_valid; /* unless the kernel may have ignored it */
+    gf_boolean_t is_size_valid; /* or else the kernel's may be larger */
     gf_boolean_t was_changed;   /* the contents, by this client */
     struct {
         uint64_t length; /* on its way to the kernel */

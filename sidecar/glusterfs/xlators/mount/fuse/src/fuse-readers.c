@@ -94,10 +94,12 @@ fuse_reader_check(xlator_t *this, inode_t *inode)
     }
     finh->nodeid = inode_to_fuse_nodeid(inode);
     state->inode = inode_ref(inode);
-    if ((state->loc.inode = inode_find(state->itable, inode->gfid)))
+    if ((state->loc.inode = inode_find(state->itable, inode->gfid))) {
         fuse_check(state, fuse_reader_checked);
-    else
+    } else {
+        state->check.error = EAGAIN; /* it is yet to be reopened */
         fuse_reader_settled(state);
+    }
     return _gf_true;
 }
 
@@ -239,6 +241,7 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
         if (is_early && (!node->has_shrunk || end < node->short_read_end))
             node->short_read_end = end;
         node->has_shrunk |= is_early;
+        is_early |= !node->is_size_valid;
     }
     if (!is_early || bytes)
         return _gf_false;

@@ -231,8 +231,13 @@ fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done)
         if (node->check_start > state->check.began)
             continue;
         fuse_settle_attr(state, node);
-        stale = state->check.version &&
-                fuse_pages_are_stale(node, &state->check);
+        /* A successor does not know the kernel's length. Unless it sets one, it
+         * takes a later truncation for a growth. */
+        if (!node->is_size_valid && state->check.attr.ia_size > node->i_size)
+            fuse_plan_length(state, node);
+        stale = state->drop.length ||
+                (state->check.version &&
+                 fuse_pages_are_stale(node, &state->check));
     }
     fuse_settle_pages(state, stale, done);
 }
