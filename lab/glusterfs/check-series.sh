@@ -9,7 +9,7 @@ cat >check.mk <<'END'
 generated: $(BUILT_SOURCES)
 %.checked: generated
 	$(CC) $(DEFS) $(DEFAULT_INCLUDES) $(AM_CPPFLAGS) $(libglusterfs_la_CPPFLAGS) $(glusterd_la_CPPFLAGS) \
-	    $(CPPFLAGS) $(GF_CFLAGS) $(AM_CFLAGS) -fsyntax-only -Werror=implicit $(srcdir)/$*
+	    $(CPPFLAGS) $(GF_CFLAGS) $(AM_CFLAGS) $(libglusterfs_la_CFLAGS) -fsyntax-only -Werror=implicit $(srcdir)/$*
 .PHONY: generated
 END
 # The Makefiles give only the flags, so they need not follow the patches.
