@@ -280,8 +280,10 @@ fuse_take_over(xlator_t *this)
     if ((damage = fuse_session_damage(has_offer)))
         fuse_give_up(this, damage, 0);
     if (has_offer) {
+        fuse_is_taking_over = _gf_true;
         fuse_inherit(this);
         fuse_accept_offer(this);
+        fuse_is_taking_over = _gf_false;
         fuse_requests_inherit(this);
     } else {
         fuse_session->phase = FUSE_SERVING;

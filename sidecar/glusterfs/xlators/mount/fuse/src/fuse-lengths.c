@@ -121,6 +121,8 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
     /* The kernel ignores an answer that a write has overtaken. */
     node->is_size_valid = state->began > node->growth.time ||
                           length >= node->i_size;
+    if (length > node->i_size)
+        node->growth.time = gf_now_ns();
     node->i_size = length;
     node->growth.length = 0;
 }

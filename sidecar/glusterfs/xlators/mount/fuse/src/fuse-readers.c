@@ -64,7 +64,7 @@ fuse_no_read_finds_end(fuse_state_t *state)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (state->check.error || end >= node->i_size)
+        if (state->check.error || (node->is_size_valid && end >= node->i_size))
             continue;
         /* A stream of later ones must not starve it. */
         list_for_each_entry(read, &node->reads, reads)
@@ -109,7 +109,7 @@ fuse_reader_is_due(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
     fuse_private_t *priv = this->private;
     uint64_t last = max(fuse_last_check(node), node->watch.check_start);
 
-    return !news->are_unknown &&
+    return !news->are_unknown && !fuse_is_taking_over &&
            gf_now_ns() + 2 * TICK >=
                last + fuse_nanoseconds(priv->attribute_timeout) &&
            (news->are_late || node->watch.has_failed ||
@@ -241,7 +241,7 @@ fuse_delays_read(fuse_state_t *state, size_t bytes)
         if (is_early && (!node->has_shrunk || end < node->short_read_end))
             node->short_read_end = end;
         node->has_shrunk |= is_early;
-        is_early |= !node->is_size_valid;
+        is_early |= !node->is_size_valid && node->readers;
     }
     if (!is_early || bytes)
         return _gf_false;

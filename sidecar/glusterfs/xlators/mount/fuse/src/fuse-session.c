@@ -22,6 +22,7 @@
 #define VARIABLE "GLUSTERFS_FUSE_SESSION"
 
 fuse_session_t *fuse_session;
+_Atomic gf_boolean_t fuse_is_taking_over;
 static int file = -1;
 static int reports = -1;
 

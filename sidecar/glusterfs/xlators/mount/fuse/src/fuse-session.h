@@ -124,6 +124,8 @@ _Static_assert(sizeof(fuse_session_t) == 4135587840,
 _Static_assert(offsetof(fuse_session_t, server) == 160, "see csi/session.py");
 
 extern fuse_session_t *fuse_session;
+/* While this process knows the nodes, but another one may still serve them. */
+extern _Atomic gf_boolean_t fuse_is_taking_over;
 
 /* No record has the number 0, and node 1 is the root. */
 #define FUSE_FIRST_RECORD 2
