@@ -103,6 +103,7 @@ ALLOWED = {
     ),
     "sticky before a growth": Allowed("Remove the sticky bit from such files before you add a second"),
     "deleted file": Allowed("the contents are gone and calls on the descriptors fail"),
+    "moved and deleted": Allowed("its descriptors follow it only at their next read or write"),
     "unsynced writes": Allowed("If the client process dies, writes are lost unless"),
     "call in a crash": Allowed("calls and listings in progress fail", page="clients.md"),
 }

@@ -231,10 +231,11 @@ class Sequence:
             self.look("contents")
 
     def drop_deleted_files(self):
-        """They do not move off a replica set that leaves."""
-        for slot in self.choices("open file") if self.event.kind == "shrink" else ():
+        """They do not move off a replica set that leaves, and an idle descriptor does not follow a move."""
+        reason = {"shrink": "deleted file", "growth": "moved and deleted"}.get(self.event.kind)
+        for slot in self.choices("open file") if reason else ():
             if not self.both.state[str(slot)]["nlink"]:
-                self.both.allow("deleted file")
+                self.both.allow(reason)
                 self.both.drop(slot)
 
     # -- from what was drawn to a call
