@@ -17,8 +17,9 @@ from functools import partial
 import pytest
 from gluster_sidecar.claims import meter
 from gluster_sidecar.contract.claims import DATA, FOLDER, directory
+from gluster_sidecar.contract.volume_options import COMMON
 
-from tests.integration.bare import await_bricks, remount, slow_disk
+from tests.integration.bare import await_bricks, bare, become_peers, remount, slow_disk, start_volume
 from tests.integration.claims.provisioned import MIB, mount_for
 from tests.integration.commands import wait_for
 from tests.integration.rebalance.move_steps import (
@@ -192,6 +193,19 @@ def test_a_descriptor_follows_a_file_that_a_lookup_has_followed(pool, name, use)
         assert os.pread(file.fileno(), 1, 0) == b"D"
 
 
+def test_a_write_at_the_end_of_a_move_keeps_its_time(tmp_path):
+    with two_sets(tmp_path, slow_disk("setattr", 2)) as pool:
+        folder = misplaced(pool, "late", CREATE)
+        with (
+            (with_acls(pool, CLIENT) / folder.name / folder.file).open("r+b", buffering=0) as file,
+            stopped_move(folder, MOVER, after(folder, "the copy is finished"), signal.SIGCONT),
+        ):
+            file.write(b"D")
+            os.fsync(file)
+            written = os.fstat(file.fileno()).st_mtime
+        assert (with_acls(pool, CLIENT) / folder.name / folder.file).stat().st_mtime >= written > 5
+
+
 def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
     with two_sets(tmp_path, {}) as pool:
         top, gluster = with_acls(pool, CLIENT) / "top", partial(pool.gluster, 1)
@@ -216,3 +230,24 @@ def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
             gluster(*removal, "commit")
             await_bricks(pool, CLIENT, 2)
             assert look() == before
+
+
+def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_path):
+    """A folder's attributes are copied from one set. If that has left, the new one can take its place."""
+
+    def bricks(name):
+        return [f"{host(node)}:/data/{name}" for node in SOURCE]
+
+    with bare(tmp_path, *SOURCE, CLIENT) as pool:
+        become_peers(pool, *SOURCE)
+        start_volume(pool, *SOURCE, options=COMMON, copies=2, folders=("brick", "kept", "leaving"))
+        top, gluster = with_acls(pool, CLIENT), partial(pool.gluster, 1)
+        for folder in (folders := [top / f"{parent}/{child}" for parent in range(12) for child in range(12)]):
+            folder.mkdir(parents=True)
+            os.setxattr(folder, "security.a", b"a")
+        run_to_end(pool, removal := ("volume", "remove-brick", "data", *bricks("leaving")))
+        gluster(*removal, "commit")
+        gluster("volume", "add-brick", "data", *bricks("new"), "force")
+        run_to_end(pool, REBALANCE)
+        with_acls(pool, CLIENT)
+        assert [folder for folder in folders if "security.a" not in os.listxattr(folder)] == []

@@ -224,7 +224,7 @@ dht_align_round(dht_conf_t *conf, folder_t *folders, loc_t *loc,
     folder_t *folder = NULL;
     folder_t *latest = NULL;
     folder_t *mds = NULL;
-    int in_use = 0;
+    gf_boolean_t has_mds = _gf_false;
     int written = 0;
     int ret = 0;
 
@@ -236,27 +236,28 @@ dht_align_round(dht_conf_t *conf, folder_t *folders, loc_t *loc,
             mds = folder;
         if (!dht_has_own_times(conf, folder - folders, folder))
             continue;
-        in_use++;
         if (!latest ||
             is_greater_time(latest->attr.ia_mtime, latest->attr.ia_mtime_nsec,
                             folder->attr.ia_mtime, folder->attr.ia_mtime_nsec))
             latest = folder;
     }
-    /* The MDS may have left in an earlier shrink. */
-    if (!mds && in_use == 1)
-        mds = latest;
-    if (!mds)
+    /* The MDS may have left in an earlier shrink. Any set can become the next,
+     * so a new one must lack nothing. Those in use keep what they have. */
+    has_mds = mds != NULL;
+    if (!has_mds && !(mds = latest))
         return -ENODATA;
     if (attr)
         dht_copy_permissions(attr, &mds->attr);
 
     for (folder = folders; folder < end; folder++) {
-        if ((ret = dht_align_permissions(folder, mds, loc)) < 0)
-            return ret;
-        written += ret;
-        if ((ret = dht_align_xattrs(folder, mds, loc)) < 0)
-            return ret;
-        written += ret;
+        if (has_mds || !dht_has_own_times(conf, folder - folders, folder)) {
+            if ((ret = dht_align_permissions(folder, mds, loc)) < 0)
+                return ret;
+            written += ret;
+            if ((ret = dht_align_xattrs(folder, mds, loc)) < 0)
+                return ret;
+            written += ret;
+        }
         if ((ret = dht_align_times(folder, latest ?: mds, loc)) < 0)
             return ret;
         /* A chmod may have kept a leaving set's times from being taken. */
@@ -267,7 +268,7 @@ dht_align_round(dht_conf_t *conf, folder_t *folders, loc_t *loc,
 }
 
 /* Gives the folder the same attributes on all sets, and `attr` its permissions.
- * Fails with ENODATA if it has no MDS, and with EBUSY if it keeps changing. */
+ * Fails with ENODATA if no set uses it, and with EBUSY if it keeps changing. */
 int
 dht_align_folder(xlator_t *this, loc_t *loc, struct iatt *attr)
 {
