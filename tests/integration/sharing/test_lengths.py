@@ -7,7 +7,7 @@ import pytest
 
 from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
-from tests.integration.mounts.held_mounts import held_mount
+from tests.integration.mounts.held_mounts import PLACE, held_mount
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
 from tests.sharing import remote
 from tests.sharing.promises import assert_many_readers_follow_logs
@@ -52,26 +52,43 @@ def test_sendfile_finds_a_shorter_end_despite_an_event_during_its_read(tmp_path,
             assert copy.count("x") == len(copy) >= 70_000
 
 
-@pytest.mark.parametrize("when", ["before", "after"])
-def test_a_new_client_finds_the_end_of_an_open_file_that_was_shortened(tmp_path, when):
+@pytest.fixture
+def open_files(tmp_path):
+    """Yields a client's holder, a reader that has long files open through it, a writer, and those files."""
     with (
         shared_volume(tmp_path, "1x3") as pool,
         held_mount(pool, CLIENTS[0]) as holder,
-        remote.applications([pool.enter(CLIENTS[0])], "/held") as start_reader,
+        remote.applications([pool.enter(CLIENTS[0])], PLACE) as start_reader,
         remote.applications([pool.enter(CLIENTS[1])], "/m") as start_writer,
     ):
         reader, writer, names = start_reader(0), start_writer(0), [str(number) for number in range(40)]
         writer.each([("write", name, "x" * 400_000) for name in names])
-        fds = [reader.call("open", name, os.O_RDONLY) for name in names]
-        truncations = [("call", "truncate", name, 70_000) for name in names]
-        if when == "before":
-            writer.each(truncations)
-        assert holder.replace() is None
-        if when == "after":
-            time.sleep(STALE_SECONDS)
-            writer.each(truncations)
+        yield holder, reader, writer, {name: reader.call("open", name, os.O_RDONLY) for name in names}
+
+
+@pytest.mark.parametrize("when", ["before", "after"])
+def test_a_new_client_finds_the_end_of_an_open_file_that_was_shortened(open_files, when):
+    holder, reader, writer, files = open_files
+    fds, truncations = list(files.values()), [("call", "truncate", name, 70_000) for name in files]
+    if when == "before":
+        writer.each(truncations)
+    assert holder.replace() is None
+    if when == "after":
         time.sleep(STALE_SECONDS)
-        assert {reader.call("lseek", fd, 0, os.SEEK_END) for fd in fds[:5]} == {70_000}
-        for fd in fds[5:]:
-            reader.lock("flock", fd, "LOCK_SH")
-            assert len(reader.copy_in_kernel(fd, "/tmp/copy", "sendfile")) == 70_000
+        writer.each(truncations)
+    time.sleep(STALE_SECONDS)
+    assert {reader.call("lseek", fd, 0, os.SEEK_END) for fd in fds[:5]} == {70_000}
+    for fd in fds[5:]:
+        reader.lock("flock", fd, "LOCK_SH")
+        assert len(reader.copy_in_kernel(fd, "/tmp/copy", "sendfile")) == 70_000
+
+
+def test_a_new_client_adds_no_zeros_to_a_shortened_file_that_grows_again(open_files):
+    holder, reader, writer, files = open_files
+    writer.each([("call", "truncate", name, 70_000) for name in files])
+    assert holder.replace() is None
+    time.sleep(STALE_SECONDS)
+    for name, fd in files.items():
+        writer.pwrite(writer.call("open", name, os.O_WRONLY | os.O_SYNC), "x" * 10, 70_000)
+        assert reader.stat(fd)["size"] == 70_010
+        assert len(reader.copy_in_kernel(fd, "/tmp/copy", "sendfile")) == 70_010

@@ -4,6 +4,7 @@ import os
 
 import pytest
 
+from tests.integration.mounts.held_mounts import PLACE, held_mount
 from tests.integration.sharing.pools import CLIENTS, applications, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -43,14 +44,20 @@ def test_a_working_directory_follows(queue):
     assert b.call("getcwd") == f"{top}/done/job"
 
 
-def test_the_next_folder_of_the_former_name_keeps_its_path(queue):
-    a, b, top = queue
-    b.call("open", "new/job", os.O_RDONLY)
-    a.call("rename", "new/job", "work/job")
-    a.call("mkdir", "new/job")
-    b.call("chdir", "new/job")
-    b.stat(f"{top}/work/job")
-    assert b.call("getcwd") == f"{top}/new/job"
+@pytest.mark.parametrize("hands_over", [False, True])
+def test_the_next_folder_of_the_former_name_keeps_its_path(pool, queue, hands_over):
+    a, _, top = queue
+    top = top.replace("/m", PLACE, 1)
+    with held_mount(pool, CLIENTS[1]) as holder, applications(pool) as start:
+        b = start(1)
+        b.call("open", f"{top}/new/job", os.O_RDONLY)
+        a.call("rename", "new/job", "work/job")
+        a.call("mkdir", "new/job")
+        b.call("chdir", f"{top}/new/job")
+        if hands_over:
+            assert holder.replace() is None
+        b.stat(f"{top}/work/job")
+        assert b.call("getcwd") == f"{top}/new/job"
 
 
 @pytest.mark.parametrize("look", ["stat work/job", "ls -l work"])

@@ -73,15 +73,20 @@ fuse_has_alias(fuse_state_t *state, struct iatt *attr)
 static gf_boolean_t
 fuse_may_drop(fuse_alias_t *alias)
 {
-    gf_boolean_t may_drop = _gf_false;
+    fuse_private_t *priv = alias->this->private;
+    gf_boolean_t may_drop = _gf_true;
     inode_t *parent = NULL;
     inode_t *owner = NULL;
 
     if (fuse_name_is_mounted(alias->parent, alias->name, alias->time) ||
         !(parent = fuse_ino_to_inode(alias->parent, alias->this)))
         return _gf_false;
-    owner = inode_grep(parent->table, parent, alias->name);
-    may_drop = !owner || !gf_uuid_compare(owner->gfid, alias->gfid);
+    /* The table lacks the names from before a graph switch or a hand-over. */
+    if ((owner = inode_grep(parent->table, parent, alias->name)))
+        may_drop = !gf_uuid_compare(owner->gfid, alias->gfid);
+    else if (priv->switched_at)
+        may_drop = !fuse_name_has_other_node(alias->parent, alias->name,
+                                             alias->gfid);
     inode_unref(owner);
     inode_unref(parent);
     return may_drop;

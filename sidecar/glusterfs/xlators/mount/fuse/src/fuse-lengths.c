@@ -118,9 +118,10 @@ fuse_raise_pinned_length(fuse_state_t *state)
 void
 fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
 {
-    /* The kernel ignores an answer that a write has overtaken. */
-    node->is_size_valid = state->began > node->growth.time ||
-                          length >= node->i_size;
+    /* The kernel ignores an answer that a write or a drop has overtaken. */
+    if (!state->drop.length)
+        node->is_size_valid = state->began > node->growth.time ||
+                              length >= node->i_size;
     if (length > node->i_size)
         node->growth.time = gf_now_ns();
     node->i_size = length;
@@ -139,7 +140,9 @@ fuse_announce_length(fuse_state_t *state)
 
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
-        if (!holds_inode_lock && node->truncate_time > state->check.began)
+        /* The kernel can forget the file during a reader's check. */
+        if (node->index.id != finh->nodeid ||
+            (!holds_inode_lock && node->truncate_time > state->check.began))
             state->drop.length = 0;
         if (state->drop.length > fuse_due_length(node)) {
             node->growth.length = state->drop.length;

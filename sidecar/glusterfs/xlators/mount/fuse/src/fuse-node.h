@@ -205,6 +205,8 @@ void
 fuse_node_forgotten(uint64_t id, uint64_t lookups);
 char *
 fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size);
+gf_boolean_t
+fuse_name_has_other_node(uint64_t parent, const char *name, uuid_t gfid);
 void
 fuse_node_save(fuse_node_t *node);
 int

@@ -267,6 +267,24 @@ fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size)
     return path;
 }
 
+/* Whether the kernel was last told this name for a file other than `gfid`. It
+ * reads all records. */
+gf_boolean_t
+fuse_name_has_other_node(uint64_t parent, const char *name, uuid_t gfid)
+{
+    fuse_node_record_t *record = &fuse_session->nodes[FUSE_FIRST_RECORD];
+    gf_boolean_t has = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    for (; !has && record < &fuse_session->nodes[fuse_session->node_end];
+         record++)
+        has = record->lookups && record->parent == parent &&
+              !strcmp(record->name, name) &&
+              gf_uuid_compare(record->gfid, gfid);
+    pthread_mutex_unlock(&mutex);
+    return has;
+}
+
 /* -- successors */
 
 /* Records the name and the claim of a locked node. */
