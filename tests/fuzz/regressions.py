@@ -20,6 +20,7 @@ MISSING_PAIR = pack(">I", 2) + serialized(b"user.a\0", b"b")[4:]
 
 REFUSED_STATES = {
     "no-version": CRASHES + damage("header", 0, 0, 0),
+    "no-version-and-no-init": CRASHES + damage("header", 0, 0, 0) + damage("init", 0, 20, 0),
     "requests-end-at-0": CRASHES + damage("header", 0, 4, 0),
     "too-many-requests": CRASHES + damage("header", 0, 7, 0x7F),
     "too-many-handles": CRASHES + damage("header", 0, 11, 0x7F),

@@ -62,6 +62,13 @@ fuse_session_format(fuse_session_t *session)
     session->version = FUSE_SESSION_VERSION;
 }
 
+static gf_boolean_t
+fuse_session_was_used(fuse_session_t *session)
+{
+    return session->agreed.major || session->request_end > FUSE_FIRST_RECORD ||
+           session->nodes[FUSE_FIRST_RECORD].lookups;
+}
+
 /* Sets priv->fd if the session is kept. Returns 0, or -1 and logs why. */
 int
 fuse_session_attach(xlator_t *this)
@@ -92,7 +99,7 @@ fuse_session_attach(xlator_t *this)
     }
     fcntl(file, F_SETFD, FD_CLOEXEC);
     madvise(fuse_session, sizeof(*fuse_session), MADV_DONTDUMP);
-    if (!version && fuse_session->agreed.major) {
+    if (!version && fuse_session_was_used(fuse_session)) {
         fuse_session_report("failed " FUSE_DAMAGED "it has no version");
         return -1;
     }
