@@ -52,6 +52,9 @@ class MemberKey(StrEnum):
     """Folders on the node's disk in which an earlier brick ran, separated by spaces."""
     HEALS = "heals"
     """The number of entries on the node's brick that another brick of its set lacks; empty if unknown."""
+    FILES = "files"
+    """The estimated number of files and folders on the node's brick, while a copy of its set catches up.
+    Empty at other times, and if unknown."""
     CAUGHT_UP = "caughtUp"
     """The value of `StatusKey.WATCH` when the sidecar last confirmed that its brick had come in sync since
     the brick started. Empty while the brick is not known to be in sync."""
@@ -143,7 +146,7 @@ MEMBER_TELEMETRY: Final = frozenset(
     {
         *(MemberKey.WHY, MemberKey.ORDER, MemberKey.UNHEALED, MemberKey.UNMOVED),
         *(MemberKey.USED, MemberKey.FREE, MemberKey.INODES_USED, MemberKey.INODES_FREE),
-        MemberKey.SHARED_DISK,
+        *(MemberKey.SHARED_DISK, MemberKey.FILES),
     }
 )
 """Member keys whose changes wake no sidecar. People read them, and no rule needs them promptly."""

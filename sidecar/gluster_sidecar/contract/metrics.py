@@ -70,6 +70,15 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_brick_in_sync": _of_cluster(
         "1 if the brick runs and is known to have every write, else 0", SET, NODE
     ),
+    "gluster_brick_refill_files_done": _of_cluster(
+        "Estimated files and folders on a brick that catches up; absent for others, and if unknown", SET, NODE
+    ),
+    "gluster_brick_refill_files_wanted": _of_cluster(
+        "Estimated files and folders that such a brick will have: those of a copy in sync", SET, NODE
+    ),
+    "gluster_brick_refill_seconds_left": _of_cluster(
+        "Estimated seconds until such a brick has them all; absent unless it gains on that copy", SET, NODE
+    ),
     "gluster_volume_bricks": _of_cluster("Bricks of the volume"),
     "gluster_volume_bricks_up": _of_cluster("Bricks of the volume that run"),
     "gluster_volume_split_brain_entries": _of_cluster(

@@ -245,7 +245,8 @@ class Loop:
 
     def _report_own(self, seen: Seen) -> tuple[report.Readiness, int | None]:
         cluster = seen.cluster
-        ready = report.readiness(cluster, self._node.behind(cluster))
+        behind = self._node.behind(cluster)
+        ready = report.readiness(cluster, behind)
         self.health.readiness = ready
         brick = report.own_brick(cluster)
         pending = brick_folders.pending_heals(brick.path) if brick else None
@@ -269,6 +270,7 @@ class Loop:
                 max_op_version=self._node.max_op_version(self.executor.gluster),
                 left=self._node.left(cluster, self.observer.mountinfo, self.clock()),
                 searched=self._node.searched(cluster),
+                files=self._node.files(cluster, behind, self.clock()),
             )
             self.writer.write(seen.documents[name], data)
         return ready, pending

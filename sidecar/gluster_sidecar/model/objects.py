@@ -133,6 +133,8 @@ class Member:
     """Whether the sidecars created this object for a leaving node."""
     override: str = ""
     """As `contract.OVERRIDE_ANNOTATION`."""
+    files: int | None = None
+    """As `MemberKey.FILES`. No rule reads it."""
 
     @property
     def copy(self) -> str:

@@ -62,6 +62,8 @@ class Pace:
     """The bytes that have to move."""
     scan: Move | None = None
     """The files that have to be looked at, and moved if they belong elsewhere."""
+    refilled: Mapping[int, int] = field(default_factory=dict)
+    """By how many files per hour each node's copy gains on the others. Absent if it does not."""
 
 
 class Standing(StrEnum):

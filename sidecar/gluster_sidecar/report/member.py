@@ -40,6 +40,7 @@ def own_member(
     max_op_version: str = "",
     left: Mapping[str, tuple[int, Sequence[str]]] | None = None,
     searched: str = "",
+    files: int | None = None,
 ) -> dict[str, str]:
     """Returns the data of this node's member object. For `ran`, `left` and `searched`, see
     `brick_folders.used_bricks`, `Member.left` and `MemberKey.SEARCHED`.
@@ -68,6 +69,7 @@ def own_member(
         MemberKey.PLAIN_BEFORE: " ".join(sorted(cluster.own.plain_before)[:FEW]),
         MemberKey.LOST: " ".join(sorted(cluster.own.lost)),
         **own_disk(usage),
+        MemberKey.FILES: "" if files is None else str(files),
         MemberKey.SEARCHED: searched,
         MemberKey.LEFT: "" if left is None else format_left(left),
         MemberKey.LEFT_PLAN: "" if left is None or cluster.plan is None else cluster.plan.version,

@@ -47,7 +47,7 @@ def slim(cluster: Cluster) -> Cluster:
     counted = any(member.earlier for member in cluster.members.values())
     inodes: dict[str, Any] = {} if counted else {"inodes_used": None, "inodes_free": None}
     members = {
-        node: replace(m, knows=m.knows & me, uuid=m.uuid and m.uuid[:8], **inodes)
+        node: replace(m, knows=m.knows & me, uuid=m.uuid and m.uuid[:8], files=None, **inodes)
         for node, m in cluster.members.items()
     }
     if pool is not None:

@@ -17,6 +17,8 @@ from gluster_sidecar.model import Cluster, Move, Pace, Task, TaskState, Volume
 from gluster_sidecar.planner.capacity import files_to_scan, left_to_move, room_of
 from gluster_sidecar.planner.safety import entries_lacked
 
+from .refill import files_by_node
+
 HOUR: Final = timedelta(hours=1)
 LEAST_FILLED: Final = 4 << 26
 """Bytes. Nodes report disk usage in steps of 64 MiB, and a single file may cause one step."""
@@ -71,6 +73,10 @@ def _of_scan() -> Trend:
     return Trend(timedelta(seconds=15), timedelta(seconds=15), timedelta(minutes=5))
 
 
+def _of_refill() -> Trend:
+    return Trend(timedelta(seconds=15), timedelta(seconds=30), timedelta(minutes=15))
+
+
 def _of_use() -> Trend:
     return Trend(timedelta(minutes=15), HOUR, 6 * HOUR)
 
@@ -91,6 +97,8 @@ class Paces:
     _total: int = 0
     _scanned: Trend = field(default_factory=_of_scan)
     _files: int = 0
+    _refills: dict[int, Trend] = field(default_factory=dict)
+    """The missing files of each copy that catches up, by node."""
 
     def see(self, cluster: Cluster, volume: Volume) -> None:
         """To be called for each observation, in order."""
@@ -106,7 +114,16 @@ class Paces:
             hours=round(self._used.lasts / HOUR) if grows else 0,
             move=self._see_move(cluster, volume, task) if task else None,
             scan=self._see_scan(cluster, volume, task) if task else None,
+            refilled=self._see_refills(cluster, volume),
         )
+
+    def _see_refills(self, cluster: Cluster, volume: Volume) -> dict[int, int]:
+        progress = files_by_node(cluster, volume)
+        self._refills = {node: self._refills.get(node, _of_refill()) for node in sorted(progress)}
+        for node, trend in self._refills.items():
+            trend.add(cluster.at, progress[node].left)
+        gains = {node: -(trend.an_hour or 0) for node, trend in self._refills.items()}
+        return {node: coarse(gain) for node, gain in gains.items() if gain >= 1}
 
     def _see_task(self, volume: Volume) -> Task | None:
         tasks = (volume.removal, volume.rebalance)
@@ -164,6 +181,7 @@ def text(pace: Pace) -> str:
     """
     said = {
         **({"healed": dict(pace.healed)} if pace.healed else {}),
+        **({"refilled": dict(pace.refilled)} if pace.refilled else {}),
         **({"filled": pace.filled, "hours": pace.hours} if pace.filled else {}),
         **({"move": astuple(pace.move)} if pace.move else {}),
         **({"scan": astuple(pace.scan)} if pace.scan else {}),
@@ -181,7 +199,10 @@ def parse(said: str) -> Pace:
     """
     try:
         found = json.loads(said)
-        healed = {int(node): int(fewer) for node, fewer in found.get("healed", {}).items()}
+        healed, refilled = (
+            {int(node): int(rate) for node, rate in found.get(key, {}).items()}
+            for key in ("healed", "refilled")
+        )
         filled, hours = int(found.get("filled", 0)), int(found.get("hours", 0))
         move, scan = (Move(*map(int, found[key])) if key in found else None for key in ("move", "scan"))
     except (ValueError, TypeError, AttributeError, OverflowError):
@@ -190,6 +211,8 @@ def parse(said: str) -> Pace:
         filled,
         hours,
         *healed.values(),
+        *refilled.values(),
         *(n for progress in (move, scan) if progress for n in astuple(progress)),
     )
-    return Pace(healed, filled, hours, move, scan) if min(numbers) >= 0 and max(numbers) < 1 << 63 else Pace()
+    is_valid = min(numbers) >= 0 and max(numbers) < 1 << 63
+    return Pace(healed, filled, hours, move, scan, refilled) if is_valid else Pace()

@@ -10,7 +10,8 @@ from gluster_sidecar.contract.moving import seconds_for
 from gluster_sidecar.model import Brick, Member, Pace, Volume
 from gluster_sidecar.planner.capacity import room_of
 from gluster_sidecar.report.rates import parse
-from gluster_sidecar.report.replicas import quorum, replica
+from gluster_sidecar.report.refill import Files, files_by_node
+from gluster_sidecar.report.replicas import CopyState, quorum, replica
 
 from .phrases import parse_time, short
 from .snapshot import ClusterSnapshot
@@ -23,12 +24,13 @@ AHEAD: Final = 12
 
 
 def sets(snapshot: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
-    found, healed = [], pace(snapshot).healed
+    found, rates, files = [], pace(snapshot), files_by_node(snapshot.cluster, volume)
     for number, one in enumerate(volume.sets, start=1):
         copies = tuple(
             _with_pace(
                 _copy(snapshot, volume, one, brick, arbiter=volume.arbiter and brick is one[-1]),
-                healed.get(brick.node or 0),
+                rates,
+                files.get(brick.node or 0),
             )
             for brick in one
         )
@@ -43,11 +45,15 @@ def pace(snapshot: ClusterSnapshot) -> Pace:
     return Pace() if stale else parse(snapshot.value(STATUS_NAME, StatusKey.PACE))
 
 
-def _with_pace(copy: Copy, fewer_an_hour: int | None) -> Copy:
-    if not copy.entries or not fewer_an_hour:
-        return copy
-    seconds = 3600 * copy.entries // fewer_an_hour
-    return replace(copy, fewer_an_hour=fewer_an_hour, seconds_left=seconds)
+def _with_pace(copy: Copy, rates: Pace, files: Files | None) -> Copy:
+    """While files are missing they decide the time, because an entry may be a whole tree."""
+    if copy.entries and (fewer_an_hour := rates.healed.get(copy.node or 0)):
+        copy = replace(copy, fewer_an_hour=fewer_an_hour, seconds_left=3600 * copy.entries // fewer_an_hour)
+    if files and copy.state is CopyState.CATCHING_UP:
+        copy = replace(copy, files=files, files_an_hour=rates.refilled.get(copy.node or 0))
+        if copy.lacks_files:
+            copy = replace(copy, seconds_left=files.seconds_left(copy.files_an_hour))
+    return copy
 
 
 def _copy(

@@ -55,8 +55,19 @@ def short(text: str, namespace: str) -> str:
     return re.sub(rf"\.{re.escape(namespace)}\.svc(\.[a-z0-9-]+)+", "", text)
 
 
+def files_words(copy: Copy) -> str:
+    """Says how many of its files a copy has, with three digits at most; empty unless it `lacks_files`."""
+    if copy.files is None or not copy.lacks_files:
+        return ""
+    unit = 10 ** max(0, len(str(copy.files.total)) - 3)
+    done, total = copy.files.done // unit * unit, -(-copy.files.total // unit) * unit
+    time = "time left unknown" if copy.seconds_left is None else f"{about(copy.seconds_left)} left"
+    return f"about {done} of {count(total, 'file', 'files')}, {time}"
+
+
 def state_of(copy: Copy) -> str:
     """Describes a copy within a sentence."""
     left = f", {count(copy.entries, 'entry', 'entries')} left" if copy.entries else ""
     left += f", {about(copy.seconds_left)}" if copy.seconds_left is not None else ""
+    left = f", {files}" if (files := files_words(copy)) else left
     return copy.state.replace("-", " ") + left + (f" ({copy.why})" if copy.why else "")

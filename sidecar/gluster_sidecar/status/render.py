@@ -18,7 +18,7 @@ from .backup import facts
 from .claims import summary
 from .client_upgrades import outdated_lines
 from .clients import client_words, promised_words
-from .phrases import duration
+from .phrases import duration, files_words
 from .view import Copy, Forecast, Idle, Level, Progress, Room, Set, View, Volume
 
 MOST_IN_SYNC: Final = 4
@@ -174,9 +174,11 @@ def state_words(state: CopyState | None) -> str:
 
 def copy_words(copy: Copy) -> str:
     said = state_words(copy.state) + (" (arbiter)" if copy.arbiter else "")
-    if copy.entries:
+    if files := files_words(copy):
+        said += f", {files}"
+    elif copy.entries:
         said += f", {count(copy.entries, 'entry', 'entries')} left"
-        said += _pace(copy)
+        said += _pace(copy) + ("" if copy.files else " (missing files unknown)")
     return said + (f": {copy.why}" if copy.why else "")
 
 

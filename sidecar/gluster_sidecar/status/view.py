@@ -8,6 +8,7 @@ from enum import StrEnum
 
 from gluster_sidecar.contract import CLIENT
 from gluster_sidecar.contract.jobs import JobTrouble
+from gluster_sidecar.report.refill import Files
 from gluster_sidecar.report.replicas import SERVES, CopyState, is_available
 
 
@@ -74,11 +75,22 @@ class Copy:
     fewer_an_hour: int | None = None
     """The estimated decrease of `entries` per hour; None if it is unknown or there is no decrease."""
     seconds_left: int | None = None
-    """The estimated time until the copy is in sync, at that rate."""
+    """The estimated time until the copy is in sync, at that rate or at that of `files`."""
     room: Room | None = None
     """The disk usage in bytes; None if not known."""
     pending: int | None = None
     """The number of entries on this copy that another copy of the set lacks; None if not known."""
+    files: Files | None = None
+    """How far a copy is that catches up; None for other copies, and if not known."""
+    files_an_hour: int | None = None
+    """The estimated decrease of the missing files per hour; None if it is unknown or there is no decrease."""
+
+    @property
+    def lacks_files(self) -> bool:
+        """Whether `files` says more than `entries`. The two counts are seconds apart, so a small difference
+        that does not shrink may come from an application."""
+        files = self.files
+        return bool(files and files.left and (self.files_an_hour or 100 * files.left > files.total))
 
 
 @dataclass(frozen=True, slots=True)

@@ -316,7 +316,7 @@ def test_telemetry_decides_nothing_but_whether_there_is_room(kind: Kind, telemet
         item["metadata"]["name"] = name
         return parse.member(item) if kind is Kind.MEMBER else parse.notes(item)
 
-    for key in telemetry - sized - {MemberKey.UNHEALED, MemberKey.UNMOVED}:
+    for key in telemetry - sized - {MemberKey.UNHEALED, MemberKey.UNMOVED, MemberKey.FILES}:
         assert read({key: "1"}) == read({key: "2"}), key
 
 

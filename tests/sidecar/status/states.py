@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from copy import deepcopy
 from dataclasses import replace
 from functools import cache
 
-from gluster_sidecar.contract import STATUS_NAME, StatusKey
+from gluster_sidecar.contract import STATUS_NAME, MemberKey, StatusKey, member_name
 from gluster_sidecar.model import Blame, Move, Pace, Service
 from gluster_sidecar.report import own_disk
 from gluster_sidecar.report.rates import text
@@ -31,16 +31,28 @@ def healthy() -> Objects:
     return cluster().objects()
 
 
-def catching_up() -> Objects:
-    """Node 4 came back a minute ago; node 3 blames it."""
+def behind(pace: Pace, files: Mapping[int, int | str]) -> Written:
+    """Node 3 blames node 4. `files` is what each has counted on its brick."""
     written = cluster()
     written.world.heals = 17
     written.world.words[3] = 17
     written.world.blames[3] = {brick(4): Blame(process(4), blamed=True)}
     written.behind[4] = 17
+    written.changes = {member_name(node): {MemberKey.FILES: str(files[node])} for node in files}
+    written.changes[STATUS_NAME] = {StatusKey.PACE: text(pace)}
+    return written
+
+
+def catching_up() -> Objects:
+    """Node 4 came back a minute ago."""
+    written = behind(Pace({4: 250}), {3: 934_464, 4: 934_464})
     written.events.append((50, "gluster-plan", "storage node 1 starts healing the pending entries"))
-    written.changes[STATUS_NAME] = {StatusKey.PACE: text(Pace({4: 250}))}
     return written.objects()
+
+
+def refilling() -> Objects:
+    """Node 4 has a new disk."""
+    return behind(Pace({4: 250}, refilled={4: 2_000_000}), {3: 934_464, 4: 212_992}).objects()
 
 
 def filling() -> Objects:
@@ -131,7 +143,7 @@ def forming() -> Objects:
 
 STATES = (
     *(healthy, catching_up, machine_dead, disk_lost, hung_brick, hung_disk, split_brain, shrink, disk_full),
-    *(outage, api_away, sixty_nodes, forming, filling),
+    *(outage, api_away, sixty_nodes, forming, filling, refilling),
 )
 
 

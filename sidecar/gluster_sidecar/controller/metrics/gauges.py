@@ -10,6 +10,7 @@ from gluster_sidecar import planner
 from gluster_sidecar.model import Brick, Cluster, Pool, TaskState, Volume
 from gluster_sidecar.model.disk_usage import Usage
 from gluster_sidecar.report import own_brick, trouble
+from gluster_sidecar.report.refill import files_by_node
 from gluster_sidecar.report.replicas import CopyState, replica
 
 Found = Iterator[tuple[str, float | None]]
@@ -128,6 +129,16 @@ def _of_cluster(cluster: Cluster) -> Iterator[tuple[tuple[str, ...], float | Non
         yield ("gluster_pods_outdated",), sum(map(cluster.outdated, cluster.pods))
     if volume is not None and volume.started and volume.detailed:
         yield from _of_volume(cluster, volume)
+        yield from _of_refills(cluster, volume)
+
+
+def _of_refills(cluster: Cluster, volume: Volume) -> Iterator[tuple[tuple[str, ...], float | None]]:
+    numbers = {brick.node: number for number, one in enumerate(volume.sets, start=1) for brick in one}
+    for node, files in files_by_node(cluster, volume).items():
+        labels, rate = (str(numbers[node]), str(node)), cluster.own.pace.refilled.get(node)
+        yield ("gluster_brick_refill_files_done", *labels), files.done
+        yield ("gluster_brick_refill_files_wanted", *labels), files.total
+        yield ("gluster_brick_refill_seconds_left", *labels), files.seconds_left(rate)
 
 
 def _of_volume(cluster: Cluster, volume: Volume) -> Labelled:

@@ -16,7 +16,7 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner import is_leader
 from gluster_sidecar.planner.safety import entries_missing
 from gluster_sidecar.planner.shrink import to_search
-from gluster_sidecar.system import brick_files, fingerprints, mount_table
+from gluster_sidecar.system import brick_files, fingerprints, handle_sample, mount_table
 
 from .partners import OlderPartners
 
@@ -26,6 +26,8 @@ WALK_SECONDS: Final = 60.0
 """The interval between scans of a leaving node's bricks. An operator may have removed the leftover files."""
 LINGER_SECONDS: Final = 11.0
 """A removed brick serves late clients for ten more seconds (glusterd-lingering-bricks.patch)."""
+COUNT_SECONDS: Final = 10.0
+"""The interval between counts of the brick's files, while a copy of its set catches up."""
 
 
 @dataclass(slots=True)
@@ -45,6 +47,8 @@ class OwnNode:
     """When the brick was first seen stopped; infinite while it runs."""
     _searched: str = ""
     """See `MemberKey.SEARCHED`."""
+    _counted: tuple[float, str, int | None] | None = None
+    """The last count of files: its time, the brick, and its result."""
 
     def behind(self, cluster: Cluster) -> int | None:
         """Returns the number of entries that this node's brick lacks, or None if unknown.
@@ -70,6 +74,16 @@ class OwnNode:
             return 0 if self.caught_up else None
         self.caught_up = "" if behind else processes.get(brick.path, "")
         return behind
+
+    def files(self, cluster: Cluster, behind: int | None, now: float) -> int | None:
+        """Returns `MemberKey.FILES`. `behind` is the result of the method of that name."""
+        brick = report.own_brick(cluster)
+        is_source = any(blame.blamed and blame.process for blame in (cluster.own.blames or {}).values())
+        if brick is None or not (behind or is_source):
+            self._counted = None
+        elif not self._counted or self._counted[1] != brick.id or now - self._counted[0] >= COUNT_SECONDS:
+            self._counted = now, brick.id, handle_sample.count_files(brick.path)
+        return self._counted[2] if self._counted else None
 
     def op_version(self, gluster: Gluster) -> str:
         """Returns the operating version of this node's glusterd, or an empty string if the query fails.

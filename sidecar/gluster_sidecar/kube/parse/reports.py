@@ -83,6 +83,7 @@ def member(item: Object) -> Member | None:
         plain_before=frozenset(data.get(MemberKey.PLAIN_BEFORE, "").split()),
         lost=frozenset(data.get(MemberKey.LOST, "").split()),
         heals=count_of(data.get(MemberKey.HEALS)),
+        files=count_of(data.get(MemberKey.FILES)),
         caught_up=data.get(MemberKey.CAUGHT_UP, ""),
         start_asked=data.get(MemberKey.START_ASKED, ""),
         start_granted=data.get(MemberKey.START_GRANTED, ""),
