@@ -4,6 +4,7 @@ import ctypes
 import fcntl
 import mmap
 import os
+import struct
 from pathlib import Path
 
 LOCKS = {"fcntl": fcntl.lockf, "flock": fcntl.flock}
@@ -47,6 +48,28 @@ def attribute(file, text):
 
 def lock(kind, fd, how):
     LOCKS[kind](fd, getattr(fcntl, how))
+
+
+def lock_range(fd, how, start, length):
+    fcntl.lockf(fd, getattr(fcntl, how), length, start)
+
+
+def hold_ranges(prefix, files, count):
+    """Locks so many files, and unlocks single bytes until each has `count` ranges."""
+    fds = [os.open(f"{prefix}-{number}", os.O_RDWR | os.O_CREAT) for number in range(files)]
+    for fd in fds:
+        lock_range(fd, "LOCK_EX", 0, 0)
+        for number in range(count - 1):
+            lock_range(fd, "LOCK_UN", 2 * number + 1, 1)
+    return fds
+
+
+def locks_by_byte(name, size):
+    """Returns the lock that another process has on each of the file's first bytes."""
+    names = {fcntl.F_UNLCK: "LOCK_UN", fcntl.F_RDLCK: "LOCK_SH", fcntl.F_WRLCK: "LOCK_EX"}
+    with open(name) as file:
+        questions = (struct.pack("hhqqi", fcntl.F_WRLCK, 0, byte, 1, 0) for byte in range(size))
+        return [names[struct.unpack("hhqqi", fcntl.fcntl(file, fcntl.F_GETLK, one))[0]] for one in questions]
 
 
 def rename2(old, new, flags=1):

@@ -30,7 +30,7 @@
 
 /* For all sets together, because locks move between them. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static struct list_head held = {&held, &held};
+static gf_lock_table_t held = GF_LOCK_TABLE_INIT(held);
 /* Under way. A call and a repair of the same range exclude each other. In both,
  * `lacks` has the copies that have gone down meanwhile. */
 static struct list_head calls = {&calls, &calls};
@@ -145,6 +145,34 @@ afr_unlock_on(xlator_t *set, uint64_t copies, gf_file_lock_t *range)
     return afr_send(set, copies, range, F_UNLCK, GF_LOCK_PLAIN);
 }
 
+/* -- the locks that are held */
+
+static void
+__afr_hold(gf_file_lock_t *lock)
+{
+    lock->fd->lk_ctx->set = lock->set;
+    if (!gf_lock_table_add(&held, gf_file_lock_dup(lock)))
+        lock->fd->lk_ctx->is_lost = _gf_true;
+}
+
+/* Returns a set that had a part of the range, or NULL. */
+static xlator_t *
+__afr_cut(gf_file_lock_t *range)
+{
+    gf_file_lock_t *lock = NULL;
+    xlator_t *set = NULL;
+    fd_t *fd = NULL;
+
+    while ((lock = gf_lock_table_find(&held, range))) {
+        if (!set || lock->set != range->set)
+            set = lock->set;
+        fd = lock->fd;
+        if (!gf_lock_table_cut(&held, lock, range))
+            fd->lk_ctx->is_lost = _gf_true;
+    }
+    return set;
+}
+
 /* -- repairs */
 
 /* Returns a copy that references the fd, or NULL if that is being closed. */
@@ -155,8 +183,7 @@ __afr_copy_lock(gf_file_lock_t *lock)
 
     /* fd_unref() counts under this lock. */
     LOCK(&lock->fd->inode->lock);
-    if (GF_ATOMIC_GET(lock->fd->refcount) &&
-        (copy = gf_memdup(lock, sizeof(*lock))))
+    if (GF_ATOMIC_GET(lock->fd->refcount) && (copy = gf_file_lock_dup(lock)))
         fd_ref(lock->fd);
     UNLOCK(&lock->fd->inode->lock);
     return copy;
@@ -172,7 +199,7 @@ afr_free_copy(gf_file_lock_t *copy)
 static gf_file_lock_t *
 __afr_original(gf_file_lock_t *copy)
 {
-    gf_file_lock_t *lock = gf_file_lock_find(&held, copy);
+    gf_file_lock_t *lock = gf_lock_table_find(&held, copy);
 
     return lock && lock->fd == copy->fd && lock->set == copy->set &&
                    lock->type == copy->type && lock->start == copy->start &&
@@ -204,17 +231,15 @@ afr_begin_repair(gf_file_lock_t *copy, xlator_t *set, uint64_t *holders)
 static void
 afr_end_repair(gf_file_lock_t *copy, uint64_t holders)
 {
-    gf_file_lock_t *lock = NULL;
-
     pthread_mutex_lock(&mutex);
     list_del(&copy->list);
-    if ((lock = gf_file_lock_find(&held, copy))) {
-        lock->fd->lk_ctx->set = lock->set = copy->set;
-        lock->lacks = ~holders | copy->lacks;
-        if (!holders || (copy->lacks && !afr_suffice(lock->set, ~lock->lacks)))
-            lock->fd->lk_ctx->is_lost = _gf_true;
-        if (!holders)
-            gf_file_lock_cut(lock, copy);
+    if (__afr_cut(copy)) {
+        if (!holders ||
+            (copy->lacks && !afr_suffice(copy->set, holders & ~copy->lacks)))
+            copy->fd->lk_ctx->is_lost = _gf_true;
+        copy->lacks |= ~holders;
+        if (holders)
+            __afr_hold(copy);
     }
     pthread_mutex_unlock(&mutex);
 }
@@ -262,7 +287,7 @@ afr_list_repairs(xlator_t *set, struct list_head *copies)
     gf_file_lock_t *copy = NULL;
 
     pthread_mutex_lock(&mutex);
-    list_for_each_entry(lock, &held, list)
+    list_for_each_entry(lock, &held.all, list)
     {
         if (__afr_needs_repair(set, lock) && (copy = __afr_copy_lock(lock)))
             list_add_tail(&copy->list, copies);
@@ -312,9 +337,11 @@ afr_tend_locks(xlator_t *this)
     gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
-    list_for_each_entry(lock, &held, list)
+    list_for_each_entry(lock, &held.all, list)
     {
-        if (!priv->tends_locks && __afr_needs_repair(this, lock))
+        if (priv->tends_locks)
+            break;
+        if (__afr_needs_repair(this, lock))
             priv->tends_locks = !synctask_new(this->ctx->env, afr_repair_locks,
                                               afr_locks_repaired, NULL, this);
     }
@@ -324,7 +351,7 @@ afr_tend_locks(xlator_t *this)
 void
 afr_copy_lost_locks(xlator_t *this, int child)
 {
-    struct list_head *lists[] = {&held, &calls, &waits, &repairs};
+    struct list_head *lists[] = {&held.all, &calls, &waits, &repairs};
     gf_file_lock_t *lock = NULL;
 
     pthread_mutex_lock(&mutex);
@@ -334,7 +361,7 @@ afr_copy_lost_locks(xlator_t *this, int child)
             if (lock->set != this)
                 continue;
             lock->lacks |= BIT(child);
-            if (lists[i] == &held && !afr_suffice(this, ~lock->lacks))
+            if (lists[i] == &held.all && !afr_suffice(this, ~lock->lacks))
                 lock->fd->lk_ctx->is_lost = _gf_true;
         }
     }
@@ -346,17 +373,18 @@ void
 afr_forget_locks(fd_t *fd)
 {
     gf_file_lock_t *lock = NULL;
-    gf_file_lock_t *next = NULL;
+    xlator_t *set = NULL;
 
     if (!fd->lk_ctx->set)
         return;
     pthread_mutex_lock(&mutex);
-    list_for_each_entry_safe(lock, next, &held, list)
-    {
-        if (lock->fd == fd) {
-            list_del(&lock->list);
-            GF_FREE(lock);
-        }
+    /* During a move, they are on two sets. */
+    while ((lock = gf_lock_table_from(&held, fd->inode, set, fd)) &&
+           lock->file == fd->inode) {
+        if (lock->fd == fd)
+            gf_lock_table_remove(&held, lock);
+        else
+            set = lock->set == set ? set + 1 : lock->set;
     }
     pthread_mutex_unlock(&mutex);
 }
@@ -371,12 +399,14 @@ afr_is_locked_elsewhere(xlator_t *set, inode_t *inode, gf_file_lock_t **copy)
     gf_boolean_t is_locked = _gf_false;
 
     pthread_mutex_lock(&mutex);
-    list_for_each_entry(lock, &held, list)
-    {
-        is_locked = lock->file == inode && lock->set != set &&
-                    (!copy || (*copy = __afr_copy_lock(lock)));
-        if (is_locked)
-            break;
+    lock = gf_lock_table_from(&held, inode, NULL, NULL);
+    while (!is_locked && lock && lock->file == inode) {
+        if (lock->set == set) {
+            lock = gf_lock_table_from(&held, inode, set + 1, NULL);
+        } else {
+            is_locked = !copy || (*copy = __afr_copy_lock(lock));
+            lock = gf_lock_table_next(&held, lock);
+        }
     }
     pthread_mutex_unlock(&mutex);
     return is_locked;
@@ -457,37 +487,22 @@ afr_fetches_locks(call_frame_t *frame, synctask_cbk_t done)
 
 /* -- calls */
 
-/* Returns a set that had a part of the range, or NULL. */
-static xlator_t *
-__afr_cut(gf_file_lock_t *range)
-{
-    gf_file_lock_t *lock = NULL;
-    xlator_t *set = NULL;
-
-    while ((lock = gf_file_lock_find(&held, range))) {
-        if (!set || lock->set != range->set)
-            set = lock->set;
-        gf_file_lock_cut(lock, range);
-    }
-    return set;
-}
-
 /* Whether the call asks for nothing that its owner does not hold yet. */
 static gf_boolean_t
 __afr_only_releases(gf_file_lock_t *call)
 {
-    uint64_t missing = (uint64_t)(call->end - call->start) + 1;
+    gf_file_lock_t rest = *call;
     gf_file_lock_t *lock = NULL;
 
     if (call->type != F_RDLCK)
         return call->type == F_UNLCK;
-    list_for_each_entry(lock, &held, list)
-    {
-        if (gf_file_lock_overlap(lock, call))
-            missing -= (uint64_t)min(lock->end, call->end) -
-                       max(lock->start, call->start) + 1;
+    while ((lock = gf_lock_table_find(&held, &rest)) &&
+           lock->start <= rest.start) {
+        if (lock->end >= rest.end)
+            return _gf_true;
+        rest.start = lock->end + 1;
     }
-    return !missing;
+    return _gf_false;
 }
 
 /* Two calls of one owner could reach the copies in different orders. */
@@ -517,7 +532,7 @@ __afr_list_call(afr_local_t *local)
 
     /* A brick may drop what a call replaces before it lets it wait. */
     if (may_wait && gf_lock_kind(local->xdata_req) == GF_LOCK_ASKED &&
-        gf_file_lock_find(&held, call)) {
+        gf_lock_table_find(&held, call)) {
         local->cont.lk.cmd = F_SETLK;
         may_wait = _gf_false;
     }
@@ -709,12 +724,13 @@ afr_asked_granted(call_frame_t *frame)
     __afr_cut(call);
     /* A plain call is not repeated if another thread has changed its range. */
     call->lacks = (call->lacks == ALL_COPIES ? 0 : call->lacks) | ~locked;
-    call->fd->lk_ctx->set = set;
     if (!afr_suffice(set, ~call->lacks))
         call->fd->lk_ctx->is_lost = _gf_true;
-    list_move(&call->list, &held);
+    __afr_hold(call);
+    list_del(&call->list);
     local->asked.lock = NULL;
     pthread_mutex_unlock(&mutex);
+    GF_FREE(call);
     if (locked != afr_up(set))
         afr_tend_locks(set);
 }
@@ -743,14 +759,12 @@ afr_find_former_lock(gf_file_lock_t *part)
     part->type = F_UNLCK;
     part->lacks = ALL_COPIES;
     pthread_mutex_lock(&mutex);
-    list_for_each_entry(lock, &held, list)
-    {
-        if (lock->set != part->set || !gf_file_lock_overlap(lock, part))
-            continue;
-        if (lock->start > part->start) {
-            part->end = lock->start - 1;
-        } else {
-            part->end = min(part->end, lock->end);
+    lock = gf_lock_table_find(&held, part);
+    if (lock && lock->start > part->start) {
+        part->end = lock->start - 1;
+    } else if (lock) {
+        part->end = min(part->end, lock->end);
+        if (lock->set == part->set) {
             part->type = lock->type;
             part->lacks = lock->lacks;
         }
@@ -778,7 +792,7 @@ afr_restore_part(gf_file_lock_t *call, gf_file_lock_t *part, uint64_t granted)
     afr_unlock_on(set, holders & ~restored, part);
 
     pthread_mutex_lock(&mutex);
-    if ((lock = gf_file_lock_find(&held, part))) {
+    if ((lock = gf_lock_table_find(&held, part))) {
         lock->lacks |= holders & ~restored;
         if (!afr_suffice(set, ~lock->lacks))
             lock->fd->lk_ctx->is_lost = _gf_true;

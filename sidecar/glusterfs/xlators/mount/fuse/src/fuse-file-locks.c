@@ -15,19 +15,66 @@
 
 #define REVIEW_TIME ((uint64_t)GF_SEC_IN_NS)
 #define MOST_TASKS 32
+/* A review takes so many handles, or more if ten would not cover all. */
+#define REVIEW_STEPS 1024
+#define MOST_CLAIM_LOCKS 65536
+
+/* How many locks a claim has. One without any serves the next claim. */
+typedef struct {
+    struct list_head list;
+    struct fuse_claim *claim; /* NULL for all that is in none */
+    size_t locks;
+} fuse_tally_t;
 
 /* Also keeps a listed handle from being released. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static struct list_head locks = {&locks, &locks};
+static gf_lock_table_t locks = GF_LOCK_TABLE_INIT(locks);
+static struct list_head tallies = {&tallies, &tallies};
 static _Atomic int tasks;
+
+static fuse_member_t *
+fuse_file_of(fd_t *base)
+{
+    return fuse_member(THIS->ctx->root, base->inode);
+}
 
 static void
 fuse_lock_init(gf_file_lock_t *lock, fd_t *base, uint64_t owner, pid_t pid)
 {
-    lock->file = fuse_member(THIS, base->inode);
-    lock->fd = base;
-    lock->pid = pid;
+    *lock = (gf_file_lock_t){
+        .file = fuse_file_of(base), .fd = base, .pid = pid};
     set_lk_owner_from_uint64(&lock->owner, owner);
+}
+
+/* Returns NULL without memory. */
+static size_t *
+__fuse_tally_of(fuse_member_t *file)
+{
+    struct fuse_claim *claim = file ? file->claim : NULL;
+    fuse_tally_t *unused = NULL;
+    fuse_tally_t *tally = NULL;
+
+    list_for_each_entry(tally, &tallies, list)
+    {
+        if (tally->claim == claim)
+            return &tally->locks;
+        if (!tally->locks)
+            unused = tally;
+    }
+    if (!unused) {
+        if (!(unused = GF_CALLOC(1, sizeof(*unused), gf_fuse_mt_node_t)))
+            return NULL;
+        list_add(&unused->list, &tallies);
+    }
+    unused->claim = claim;
+    return &unused->locks;
+}
+
+static gf_boolean_t
+__fuse_add_lock(gf_file_lock_t *lock)
+{
+    lock->tally = __fuse_tally_of(lock->file);
+    return gf_lock_table_add(&locks, gf_file_lock_dup(lock));
 }
 
 /* That of a flush is the whole file. */
@@ -38,32 +85,46 @@ fuse_range_of(fuse_state_t *state, gf_file_lock_t *range)
     gf_file_lock_set_range(range, &state->lk_lock);
 }
 
-/* Returns the handle's next lock after that place in the list, or NULL. */
+/* Returns the handle's lock after that one, its first after NULL, or NULL. */
 static gf_file_lock_t *
-__fuse_next_lock(fd_t *base, struct list_head *place)
+__fuse_next_lock(fd_t *base, gf_file_lock_t *lock)
 {
-    while ((place = place->next) != &locks) {
-        if (list_entry(place, gf_file_lock_t, list)->fd == base)
-            return list_entry(place, gf_file_lock_t, list);
-    }
-    return NULL;
+    lock = lock ? gf_lock_table_next(&locks, lock)
+                : gf_lock_table_from(&locks, fuse_file_of(base), NULL, base);
+    return lock && lock->fd == base ? lock : NULL;
 }
 
 static gf_file_lock_t *
 fuse_next_lock(fd_t *base, gf_file_lock_t *lock)
 {
     pthread_mutex_lock(&mutex);
-    lock = __fuse_next_lock(base, lock ? &lock->list : &locks);
+    lock = __fuse_next_lock(base, lock);
     pthread_mutex_unlock(&mutex);
     return lock;
 }
 
+/* protocol/client only asks whether the fd's own list of locks is empty. Each
+ * change scans that list, so one entry stands for all. */
 static void
-__fuse_mark_handle(fd_t *base, gf_boolean_t has_locks)
+fuse_mark_fd(fd_t *fd, gf_boolean_t has_locks)
 {
+    struct gf_flock whole = {.l_type = has_locks ? F_WRLCK : F_UNLCK};
+
+    if (fd->lk_ctx->is_held != has_locks)
+        fd_lk_insert_and_merge(fd, F_SETLK, &whole);
+    fd->lk_ctx->is_held = has_locks;
+}
+
+static void
+__fuse_mark_handle(fd_t *base, gf_boolean_t has_lost_one)
+{
+    gf_boolean_t has_locks = has_lost_one || __fuse_next_lock(base, NULL);
     fd_t *fd = fuse_active_fd(base);
 
-    fuse_handle_record(base)->has_locks = fd->lk_ctx->is_held = has_locks;
+    fuse_handle_record(base)->has_locks = has_locks;
+    fuse_mark_fd(fd, has_locks);
+    if (has_lost_one)
+        fd->lk_ctx->is_lost = _gf_true;
     fd_unref(fd);
 }
 
@@ -75,9 +136,30 @@ fuse_holds_range(fuse_state_t *state)
 
     fuse_range_of(state, &range);
     pthread_mutex_lock(&mutex);
-    holds = gf_file_lock_find(&locks, &range) != NULL;
+    holds = gf_lock_table_find(&locks, &range) != NULL;
     pthread_mutex_unlock(&mutex);
     return holds;
+}
+
+/* Whether the call would add a lock to a claim that has too many. */
+gf_boolean_t
+fuse_exceeds_lock_limit(fuse_state_t *state)
+{
+    gf_boolean_t exceeds = _gf_false;
+    gf_file_lock_t *lock = NULL;
+    size_t *tally = NULL;
+    gf_file_lock_t range;
+
+    if (state->finh->opcode == FUSE_GETLK || state->lk_lock.l_type == F_UNLCK)
+        return _gf_false;
+    fuse_range_of(state, &range);
+    pthread_mutex_lock(&mutex);
+    tally = __fuse_tally_of(range.file);
+    lock = gf_lock_table_find(&locks, &range);
+    if (!lock || lock->start < range.start || lock->end > range.end)
+        exceeds = !tally || *tally >= MOST_CLAIM_LOCKS;
+    pthread_mutex_unlock(&mutex);
+    return exceeds;
 }
 
 /* The range of the request now has that type for its owner. */
@@ -87,24 +169,21 @@ fuse_record_lock(fuse_state_t *state, short type)
     fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->resolve.fd, state->this);
     gf_file_lock_t *lock = NULL;
     gf_file_lock_t range;
+    gf_boolean_t is_lost = _gf_false;
     fd_t *base = NULL;
 
     fuse_range_of(state, &range);
     pthread_mutex_lock(&mutex);
-    while ((lock = gf_file_lock_find(&locks, &range))) {
+    while ((lock = gf_lock_table_find(&locks, &range))) {
         base = lock->fd;
-        gf_file_lock_cut(lock, &range);
-        if (type == F_UNLCK || base != range.fd)
-            __fuse_mark_handle(base, __fuse_next_lock(base, &locks) != NULL);
+        is_lost = !gf_lock_table_cut(&locks, lock, &range);
+        if (type == F_UNLCK || base != range.fd || is_lost)
+            __fuse_mark_handle(base, is_lost);
     }
     if (type != F_UNLCK) {
-        if ((lock = gf_memdup(&range, sizeof(range))))
-            list_add(&lock->list, &locks);
-        else
-            state->fd->lk_ctx->is_lost = _gf_true;
         fdctx->was_locked = 1;
         fdctx->followed = state->began;
-        __fuse_mark_handle(range.fd, _gf_true);
+        __fuse_mark_handle(range.fd, !__fuse_add_lock(&range));
     }
     pthread_mutex_unlock(&mutex);
 }
@@ -114,10 +193,8 @@ __fuse_forget_locks(fd_t *base)
 {
     gf_file_lock_t *lock = NULL;
 
-    while ((lock = __fuse_next_lock(base, &locks))) {
-        list_del(&lock->list);
-        GF_FREE(lock);
-    }
+    while ((lock = __fuse_next_lock(base, NULL)))
+        gf_lock_table_remove(&locks, lock);
 }
 
 void
@@ -226,22 +303,29 @@ __fuse_review_handle(xlator_t *this, fd_t *base)
     return !is_lost;
 }
 
+/* Goes on where the last review has ended. */
 void
 fuse_review_locks(xlator_t *this)
 {
-    struct list_head *place = &locks;
+    static void *file;
+    static fd_t *next;
+    gf_file_lock_t *lock = NULL;
+    size_t count = 0;
     fd_t *base = NULL;
 
     pthread_mutex_lock(&mutex);
-    while ((place = place->next) != &locks) {
-        base = list_entry(place, gf_file_lock_t, list)->fd;
-        if (!__fuse_review_handle(this, base)) {
+    count = locks.count;
+    for (size_t steps = max(REVIEW_STEPS, count / 10); steps; steps--) {
+        lock = gf_lock_table_from(&locks, file, NULL, next);
+        file = lock ? lock->file : NULL;
+        next = lock ? lock->fd + 1 : NULL;
+        if (!lock)
+            break;
+        if (!__fuse_review_handle(this, base = lock->fd))
             __fuse_break_handle(this, base);
-            place = &locks;
-        }
     }
     pthread_mutex_unlock(&mutex);
-    if (base && gf_now_ns() > fuse_news().heard + REVIEW_TIME)
+    if (count && gf_now_ns() > fuse_news().heard + REVIEW_TIME)
         fuse_news_ask(this);
 }
 
@@ -269,16 +353,13 @@ fuse_retake_locks(fd_t *base, fd_t *former)
     fd_t *fd = fuse_active_fd(base);
     xlator_t *top = fd->inode->table->xl;
     gf_file_lock_t *lock = NULL;
-    struct gf_flock flock;
     int ret = 0;
 
-    fd->lk_ctx->is_held = _gf_true;
+    fuse_mark_fd(fd, _gf_true);
     while (!ret && (lock = fuse_next_lock(base, lock))) {
         ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
         if (ret == -EAGAIN && former && !fuse_pass_locks(former, fd))
             ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
-        gf_file_lock_to_flock(lock, &flock);
-        fd_lk_insert_and_merge(fd, F_SETLK, &flock);
     }
     fd_unref(fd);
     return ret;
@@ -303,7 +384,7 @@ fuse_locks_offer(void)
     fuse_lock_record_t *record = fuse_session->locks;
     gf_file_lock_t *lock = NULL;
 
-    list_for_each_entry(lock, &locks, list)
+    list_for_each_entry(lock, &locks.all, list)
     {
         if (record == fuse_session->locks + FUSE_MOST_LOCKS)
             return -ENOLCK;
@@ -323,19 +404,22 @@ int
 fuse_locks_inherit(xlator_t *this)
 {
     fuse_lock_record_t *record = fuse_session->locks;
-    gf_file_lock_t *lock = NULL;
+    gf_boolean_t is_added = _gf_true;
+    gf_file_lock_t lock;
     fd_t *base = NULL;
 
-    for (; record < fuse_session->locks + fuse_session->lock_end; record++) {
-        if (!(base = fuse_handle_fd(record->handle)) ||
-            !(lock = GF_CALLOC(1, sizeof(*lock), gf_fuse_mt_node_t)))
+    for (; is_added && record < fuse_session->locks + fuse_session->lock_end;
+         record++) {
+        if (!(base = fuse_handle_fd(record->handle)))
             return -ENOMEM;
-        fuse_lock_init(lock, base, le64toh(record->owner), record->pid);
-        lock->type = record->type;
-        lock->start = record->start;
-        lock->end = record->end;
-        list_add(&lock->list, &locks);
+        fuse_lock_init(&lock, base, le64toh(record->owner), record->pid);
+        lock.type = record->type;
+        lock.start = record->start;
+        lock.end = record->end;
+        pthread_mutex_lock(&mutex);
+        is_added = __fuse_add_lock(&lock);
+        pthread_mutex_unlock(&mutex);
         fd_unref(base);
     }
-    return 0;
+    return is_added ? 0 : -ENOLCK;
 }

@@ -82,6 +82,8 @@ fuse_listing_inherit(xlator_t *this, fd_t *base);
 /* fuse-file-locks.c */
 gf_boolean_t
 fuse_holds_range(fuse_state_t *state);
+gf_boolean_t
+fuse_exceeds_lock_limit(fuse_state_t *state);
 void
 fuse_record_lock(fuse_state_t *state, short type);
 void

@@ -104,7 +104,6 @@ fuse_lock_failed(fuse_state_t *state, int error)
 static void
 fuse_lock_done(fuse_state_t *state)
 {
-    fd_lk_insert_and_merge(state->fd, F_SETLK, &state->lk_lock);
     /* An unlock, too: it may have followed the lock of another thread. */
     fuse_record_lock(state, state->lk_lock.l_type);
     if (state->lk_lock.l_type == F_UNLCK) {
@@ -169,8 +168,10 @@ fuse_lock_resume(fuse_state_t *state)
     list_add(&state->call.list, &calls);
     pthread_mutex_unlock(&mutex);
 
-    if (!(state->xdata = dict_new()) ||
-        dict_set_int32_sizen(state->xdata, GF_LOCK_KIND, GF_LOCK_ASKED))
+    if (fuse_exceeds_lock_limit(state))
+        fuse_lock_answer(state, ENOLCK);
+    else if (!(state->xdata = dict_new()) ||
+             dict_set_int32_sizen(state->xdata, GF_LOCK_KIND, GF_LOCK_ASKED))
         fuse_lock_answer(state, ENOMEM);
     else
         fuse_lock_send(state);
