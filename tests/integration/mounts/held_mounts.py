@@ -10,6 +10,7 @@ from tests.simulation.pool import host
 
 PLACE = "/held"
 HOLDER = f"""
+import signal
 import struct
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi import session
@@ -65,6 +66,27 @@ def replace_and_kill_in_the_offer():
         client.process.kill()
     threading.Thread(target=kill, daemon=True).start()
     return replace()
+
+def prepare_successor():
+    # Returns when a new client has opened the files. That one then stands still, and the old one serves.
+    global replacement, outcome
+    old, outcome = serving, []
+    old.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, old.pid, os.WSTOPPED | os.WNOWAIT)
+    (replacement := threading.Thread(target=lambda: outcome.append(replace()))).start()
+    while os.pread(client.mount.record, 1, 20) != b"\\1":
+        assert replacement.is_alive(), outcome
+        time.sleep(0.01)
+    client.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, client.process.pid, os.WSTOPPED | os.WNOWAIT)
+    os.pwrite(client.mount.record, b"\\0", 20)
+    old.send_signal(signal.SIGCONT)
+
+def finish_replacement():
+    os.pwrite(client.mount.record, b"\\1", 20)
+    client.process.send_signal(signal.SIGCONT)
+    replacement.join()
+    return outcome[0]
 
 def unmount():
     client.stop()

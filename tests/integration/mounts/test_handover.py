@@ -18,7 +18,7 @@ from tests.integration.claims.provisioned import MIB, A, B, claims_on
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount, power_on_release, upgrade_glusterfs
 from tests.integration.security.pods import USER, check_that_a_lock_stays, check_that_a_tree_stays, pod_in
-from tests.integration.sharing.pools import DUMP, cut_off, traffic
+from tests.integration.sharing.pools import DUMP, cut_off, total_requests, traffic
 from tests.sharing.remote import applications, numbered_lines
 
 pytestmark = pytest.mark.lab
@@ -129,6 +129,45 @@ def test_a_deleted_file_and_the_usage_survive(claims, record, holder, start):
     application.call("ftruncate", kept, 2 * MIB)
     meter = Meter(claims.provisioner.store.folder(record.id))
     wait_for("the meter has all charges", lambda: meter.used() == 2 * MIB + NAME_BYTES)
+
+
+def test_what_changes_after_the_new_client_has_opened_the_files_survives(holder, start, other):
+    application = start()
+    deleted, closed, grown, quiet = (application.call("open", name, CREATE) for name in "abcd")
+    application.pwrite(deleted, "x", 40 * MIB - 1)
+    application.pwrite(closed, "closed")
+    application.each([("call", "fsync", fd) for fd in (deleted, closed)])
+    holder.prepare_successor()
+    application.call("unlink", "a")
+    application.call("close", closed)
+    application.pwrite(later := locked(application, "later"), "later")
+    application.pwrite(grown, "grown")
+    application.lock("flock", quiet, "LOCK_EX")
+    assert holder.finish_replacement() is None
+    assert error_of(application.call, "ftruncate", grown, 40 * MIB) == errno.EDQUOT
+    assert [application.pread(fd) for fd in (later, grown)] == ["later", "grown"]
+    assert not any(is_free(other, name) for name in ("later", "d"))
+
+
+@pytest.mark.thorough
+def test_the_pause_needs_only_the_requests_for_locks(claims, holder, start):
+    def counts():
+        return [total_requests(claims.pool, kind) for kind in ("OPEN", "LK")]
+
+    application, copies = start(), 2
+    claims.pool.gluster(1, "volume", "profile", "data", "start")
+    application.create_many("quiet", FILES)
+    names = [f"quiet/{name}" for name in application.call("listdir", "quiet")]
+    for name in names:
+        locked(application, name)
+    holder.prepare_successor()
+    opens, locks = counts()
+    assert holder.finish_replacement() is None
+    later_opens, later_locks = counts()
+    claims.pool.gluster(1, "volume", "profile", "data", "stop")
+    assert later_opens - opens < FILES / 2
+    # The new client takes each lock, and the old one releases it. A search for its file would be a third.
+    assert 2 * copies * FILES <= later_locks - locks < 3 * copies * FILES
 
 
 def test_an_awaited_lock_is_granted_by_the_next_client(claims, holder, start, other):

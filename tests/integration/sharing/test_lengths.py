@@ -92,3 +92,14 @@ def test_a_new_client_adds_no_zeros_to_a_shortened_file_that_grows_again(open_fi
         writer.pwrite(writer.call("open", name, os.O_WRONLY | os.O_SYNC), "x" * 10, 70_000)
         assert reader.stat(fd)["size"] == 70_010
         assert len(reader.copy_in_kernel(fd, "/tmp/copy", "sendfile")) == 70_010
+
+
+def test_a_new_client_seeks_to_the_end_of_a_shortened_file_that_grows_again(open_files):
+    holder, reader, writer, files = open_files
+    writer.each([("call", "truncate", name, 70_000) for name in files])
+    for _ in range(2):
+        assert holder.replace() is None
+    time.sleep(STALE_SECONDS)
+    for name, fd in files.items():
+        writer.pwrite(writer.call("open", name, os.O_WRONLY | os.O_SYNC), "x" * 10, 70_000)
+        assert reader.call("lseek", fd, 0, os.SEEK_END) == 70_010

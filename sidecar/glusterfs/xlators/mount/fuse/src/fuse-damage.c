@@ -94,16 +94,23 @@ fuse_locks_are_valid(void)
     return _gf_true;
 }
 
+/* Unlike the other checks, this one can run beside a client that serves. */
+gf_boolean_t
+fuse_ends_are_valid(void)
+{
+    return fuse_end_is_valid(fuse_session->request_end, FUSE_MOST_REQUESTS,
+                             sizeof(fuse_request_record_t)) &&
+           fuse_end_is_valid(fuse_session->handle_end, FUSE_MOST_HANDLES,
+                             sizeof(fuse_handle_record_t)) &&
+           fuse_end_is_valid(fuse_session->node_end, FUSE_MOST_NODES,
+                             sizeof(fuse_node_record_t));
+}
+
 /* Returns why no client can serve the session, or NULL. */
 const char *
 fuse_session_damage(gf_boolean_t has_offer)
 {
-    if (!fuse_end_is_valid(fuse_session->request_end, FUSE_MOST_REQUESTS,
-                           sizeof(fuse_request_record_t)) ||
-        !fuse_end_is_valid(fuse_session->handle_end, FUSE_MOST_HANDLES,
-                           sizeof(fuse_handle_record_t)) ||
-        !fuse_end_is_valid(fuse_session->node_end, FUSE_MOST_NODES,
-                           sizeof(fuse_node_record_t)))
+    if (!fuse_ends_are_valid())
         return FUSE_DAMAGED "a table has an impossible length";
     if (!fuse_init_is_valid(has_offer))
         return FUSE_DAMAGED "the version of the FUSE protocol is invalid";

@@ -329,7 +329,48 @@ fuse_review_locks(xlator_t *this)
         fuse_news_ask(this);
 }
 
-/* -- new connections. For synctasks, while no request runs. */
+/* -- new connections, while no request runs */
+
+static int
+fuse_follow_handle(xlator_t *this, fd_t *base)
+{
+    fd_t *fd = fuse_active_fd(base);
+
+    if (fuse_handle_record(base)->has_locks)
+        fuse_follow_file(fd);
+    fd_unref(fd);
+    return 0;
+}
+
+static int
+fuse_follow_if_changed(xlator_t *this, fd_t *base)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
+
+    if (fuse_last_change(base->inode->gfid) < fdctx->followed)
+        return 0;
+    return fuse_follow_handle(this, base);
+}
+
+/* A lock on what a move has left proves nothing. Only news from after this call
+ * began can show that a file has not moved. */
+void
+fuse_follow_locks(xlator_t *this)
+{
+    uint64_t since = gf_now_ns();
+    fuse_news_t news = fuse_news();
+
+    if (!locks.count)
+        return;
+    while (news.heard < since && !news.are_unknown && !news.are_late &&
+           gf_now_ns() < since + REVIEW_TIME) {
+        fuse_news_ask(this);
+        gf_nanosleep(MILLISECOND);
+        news = fuse_news();
+    }
+    fuse_each_handle(
+        this, news.heard < since ? fuse_follow_handle : fuse_follow_if_changed);
+}
 
 /* A brick before 0.3.0 can only pass locks from one fd to another. */
 static int
@@ -346,7 +387,8 @@ fuse_pass_locks(fd_t *from, fd_t *to)
     return min(ret, 0);
 }
 
-/* `former` has them, or is NULL if another process does. Changes no record. */
+/* `former` has them, or is NULL if another process does. For synctasks.
+ * Changes no record. */
 int
 fuse_retake_locks(fd_t *base, fd_t *former)
 {
@@ -365,7 +407,7 @@ fuse_retake_locks(fd_t *base, fd_t *former)
     return ret;
 }
 
-/* Succeeds only if `former` has had them all along. */
+/* Succeeds only if `former` has had them all along. For synctasks. */
 int
 fuse_release_locks(fd_t *base, fd_t *former)
 {

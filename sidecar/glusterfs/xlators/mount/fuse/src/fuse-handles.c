@@ -17,7 +17,9 @@
 #define TASKS 32
 
 typedef struct {
-    fuse_handle_fn_t function;
+    fuse_handle_fn_t of_handle; /* or else: */
+    fuse_number_fn_t of_number;
+    uint32_t end;
     _Atomic uint32_t next;
     _Atomic int error;
     _Atomic int tasks;
@@ -226,12 +228,15 @@ fuse_sweep(void *data)
     fd_t *base = NULL;
     int ret = 0;
 
-    while ((handle = sweep->next++) < fuse_session->handle_end) {
-        if (!(base = fuse_handle_fd(handle)))
-            continue;
-        if ((ret = sweep->function(THIS, base)))
+    while ((handle = sweep->next++) < sweep->end) {
+        if (!sweep->of_handle) {
+            ret = sweep->of_number(THIS, handle);
+        } else if ((base = fuse_handle_fd(handle))) {
+            ret = sweep->of_handle(THIS, base);
+            fd_unref(base);
+        }
+        if (ret)
             sweep->error = ret;
-        fd_unref(base);
     }
     return 0;
 }
@@ -243,22 +248,40 @@ fuse_swept(int ret, call_frame_t *frame, void *data)
     return 0;
 }
 
+static int
+fuse_run_sweep(xlator_t *this, fuse_sweep_t *sweep)
+{
+    do {
+        while (sweep->tasks < TASKS && sweep->next < sweep->end) {
+            sweep->tasks++;
+            if (synctask_new(this->ctx->env, fuse_sweep, fuse_swept, NULL,
+                             sweep))
+                sweep->tasks--;
+        }
+        gf_nanosleep(MILLISECOND);
+    } while (sweep->tasks);
+    return sweep->error;
+}
+
 /* Calls the function in synctasks. Returns 0, or one of its errors. */
 int
 fuse_each_handle(xlator_t *this, fuse_handle_fn_t function)
 {
-    fuse_sweep_t sweep = {.function = function, .next = FUSE_FIRST_RECORD};
+    return fuse_run_sweep(this,
+                          &(fuse_sweep_t){.of_handle = function,
+                                          .next = FUSE_FIRST_RECORD,
+                                          .end = fuse_session->handle_end});
+}
 
-    do {
-        while (sweep.tasks < TASKS && sweep.next < fuse_session->handle_end) {
-            sweep.tasks++;
-            if (synctask_new(this->ctx->env, fuse_sweep, fuse_swept, NULL,
-                             &sweep))
-                sweep.tasks--;
-        }
-        gf_nanosleep(MILLISECOND);
-    } while (sweep.tasks);
-    return sweep.error;
+/* The same for the numbers of records, which may be free or another client's.
+ */
+int
+fuse_each_number(xlator_t *this, uint32_t first, uint32_t end,
+                 fuse_number_fn_t function)
+{
+    return fuse_run_sweep(
+        this,
+        &(fuse_sweep_t){.of_number = function, .next = first, .end = end});
 }
 
 static int

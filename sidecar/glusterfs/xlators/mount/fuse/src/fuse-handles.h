@@ -18,6 +18,7 @@
 
 /* A handle's `base` is its first fd, whatever graph that has. */
 typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
+typedef int (*fuse_number_fn_t)(xlator_t *this, uint32_t number);
 
 /* fuse-write-errors.c */
 void
@@ -57,13 +58,24 @@ fuse_handle_synced(fuse_state_t *state, int error);
 int
 fuse_each_handle(xlator_t *this, fuse_handle_fn_t function);
 int
+fuse_each_number(xlator_t *this, uint32_t first, uint32_t end,
+                 fuse_number_fn_t function);
+int
 fuse_handles_inherit(xlator_t *this, inode_table_t *table);
 
 /* fuse-reopen.c */
 int
+fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr);
+int
 fuse_flush_writes(fd_t *fd);
 void
 fuse_follow_file(fd_t *fd);
+int
+fuse_open_file(xlator_t *top, uuid_t gfid, int flags, pid_t pid, fd_t **fd,
+               struct iatt *attr);
+void
+fuse_give_fd(xlator_t *this, fd_t *base, fd_t *fd, struct iatt *attr,
+             uint64_t time);
 int
 fuse_reopen(xlator_t *this, fd_t *base);
 int
@@ -94,6 +106,8 @@ int
 fuse_handle_error(fuse_state_t *state);
 void
 fuse_review_locks(xlator_t *this);
+void
+fuse_follow_locks(xlator_t *this);
 int
 fuse_retake_locks(fd_t *base, fd_t *former);
 int

@@ -9,15 +9,17 @@
 
 /* Passes a session from one client to the next. Both follow its phase:
  *
- *   WANTED   The successor has reached the bricks.
+ *   WANTED   The successor has reached the bricks, and opened most files.
  *   OFFERED  The server has paused, sent all that it held back, and recorded
- *            its locks and listings.
+ *            its locks, its listings and the lengths that the kernel has.
  *   READY    The successor has opened all files, and holds the locks too.
  *   LEFT     The server has released its locks, and ends.
  *
  * Until READY, the server can go back to SERVING, and has lost nothing. So the
  * successor changes no record before it serves. If it finds the server dead, it
  * breaks the handles that had locks or unsent writes. */
+
+#include <stdatomic.h>
 
 #include "fuse-maintenance.h"
 
@@ -47,6 +49,70 @@ fuse_advance(uint32_t from, uint32_t to)
                                        __ATOMIC_SEQ_CST);
 }
 
+/* -- the kernel's lengths of open files
+ *
+ * A successor that lacks one takes each length for a growth, and the kernel
+ * ignores the answers that carry those. It would never learn a shorter one. */
+
+#define LAST_LENGTH (FUSE_MOST_LISTED - sizeof(fuse_length_record_t))
+
+static _Atomic uint64_t lengths_end;
+
+static int
+fuse_length_offer(xlator_t *this, fd_t *base)
+{
+    fuse_handle_record_t *record = fuse_handle_record(base);
+    uint64_t at = 0;
+
+    if (!IA_ISREG(base->inode->ia_type))
+        return 0;
+    at = atomic_fetch_add(&lengths_end, sizeof(fuse_length_record_t));
+    if (at > LAST_LENGTH)
+        return -ENOMEM;
+    WITH_NODE(node, this, base->inode)
+    {
+        *(fuse_length_record_t *)(fuse_session->listings +
+                                  at) = (fuse_length_record_t){
+            node->i_size, node->short_read_end, node->is_size_valid,
+            node->has_shrunk};
+        record->listing_start = FUSE_HAS_LENGTH | at;
+    }
+    return 0;
+}
+
+/* After the listings. */
+static int
+fuse_lengths_offer(xlator_t *this)
+{
+    fuse_handle_record_t *record = fuse_session->handles;
+
+    lengths_end = 0;
+    for (; record < fuse_session->handles + fuse_session->handle_end;
+         record++) {
+        if (record->node)
+            lengths_end += record->listing_size;
+    }
+    return fuse_each_handle(this, fuse_length_offer);
+}
+
+static void
+fuse_length_inherit(xlator_t *this, fd_t *base)
+{
+    uint32_t at = fuse_handle_record(base)->listing_start ^ FUSE_HAS_LENGTH;
+    fuse_length_record_t length;
+
+    if (at > LAST_LENGTH || !IA_ISREG(base->inode->ia_type))
+        return;
+    memcpy(&length, fuse_session->listings + at, sizeof(length));
+    WITH_NODE(node, this, base->inode)
+    {
+        node->i_size = length.i_size;
+        node->short_read_end = length.short_read_end;
+        node->is_size_valid = length.is_size_valid != 0;
+        node->has_shrunk = length.has_shrunk != 0;
+    }
+}
+
 /* -- the server */
 
 static gf_boolean_t
@@ -74,9 +140,10 @@ fuse_offer(xlator_t *this)
         patience = min(2 * patience, LAST_PATIENCE);
         return "requests of applications are taking too long";
     }
-    fuse_each_handle(this, fuse_settle_handle);
+    fuse_settle_handles(this);
     fuse_claims_flush(this);
-    if (fuse_locks_offer() || fuse_listings_offer(this))
+    if (fuse_locks_offer() || fuse_listings_offer(this) ||
+        fuse_lengths_offer(this))
         return "too many locks or listings are open";
 
     until = gf_now_ns() + OFFER_TIME +
@@ -116,6 +183,7 @@ fuse_linger(xlator_t *this, uint64_t time)
 void
 fuse_hand_over(xlator_t *this)
 {
+    uint64_t since = gf_now_ns();
     const char *refusal = fuse_offer(this);
 
     if (refusal) {
@@ -127,6 +195,8 @@ fuse_hand_over(xlator_t *this)
         return;
     }
     fuse_each_handle(this, fuse_leave_handle);
+    gf_log(this->name, GF_LOG_INFO, "handed over after a pause of %.2f s",
+           (double)(gf_now_ns() - since) / GF_SEC_IN_NS);
     fuse_session_report("left");
     fuse_session->phase = FUSE_LEFT;
     pthread_mutex_unlock(&fuse_session->server);
@@ -178,6 +248,7 @@ fuse_ask_for_offer(xlator_t *this)
         pthread_mutex_unlock(&fuse_session->successor);
     }
     fuse_await_bricks(top);
+    fuse_prepare_files(this);
     fuse_session->successor_bricks = fuse_reached_bricks(top);
     fuse_session->phase = FUSE_WANTED;
     return !fuse_await_server(this);
@@ -223,8 +294,9 @@ fuse_inherit(xlator_t *this)
 static int
 fuse_accept_handle(xlator_t *this, fd_t *base)
 {
-    int ret = fuse_reopen(this, base);
+    int ret = fuse_reopen_prepared(this, base);
 
+    fuse_length_inherit(this, base);
     if (fuse_handle_record(base)->has_locks)
         return ret ?: fuse_retake_locks(base, NULL);
     return fuse_listing_inherit(this, base);
@@ -281,6 +353,7 @@ fuse_take_over(xlator_t *this)
         fuse_give_up(this, damage, 0);
     if (has_offer) {
         fuse_is_taking_over = _gf_true;
+        fuse_confirm_prepared(this);
         fuse_inherit(this);
         fuse_accept_offer(this);
         fuse_is_taking_over = _gf_false;
@@ -290,10 +363,12 @@ fuse_take_over(xlator_t *this)
         /* First: a thread of the dead client may wait for one of them in the
          * kernel, and keep its connections and their locks. */
         fuse_requests_inherit(this);
+        fuse_confirm_prepared(this);
         if (fuse_session->agreed.major)
             fuse_inherit(this);
-        fuse_each_handle(this, fuse_reopen);
+        fuse_each_handle(this, fuse_reopen_prepared);
     }
+    fuse_end_prepared();
     fuse_errors_inherit();
     fuse_each_handle(this, fuse_check_handle);
     if (fuse_session->agreed.major)

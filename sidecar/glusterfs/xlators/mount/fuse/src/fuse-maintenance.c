@@ -73,7 +73,7 @@ fuse_switch_graph(xlator_t *this, xlator_t *top)
     fuse_set_switching(priv, _gf_true);
     while (!fuse_end_lock_waits(_gf_true))
         gf_nanosleep(MILLISECOND);
-    fuse_each_handle(this, fuse_settle_handle);
+    fuse_settle_handles(this);
 
     priv->active_subvol = top;
     gf_log(this->name, GF_LOG_INFO, "switched to graph %d", top->graph->id);

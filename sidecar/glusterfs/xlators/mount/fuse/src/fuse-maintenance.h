@@ -22,14 +22,24 @@ gf_boolean_t
 fuse_pause(xlator_t *this, uint64_t patience);
 void
 fuse_resume(xlator_t *this);
-int
-fuse_settle_handle(xlator_t *this, fd_t *base);
+void
+fuse_settle_handles(xlator_t *this);
 int
 fuse_reached_bricks(xlator_t *top);
 gf_boolean_t
 fuse_misses_brick(xlator_t *top, xlator_t *former, uint64_t since);
 void
 fuse_await_bricks(xlator_t *top);
+
+/* fuse-prepare.c */
+void
+fuse_prepare_files(xlator_t *this);
+void
+fuse_confirm_prepared(xlator_t *this);
+int
+fuse_reopen_prepared(xlator_t *this, fd_t *base);
+void
+fuse_end_prepared(void);
 
 /* fuse-handover.c */
 void

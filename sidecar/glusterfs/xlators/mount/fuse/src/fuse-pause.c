@@ -51,9 +51,8 @@ fuse_resume(xlator_t *this)
     fuse_unpark(this);
 }
 
-/* Leaves nothing of the handle in its graph but the locks. */
-int
-fuse_settle_handle(xlator_t *this, fd_t *base)
+static int
+fuse_drain_handle(xlator_t *this, fd_t *base)
 {
     fuse_handle_record_t *record = fuse_handle_record(base);
     fd_t *fd = fuse_active_fd(base);
@@ -62,13 +61,28 @@ fuse_settle_handle(xlator_t *this, fd_t *base)
     if (record->is_dirty && fuse_flush_writes(fd))
         fuse_break_handle(this, base);
     fuse_handle_drained(base, start);
-    /* Even without news: a lock on what a move has left proves nothing. */
-    if (record->has_locks)
-        fuse_follow_file(fd);
+    fd_unref(fd);
+    return 0;
+}
+
+static int
+fuse_break_if_lost(xlator_t *this, fd_t *base)
+{
+    fd_t *fd = fuse_active_fd(base);
+
     if (fd->lk_ctx->is_lost)
         fuse_break_handle(this, base);
     fd_unref(fd);
     return 0;
+}
+
+/* Leaves nothing of the handles in their graph but the locks. */
+void
+fuse_settle_handles(xlator_t *this)
+{
+    fuse_each_handle(this, fuse_drain_handle);
+    fuse_follow_locks(this);
+    fuse_each_handle(this, fuse_break_if_lost);
 }
 
 /* -- bricks */

@@ -33,7 +33,7 @@ fuse_keys(char *first, char *second)
 }
 
 /* Asks the bricks, and fills the loc. */
-static int
+int
 fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)
 {
     dict_t *xdata = fuse_keys(GF_EVEN_DELETED, GF_CONTENT_VERSION);
@@ -112,44 +112,70 @@ fuse_open_again(xlator_t *top, loc_t *loc, fd_t *fd)
     return min(ret, 0);
 }
 
+/* Opens a file that is open elsewhere, with the flags that it was given there.
+ */
+int
+fuse_open_file(xlator_t *top, uuid_t gfid, int flags, pid_t pid, fd_t **fd,
+               struct iatt *attr)
+{
+    loc_t loc = {0};
+    int ret = fuse_find_file(top, gfid, &loc, attr);
+
+    if (!ret && !(*fd = fd_create(loc.inode, pid)))
+        ret = -ENOMEM;
+    if (!ret) {
+        (*fd)->flags = flags & ~(O_CREAT | O_EXCL | O_TRUNC);
+        if ((ret = fuse_open_again(top, &loc, *fd)))
+            fd_unref(*fd);
+        else
+            fd_bind(*fd);
+    }
+    loc_wipe(&loc);
+    return ret;
+}
+
+/* At that time, the file had those attributes, and was where the fd leads. */
+void
+fuse_give_fd(xlator_t *this, fd_t *base, fd_t *fd, struct iatt *attr,
+             uint64_t time)
+{
+    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
+    fd_t *spare = fd_ref(fd);
+
+    fuse_node_resolved(this, fd->inode);
+    fuse_claim_reopened(this, fd->inode, attr);
+    LOCK(&base->lock);
+    /* Another request may have been faster. A folder's fd has no locks. */
+    if (!fdctx->activefd ||
+        fuse_top_of(fdctx->activefd)->graph->id <
+            fuse_top_of(fd)->graph->id + IA_ISDIR(attr->ia_type)) {
+        spare = fdctx->activefd;
+        fdctx->activefd = fd;
+        fdctx->followed = time;
+    }
+    UNLOCK(&base->lock);
+    if (spare)
+        fd_unref(spare);
+}
+
 /* Gives the handle an fd of the active graph. Changes no record. */
 int
 fuse_reopen(xlator_t *this, fd_t *base)
 {
-    fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(base, this);
-    xlator_t *top = fuse_active_subvol(this);
-    fd_t *spare = NULL;
+    uint64_t time = gf_now_ns();
     fd_t *fd = NULL;
     struct iatt attr;
-    loc_t loc = {0};
-    int ret = fuse_find_file(top, base->inode->gfid, &loc, &attr);
+    int ret = fuse_open_file(fuse_active_subvol(this), base->inode->gfid,
+                             base->flags, base->pid, &fd, &attr);
 
-    if (!ret && !(spare = fd = fd_create(loc.inode, base->pid)))
-        ret = -ENOMEM;
-    if (!ret) {
-        fd->flags = base->flags & ~(O_CREAT | O_EXCL | O_TRUNC);
-        ret = fuse_open_again(top, &loc, fd);
-    }
     if (ret) {
         gf_log(this->name, GF_LOG_WARNING, "cannot open %s again: %s",
                uuid_utoa(base->inode->gfid), strerror(-ret));
-    } else {
-        fd_bind(fd);
-        fuse_node_resolved(this, loc.inode);
-        fuse_claim_reopened(this, loc.inode, &attr);
-        LOCK(&base->lock);
-        /* Another request may have been faster. A folder's fd has no locks. */
-        if (!fdctx->activefd || fuse_top_of(fdctx->activefd)->graph->id <
-                                    top->graph->id + IA_ISDIR(attr.ia_type)) {
-            spare = fdctx->activefd;
-            fdctx->activefd = fd;
-        }
-        UNLOCK(&base->lock);
+        return ret;
     }
-    if (spare)
-        fd_unref(spare);
-    loc_wipe(&loc);
-    return ret;
+    fuse_give_fd(this, base, fd, &attr, time);
+    fd_unref(fd);
+    return 0;
 }
 
 static int

@@ -71,6 +71,18 @@ typedef struct {
     uint32_t listing_size;
 } fuse_handle_record_t;
 
+/* In the listing_start of a file, whose listing_size is 0: the other bits lead
+ * to this record, after all listings. 0.3.0 clears the bit, and ignores it. */
+#define FUSE_HAS_LENGTH (1U << 31)
+
+/* The kernel's size: see the fields of fuse_node_t with these names. */
+typedef struct {
+    uint64_t i_size;
+    uint64_t short_read_end;
+    uint8_t is_size_valid;
+    uint8_t has_shrunk;
+} fuse_length_record_t;
+
 typedef struct {
     uint64_t handle;
     uint64_t owner;
@@ -159,6 +171,8 @@ void
 fuse_free_record(fuse_free_list_t *list, uint32_t number);
 
 /* fuse-damage.c */
+gf_boolean_t
+fuse_ends_are_valid(void);
 const char *
 fuse_session_damage(gf_boolean_t has_offer);
 gf_boolean_t
