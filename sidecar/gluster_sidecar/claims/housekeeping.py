@@ -79,8 +79,9 @@ def _remove(provisioner: Provisioner, record: Record) -> None:
     if job := provisioner.copies.running(record.id):
         job.cancelled.set()
         return
-    # A damaged record may be that of a claim that shows this snapshot.
-    if any(other.needs == record.id for other in store.all()) or (record.is_snapshot and store.damaged()):
+    # A damaged record may be that of a claim that shows this snapshot, or borrows these files.
+    may_be_shown = record.is_snapshot or record.lending is not None
+    if any(other.needs == record.id for other in store.all()) or (may_be_shown and store.damaged()):
         return
     with store.locked(record.id) as found:
         if found is None or found.state is not State.REMOVING:

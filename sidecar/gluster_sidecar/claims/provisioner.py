@@ -23,7 +23,7 @@ from . import drafts, folder_notes, records
 from .copies import Copies, Job
 from .locks import Locks
 from .meter import Meter
-from .records import Record
+from .records import Lending, Record
 from .store import LOCK_SECONDS, Store
 
 NOT_PROMISED: Final = "cannot be promised"
@@ -56,6 +56,10 @@ class Provisioner:
         with self.store.locked(identity) as record:
             return _ready(identity, record, is_snapshot=is_snapshot)
 
+    def with_files(self, record: Record) -> Record:
+        """Returns a borrower's owner, which has the quota, or else the record itself."""
+        return self.ready(record.lender, is_snapshot=False) if record.lender else record
+
     def named(self, name: str, *, is_snapshot: bool) -> Record | None:
         live = (one for one in self.store.all() if one.state in _LIVE and one.is_snapshot == is_snapshot)
         return next((one for one in live if one.name == name and not one.aside), None)
@@ -80,9 +84,27 @@ class Provisioner:
         with self.store.locked(wanted.source) as source:  # keeps it until the new record needs it
             if not (source and source.aside and wanted.is_view):
                 source = _ready(wanted.source, source, is_snapshot=wanted.source.startswith("snapshot-"))
+            if wanted.is_view and not (source.is_snapshot or source.aside):
+                return self._add_borrower(wanted, source)
+            if source.lender and source.is_read_only:
+                raise Refusal(
+                    Code.FAILED_PRECONDITION,
+                    f"PVC {source.title} may only read the files that it borrows, and a snapshot or clone"
+                    " would pause their writers: take it of the owner, or use `kubectl gluster import`",
+                )
             is_metered = not self.store.is_set_aside(source.shown)
             used = Meter(self.store.folder(source.shown)).used() if is_metered else source.copied
             return self._add_under_free_id(replace(wanted, origin=source.shown, copied=used))
+
+    def _add_borrower(self, wanted: Record, owner: Record) -> Record:
+        """The caller has locked the owner. The borrower's size is the owner's quota."""
+        if owner.is_released or owner.is_view:
+            raise Refusal(
+                Code.FAILED_PRECONDITION, f"PVC {owner.title} is deleted, or has no files of its own"
+            )
+        _require_quota(owner, wanted.size)
+        self.store.mark(owner, Lending.LENT)
+        return self._add_under_free_id(replace(wanted, origin=owner.id, size=owner.size))
 
     def _add_under_free_id(self, wanted: Record) -> Record:
         """A name may return while its former folder is in the trash."""
@@ -132,13 +154,16 @@ class Provisioner:
     def expand(self, identity: str, wanted: int) -> Record:
         with self.store.locked(identity) as found:
             record = _ready(identity, found, is_snapshot=False)
+            if record.lender:  # it can only catch up with its owner
+                _require_quota(self.with_files(record), wanted)
             if wanted > record.size:
                 record = self._promise(replace(record, size=wanted), record)
             Meter(self.store.folder(identity)).set(limit=record.size)
             return record
 
     def delete(self, identity: str, *, is_snapshot: bool) -> None:
-        """Moves a claim with files of its own to the trash, unless its class says otherwise."""
+        """Moves a claim with files of its own to the trash, unless its class says otherwise. One that
+        has been borrowed is only released, and `lending` does the rest."""
         with self.store.locked(identity) as record:
             if (
                 record is None
@@ -147,11 +172,18 @@ class Provisioner:
                 or record.state not in _LIVE
             ):
                 return
-            is_kept = record.is_for_backup if record.is_snapshot else not record.is_view
-            if is_kept and record.state is State.READY and record.parameters.on_delete is OnDelete.TRASH:
-                self.store.move(record, State.TRASHED, self.clock())
+            if record.lending or self.store.is_borrowed(identity):
+                self.store.mark(record, Lending.RELEASED)
             else:
-                self.store.move(record, State.REMOVING)
+                self.retire(record)
+
+    def retire(self, record: Record) -> None:
+        """Ends the life of a record that the caller has locked."""
+        is_kept = record.is_for_backup if record.is_snapshot else not record.is_view
+        if is_kept and record.state is State.READY and record.parameters.on_delete is OnDelete.TRASH:
+            self.store.move(record, State.TRASHED, self.clock())
+        else:
+            self.store.move(record, State.REMOVING)
 
     def purge(self, identity: str) -> None:
         """Ends a claim's time in the trash."""
@@ -165,6 +197,8 @@ class Provisioner:
         if (entry := self.store.refresh(identity)) and entry.aside:
             return self._view(entry, title)
         with self.store.locked(identity) as record:
+            if record is not None and record.lending and record.state is not State.REMOVING:
+                record = self.store.mark(record, Lending.LENT)
             if record is not None and record.state is State.TRASHED and not record.is_snapshot:
                 folder_notes.note_undeleted(self.store.folder(identity), record.trashed or self.clock())
                 record = self.store.move(record, State.READY)
@@ -183,6 +217,16 @@ class Provisioner:
             is_view=True,
         )
         return self.create(view, 0)
+
+
+def _require_quota(owner: Record, wanted: int) -> None:
+    if wanted > owner.size:
+        first = f"restore it with `kubectl gluster claims restore {owner.id}` and " * owner.is_released
+        raise Refusal(
+            Code.OUT_OF_RANGE,
+            f"storage {size(wanted)} is more than the quota of {size(owner.size)}, which belongs to the owner"
+            f" {owner.title}: request at most that, or {first}expand the owner",
+        )
 
 
 def _ready(identity: str, record: Record | None, *, is_snapshot: bool) -> Record:

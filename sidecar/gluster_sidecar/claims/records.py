@@ -12,11 +12,12 @@ import os
 import re
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
+from enum import StrEnum
 from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.codec import decode, encode
-from gluster_sidecar.contract.changes import SetAside
+from gluster_sidecar.contract.changes import ASIDE_PREFIX, SetAside
 from gluster_sidecar.contract.claims import DATA, Parameters, State
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.system.atomic import atomic_write
@@ -33,6 +34,15 @@ _DRAFT: Final = ".record.draft"
 
 class Damaged(SidecarError):
     """A folder has files of a claim, but no usable record. Nothing in it is removed."""
+
+
+class Lending(StrEnum):
+    """The name of an empty file beside the record of a claim that others have borrowed. A rename changes it
+    also on a full volume, and an older release that rewrites the record leaves it alone."""
+
+    LENT = ".record.lent"
+    RELEASED = ".record.released"
+    """Kubernetes has deleted the claim. It stays READY, with its quota, until its last borrower has gone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +64,8 @@ class Record:
     origin: str = ""
     """The ID of the folder that has the source's files."""
     is_view: bool = False
-    """Whether it shows the files of the snapshot or set-aside entry `origin`, and has none of its own."""
+    """Whether it shows the files of the snapshot, set-aside entry or claim `origin`, and has none of its own.
+    A borrower has no field beyond this, so that older releases keep its owner's files too."""
     copied: int = 0
     """The usage of the copy when it was made."""
     id: str = ""
@@ -66,6 +77,8 @@ class Record:
     aside: SetAside | None = None
     """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
     it for an orphan and keeps it. `copied` is its usage."""
+    lending: Lending | None = None
+    """Not in the file."""
 
     @property
     def file_name(self) -> str:
@@ -76,6 +89,20 @@ class Record:
     def shown(self) -> str:
         """The ID of the folder with the files that its pods see."""
         return self.origin if self.is_view else self.id
+
+    @property
+    def lender(self) -> str:
+        """The ID of the claim whose files it borrows; empty for none."""
+        is_of_claim = self.origin.startswith("pvc-") and not self.origin.startswith(ASIDE_PREFIX)
+        return self.needs if self.is_view and is_of_claim else ""
+
+    @property
+    def is_read_only(self) -> bool:
+        return self.is_view and not (self.lender and "ReadWriteMany" in self.modes)
+
+    @property
+    def is_released(self) -> bool:
+        return self.state is State.READY and self.lending is Lending.RELEASED
 
     @property
     def is_for_backup(self) -> bool:
@@ -126,7 +153,8 @@ def read(folder: Path) -> Record | None:
     except ValueError as error:
         raise Damaged(f"the record of folder {folder.name} cannot be read: {error}") from error
     trashed = datetime.fromtimestamp(int(found[0][2]), UTC) if found[0][2] else None
-    return replace(record, id=folder.name, state=State(found[0][1]), trashed=trashed)
+    lending = next((each for each in Lending if each in names), None)
+    return replace(record, id=folder.name, state=State(found[0][1]), trashed=trashed, lending=lending)
 
 
 def is_ready(folder: Path) -> bool:
@@ -143,12 +171,21 @@ def is_ready(folder: Path) -> bool:
 def write(folder: Path, record: Record) -> None:
     """Creates the record, or replaces the one of the same state."""
     with atomic_write(folder / record.file_name, draft=folder / _DRAFT, fsync=True) as stream:
-        json.dump(encode(replace(record, id="", state=State.CREATING, trashed=None)), stream, indent=1)
+        stored = replace(record, id="", state=State.CREATING, trashed=None, lending=None)
+        json.dump(encode(stored), stream, indent=1)
     sync(folder)
 
 
 def change_state(folder: Path, before: Record, after: Record) -> None:
     (folder / before.file_name).rename(folder / after.file_name)
+    sync(folder)
+
+
+def change_lending(folder: Path, before: Lending | None, after: Lending) -> None:
+    if before is None:
+        (folder / after).touch(0o600)
+    else:
+        (folder / before).rename(folder / after)
     sync(folder)
 
 

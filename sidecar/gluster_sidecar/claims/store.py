@@ -17,7 +17,7 @@ from gluster_sidecar.contract.claims import State
 
 from . import records
 from .locks import Locks
-from .records import Damaged, Record
+from .records import Damaged, Lending, Record
 
 LOCK_SECONDS: Final = 10.0
 _ACLS: Final = ("system.posix_acl_default", "system.posix_acl_access")
@@ -54,6 +54,9 @@ class Store:
     def is_set_aside(self, identity: str) -> bool:
         record = self._records.get(identity)
         return record is not None and record.aside is not None
+
+    def is_borrowed(self, identity: str) -> bool:
+        return any(record.lender == identity for record in self._records.copy().values())
 
     def refresh(self, identity: str) -> Record | None:
         """Reads a record that another process may have changed. Raises like `locked`."""
@@ -110,6 +113,11 @@ class Store:
         after = replace(record, state=state, trashed=trashed and trashed.replace(microsecond=0))
         records.change_state(self.folder(record.id), record, after)
         return self.note(after)
+
+    def mark(self, record: Record, lending: Lending) -> Record:
+        if record.lending is not lending:
+            records.change_lending(self.folder(record.id), record.lending, lending)
+        return self.note(replace(record, lending=lending))
 
     def remove(self, record: Record) -> None:
         """Removes a folder in the state REMOVING, which is final. The record goes last, so that a removal

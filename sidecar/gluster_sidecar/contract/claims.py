@@ -20,7 +20,9 @@ it (sidecar/patches/fuse-claim-limits.patch)."""
 DATA: Final = "data"
 """The part of a claim's folder that its pods see."""
 READ_ONLY_ATTRIBUTE: Final = f"{DOMAIN}/read-only"
-"""On a PersistentVolume that shows a snapshot itself."""
+"""On a PersistentVolume that shows a snapshot itself, or borrows files only to read them."""
+OWNER_ATTRIBUTE: Final = f"{DOMAIN}/owner"
+"""On one that borrows the files of another PVC: the ID of that PVC."""
 MODES_ATTRIBUTE: Final = f"{DOMAIN}/access-modes"
 """On one with several access modes, because the kubelet passes on only the first."""
 
@@ -165,6 +167,12 @@ class Entry:
     aside: SetAside | None = None
     created: datetime | None = None
     """When the files were set aside; None for other entries."""
+    owner: str = ""
+    """The ID of the PVC whose files it borrows. `size` and `used` are that PVC's."""
+    is_read_only: bool = False
+    """Set only for a borrower."""
+    is_released: bool = False
+    """Whether its PVC is deleted, and it is kept for its borrowers. Another PVC may have its title now."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -92,6 +92,15 @@ backed up as one instant."""
 MULTI_ATTACH_ANNOTATION: Final = f"{DOMAIN}/multi-attach"
 """On a ReadWriteOnce claim, written by its owner: `false` lets one machine mount it at a time, and `true`
 lets several. Without it, the PersistentVolume's attribute of the same name decides."""
+READERS_ANNOTATION: Final = f"{DOMAIN}/share-read-only"
+"""On a ReadWriteMany PVC, written by its owner: the namespaces whose PVCs may borrow its files to read them,
+or `*` for all."""
+WRITERS_ANNOTATION: Final = f"{DOMAIN}/share-read-write"
+"""On a ReadWriteMany PVC, written by its owner: the namespaces whose PVCs may borrow its files to read and
+write them, or `*` for all."""
+BORROW_ANNOTATION: Final = f"{DOMAIN}/borrow-from"
+"""On a new PVC, written by its owner: `NAMESPACE/NAME` of the PVC whose files it shows. It has no effect once
+the PVC is bound."""
 RESTORING_ANNOTATION: Final = f"{DOMAIN}/restoring"
 """On a PVC that is half changed or damaged, and is therefore not backed up: the ID of the backup that it is
 being restored from, or what else has not finished."""

@@ -25,6 +25,7 @@ from gluster_sidecar.system.http_server import serve_text
 
 from . import operator, report
 from .leader import Leader, Options
+from .loans import Loans
 from .service import Controller
 
 WORKERS: Final = 48
@@ -52,7 +53,10 @@ def main() -> int:
     services = {
         grpc_server.IDENTITY: Identity(driver_name(namespace), leader.is_ready).methods(),
         grpc_server.CONTROLLER: Controller(
-            leader.provisioner, leader.is_ready, leader.is_ephemeral
+            leader.provisioner,
+            leader.is_ready,
+            leader.is_ephemeral,
+            Loans(api, driver_name(namespace)).resolve,
         ).methods(),
     }
     server = grpc_server.server(Path(claims.CSI_SOCKET), services, WORKERS)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
-from gluster_sidecar.contract.claims import SNAPSHOTS_API
+from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.replacements import PLUGIN
@@ -31,6 +31,8 @@ class User:
     """`NAMESPACE/NAME` of its claim or VolumeSnapshot, or its own name without one."""
     is_provisioned: bool
     """False for a static claim."""
+    owner: str = ""
+    """The ID of the claim whose files it borrows."""
 
 
 class Cluster:
@@ -135,7 +137,8 @@ class Cluster:
     def _volume(self, item: Object) -> Object:
         csi = item["spec"].get("csi") or {}
         handle = csi.get("volumeHandle", "") if csi.get("driver") == self._driver else ""
-        return _reduced(item, handle, item["spec"].get("claimRef"))
+        owner = (csi.get("volumeAttributes") or {}).get(OWNER_ATTRIBUTE, "")
+        return _reduced(item, handle, item["spec"].get("claimRef")) | {"owner": owner}
 
     def _content(self, item: Object) -> Object:
         handle = (item.get("status") or {}).get("snapshotHandle") or item["spec"]["source"].get(
@@ -172,7 +175,11 @@ def _users(mirror: Informer) -> dict[str, User] | None:
         return None
     provisioned = ("pvc-", "snapshot-")
     return {
-        one["handle"]: User(one["title"], one["handle"].startswith(provisioned) and "/" not in one["handle"])
+        one["handle"]: User(
+            one["title"],
+            one["handle"].startswith(provisioned) and "/" not in one["handle"],
+            one.get("owner", ""),
+        )
         for one in found
         if one["handle"]
     }

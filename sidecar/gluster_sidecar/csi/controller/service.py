@@ -64,7 +64,9 @@ def refusing(is_ready: Callable[[], bool]) -> Iterator[None]:
 
 def attributes(record: Record) -> dict[str, str]:
     """The attributes of the record's PersistentVolume. Holders of all releases accept them."""
-    marks = {claims.READ_ONLY_ATTRIBUTE: "true"} if record.is_view else {}
+    marks = {claims.READ_ONLY_ATTRIBUTE: "true"} if record.is_read_only else {}
+    if record.lender:
+        marks[claims.OWNER_ATTRIBUTE] = record.lender
     if len(record.modes) > 1:
         marks[claims.MODES_ATTRIBUTE] = ",".join(record.modes)
     if record.is_exclusive:
@@ -78,6 +80,8 @@ class Controller:
     is_ready: Callable[[], bool]
     is_ephemeral: Callable[[str], bool] = lambda title: False
     """Whether that claim belongs to a pod. Raises Refusal."""
+    resolve_loan: Callable[[Record], Record] = lambda wanted: wanted
+    """Makes a borrower of a new claim that asks for it. Raises Refusal."""
 
     def methods(self) -> dict[str, tuple[Any, Callable[[Any], Any]]]:
         guarded: Mapping[str, Callable[[Any], Any]] = {
@@ -112,10 +116,12 @@ class Controller:
         least, most = _range(asked.capacity_range)
         parameters = claims.parameters(asked.parameters)
         if known := self.provisioner.named(asked.name, is_snapshot=False):
-            if known.source != source or not least <= known.size <= (most or known.size):
+            if ("" if known.lender else known.source) != source or not least <= known.size <= (
+                most or known.size
+            ):
                 raise Refusal(Code.ALREADY_EXISTS, f"{asked.name} exists with another size or source")
         elif source:
-            needed = self.provisioner.ready(source, is_snapshot=is_restore).size
+            needed = self._size_of(source, is_snapshot=is_restore)
             if (least := least or needed) < needed:
                 raise Refusal(
                     Code.OUT_OF_RANGE, f"storage {size(least)} is less than the source's {size(needed)}"
@@ -134,6 +140,10 @@ class Controller:
             is_view=is_restore and modes == ("ReadOnlyMany",),
             is_exclusive=is_single_node(modes) and not parameters.multi_attach,
         )
+        if known and known.lender:  # its owner has consented
+            wanted = known
+        elif title and not known:
+            wanted = self.resolve_loan(wanted)
         return csi.CreateVolumeResponse(volume=_volume(self.provisioner.create(wanted, WAIT_SECONDS)))
 
     def delete_volume(self, asked: csi.DeleteVolumeRequest) -> csi.DeleteVolumeResponse:
@@ -180,7 +190,7 @@ class Controller:
             raise invalid(f"{asked.source_volume_id} is a static claim: only provisioned ones have snapshots")
         wanted = known or Record(
             name=asked.name,
-            size=self.provisioner.ready(asked.source_volume_id, is_snapshot=False).size,
+            size=self._size_of(asked.source_volume_id, is_snapshot=False),
             created=self.provisioner.clock(),
             title=_title(asked.parameters, "volumesnapshot"),
             is_snapshot=True,
@@ -203,6 +213,9 @@ class Controller:
         page, token = _page(found, asked.starting_token, asked.max_entries)
         entries = [csi.ListSnapshotsResponse.Entry(snapshot=_snapshot(record)) for record in page]
         return csi.ListSnapshotsResponse(entries=entries, next_token=token)
+
+    def _size_of(self, source: str, *, is_snapshot: bool) -> int:
+        return self.provisioner.with_files(self.provisioner.ready(source, is_snapshot=is_snapshot)).size
 
     def _ready(self, *, is_snapshot: bool) -> list[Record]:
         known = (record for record in self.provisioner.store.all() if not record.aside)
