@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import folder_notes, housekeeping, recount, set_aside_watcher, space
+from gluster_sidecar.claims import folder_notes, housekeeping, lending, recount, set_aside_watcher, space
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Damaged, Record
@@ -105,6 +105,7 @@ class Leader:
         self._every(stop, "deleted objects", 2.0, self._release_deleted, always=True)
         self._every(stop, "attachments", 2.0, self._detach, always=True)
         self._every(stop, "deferred deletions", 10.0, self._replay_deletions)
+        self._every(stop, "shared claims", 2.0, self._settle_loans)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
         self._every(stop, "marks", 1.0, self._note_marks)
         self._every(stop, "report", 2.0, self._publish)
@@ -196,6 +197,10 @@ class Leader:
 
         if (volumes := self._cluster.volumes()) is not None:
             self._deferred.replay({*volumes, *(self._cluster.snapshots() or ())}, delete)
+
+    def _settle_loans(self) -> None:
+        if (volumes := self._cluster.volumes()) is not None:
+            lending.settle(self.provisioner, volumes, {user.owner for user in volumes.values()})
 
     def _announce(self, record: Record, reason: str, message: str) -> None:
         log.warning("%s", message)

@@ -19,6 +19,7 @@ from gluster_sidecar.contract.claims import Entry, Report, State
 from gluster_sidecar.contract.metrics import Samples
 
 from .cluster import User
+from .share_entries import with_shares
 
 MOST_ENTRIES: Final = 2500
 MOST_SET_ASIDE: Final = 500
@@ -45,7 +46,7 @@ class Sources:
 def entries(sources: Sources) -> Iterator[Entry]:
     store = sources.provisioner.store
     known, damaged = store.all(), store.damaged()
-    yield from (_entry(sources, record) for record in known if not record.aside)
+    yield from with_shares(known, (_entry(sources, record) for record in known if not record.aside))
     users = {**(sources.volumes or {}), **(sources.snapshots or {})}
     for identity, why in sorted(damaged.items()):
         yield Entry(identity, State.DAMAGED, users[identity].title if identity in users else "", note=why)
@@ -64,6 +65,9 @@ def _entry(sources: Sources, record: Record) -> Entry:
     elif end := expiry(record, sources.trash_days):
         until = f"until {end:%Y-%m-%d %H:%M} UTC"
         note = f"kept for the next backup, {until}" if record.is_snapshot else until
+    elif record.is_released and user is None:
+        used = sources.used.get(record.id)
+        return Entry(record.id, state, record.title, record.size, used, is_released=True)
     elif state is State.READY and users is not None and user is None and not is_new:
         state = State.ORPHAN
     elif record.is_view and record.origin.startswith(ASIDE_PREFIX):
@@ -142,7 +146,7 @@ def samples(whole: Report) -> Samples:
     ready = [one for one in whole.entries if one.state is State.READY]
     snapshots = Counter(one.source for one in ready if one.is_snapshot)
     for one in ready:
-        if not one.is_snapshot and "/" in one.title:
+        if not (one.is_snapshot or one.is_released) and "/" in one.title:
             labels = tuple(one.title.split("/", 1))
             found[("gluster_claim_size_bytes", *labels)] = one.size
             found[("gluster_claim_snapshots", *labels)] = snapshots[one.id]
