@@ -32,6 +32,7 @@ _TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     "read_only": (bool,),
     "no_exec": (bool,),
     "no_symlinks": (bool,),
+    "read_only_client": (bool,),
     "group": (int, type(None)),
     "pod": (str,),
 }
@@ -56,6 +57,9 @@ class Use:
     older holder refuses a Use with an unknown field."""
     no_exec: bool = False
     no_symlinks: bool = False
+    read_only_client: bool = False
+    """Whether the file system itself must be read-only. From runc 1.2 on, a container whose pod does not ask
+    for `readOnly` can write through a bind mount that is read-only."""
 
     def words(self) -> str:
         """Returns a description for logs and error messages."""
@@ -146,6 +150,7 @@ def read(
         read_only=read_only or says_read_only or claims.READ_ONLY_ATTRIBUTE in attributes,
         no_exec=mount_options.NO_EXEC in asked,
         no_symlinks=mount_options.NO_SYMLINKS in asked,
+        read_only_client=claims.READ_ONLY_ATTRIBUTE in attributes and claims.OWNER_ATTRIBUTE in attributes,
         group=int(group) if group else None,
     )
 

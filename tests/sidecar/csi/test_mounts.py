@@ -9,6 +9,7 @@ from typing import Any
 
 import grpc
 import pytest
+from gluster_sidecar.contract import claims
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 
 from tests.sidecar.csi.kubelet import MODE, Driver, Pod, capability, refused
@@ -85,6 +86,22 @@ def test_a_read_only_pod_cannot_write(pods: Any, machine: Machine) -> None:
     machine.break_mounts()
     wait_for("it is mounted again", lambda: container.shell("ls /mnt/volume").returncode == 0)
     assert "Read-only file system" in container.shell("echo x > /mnt/volume/x").stderr
+
+
+def test_a_runtime_cannot_make_a_read_only_borrower_writable(pods: Any, machine: Machine) -> None:
+    """From 1.2 on, runc remounts so for each container whose pod does not say `readOnly`."""
+    folder = {"directory": "owner", "makeDirectory": "true"}
+    owner = pods().publish(volume_id="pvc-owner", volume_context=folder)
+    marks = {claims.OWNER_ATTRIBUTE: "pvc-owner", claims.READ_ONLY_ATTRIBUTE: "true"}
+    reader = pods().publish(volume_context=folder | marks)
+    machine.shell(f"echo shared > {owner.target}/file")
+    container, script = reader.container(), "mount -o remount,bind,rw /mnt/volume && cat /mnt/volume/file"
+    for _ in ("at first", "after a new mount"):
+        wait_for("it reads", lambda: container.shell(script).stdout == "shared\n")
+        assert "Read-only file system" in container.shell("rm -f /mnt/volume/file").stderr
+        machine.break_mounts()
+    wait_for("they are mounted again", lambda: owner.answers() and reader.answers())
+    machine.shell(f"rm {owner.target}/file")
 
 
 def test_set_uid_programs_and_device_nodes_do_nothing(pods: Any, machine: Machine) -> None:

@@ -41,8 +41,18 @@ class Client:
     times out. `key` identifies the client on this machine. `turn` is the lock file that a process holds while
     it accesses the mount, see `filesystem`."""
 
-    def __init__(self, key: str, volume: str, chosen: Sequence[str], place: Path, logs: Path) -> None:
+    def __init__(
+        self,
+        key: str,
+        volume: str,
+        chosen: Sequence[str],
+        place: Path,
+        logs: Path,
+        *,
+        read_only: bool = False,
+    ) -> None:
         self.key = key
+        self._is_read_only = read_only
         self.volume = volume
         self.place = place / key
         self.turn = place / f"{key}.turn"
@@ -119,7 +129,9 @@ class Client:
                 f"volume {self.volume}: its former client, process {self._left.pid}, was killed and does not"
                 " end: it waits for a disk or a device of this machine; if that lasts, restart the machine",
             )
-        self.mount = FuseMount.create(self.place, f"{servers[0]}:/{self.volume}")
+        self.mount = FuseMount.create(
+            self.place, f"{servers[0]}:/{self.volume}", read_only=self._is_read_only
+        )
         try:
             process = self._start_process(self.mount, servers, end)
             self._await_answer(process, end)

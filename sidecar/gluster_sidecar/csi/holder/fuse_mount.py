@@ -29,10 +29,10 @@ class FuseMount:
     edition: str = field(default_factory=lambda: uuid.uuid4().hex)
 
     @classmethod
-    def create(cls, place: Path, source: str) -> FuseMount:
+    def create(cls, place: Path, source: str, *, read_only: bool = False) -> FuseMount:
         mount = cls(place, os.open(DEVICE, os.O_RDWR), os.memfd_create("glusterfs-session"))
         with mount._attaching():
-            mounts.mount_fuse(source, str(place), mount.device)
+            mounts.mount_fuse(source, str(place), mount.device, read_only=read_only)
         return mount
 
     @classmethod

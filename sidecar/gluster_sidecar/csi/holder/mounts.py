@@ -78,9 +78,10 @@ def harden(target: str) -> None:
     _mount("none", target, None, _REMOUNT | _BIND | _HARMLESS, None)
 
 
-def mount_fuse(source: str, target: str, device: int) -> None:
+def mount_fuse(source: str, target: str, device: int, *, read_only: bool = False) -> None:
     """Calls on it wait until a client reads the device. Raises OSError."""
-    _mount(source, target, FUSE, 0, f"fd={device},{_FUSE_OPTIONS},max_read={_LARGEST_READ}")
+    flags = _READ_ONLY if read_only else 0
+    _mount(source, target, FUSE, flags, f"fd={device},{_FUSE_OPTIONS},max_read={_LARGEST_READ}")
     harden(target)
 
 

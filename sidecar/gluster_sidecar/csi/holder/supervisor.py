@@ -60,7 +60,14 @@ class Clients:
         key = client_key(use)
         with self._lock:
             if key not in self._clients:
-                self._clients[key] = Client(key, use.volume, client_options(use), self._place, self._logs)
+                self._clients[key] = Client(
+                    key,
+                    use.volume,
+                    client_options(use),
+                    self._place,
+                    self._logs,
+                    read_only=use.read_only_client,
+                )
                 self._clients[key].on_loss = partial(self._report_loss, key)
                 self._clients[key].near_hosts = self._near_hosts
             return self._clients[key]

@@ -183,7 +183,8 @@ def _with_claim_options(use: Use) -> tuple[str, ...]:
 def client_key(use: Use) -> str:
     """Returns the key of the FUSE process. Pods with the same volume and options share one."""
     options = _with_claim_options(use)  # with the ignored ones, as in the keys of earlier releases
-    digest = hashlib.sha256("\0".join([use.volume, *options]).encode()).hexdigest()[:12]
+    words = [use.volume, *options, *(["ro"] if use.read_only_client else [])]
+    digest = hashlib.sha256("\0".join(words).encode()).hexdigest()[:12]
     return digest if options == use.options else digest + claims.CLIENT_SUFFIX
 
 
