@@ -114,6 +114,7 @@ class Job:
         found = catalog.overview(backups, options.until, marks.affected(self._cluster.claims()))
         if options.claim:
             by_title = {one.backup.claim.title: one for one in found}
+            catalog.refuse_borrower(options.claim, [one.backup for one in found])
             title = catalog.title_of(options.claim, by_title, "the repository has no backup of")
             listed = [one for one in backups if one.claim.title == title]
             if options.choose is not None:
@@ -142,7 +143,14 @@ class Job:
 
         self._require_recovery(given["recovery"])
         Restore(
-            repository, VOLUME, options.path, options.overwrite, given["roll_back"], given["gate"], mark
+            repository,
+            VOLUME,
+            options.path,
+            options.overwrite,
+            given["roll_back"],
+            given["gate"],
+            mark,
+            bool(given["recovery"]),
         ).run(items)
         if max(backups.values(), key=lambda one: one.at).storage != self._cluster.identity():
             say(

@@ -6,14 +6,17 @@ docs/backup.md has the format, and tags that are not known are ignored.
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Any, Final
 from urllib.parse import quote, unquote
 
+from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract import (
+    BORROW_ANNOTATION,
     CHANGED_BY_ANNOTATION,
     IMPORTED_ANNOTATION,
     IMPORTED_FILES_ANNOTATION,
@@ -31,12 +34,16 @@ INCOMPLETE: Final = "incomplete"
 RUNS: Final = "runs"
 """The host of the snapshot that ends a complete run. It has the time at which that began."""
 COMMAND_ANNOTATIONS: Final = (
+    BORROW_ANNOTATION,
     RESTORING_ANNOTATION,
     CHANGED_BY_ANNOTATION,
     IMPORTED_ANNOTATION,
     IMPORTED_FILES_ANNOTATION,
 )
 """These would be wrong on a restored PVC. A backup of 0.3.0 may have recorded one."""
+BORROWER_BYTES: Final = 16 << 10
+ALL_BORROWERS_BYTES: Final = 512 << 10
+"""Tags are arguments of restic, and no borrower's annotations may keep its owner from being backed up."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +60,8 @@ class Description:
     """The folder of the volume that a static claim shows; empty for the whole volume."""
     options: tuple[str, ...] = ()
     """The mount options of a static claim."""
+    borrowers: tuple[Description, ...] = ()
+    """The PVCs that show the same files, and have no backups of their own."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,8 +118,22 @@ def tags(claim: Description, storage: str, read_at: datetime) -> list[str]:
         *(("option", option) for option in claim.options),
         *((f"label:{key}", value) for key, value in sorted(claim.labels.items())),
         *((f"annotation:{key}", value) for key, value in sorted(claim.annotations.items())),
+        *(("borrower", _borrower(other, len(claim.borrowers))) for other in claim.borrowers),
     ]
-    return [OURS, *(f"{key}={quote(value, safe='/:+=')}" for key, value in pairs)]
+    return [OURS, *(f"{key}={_quoted(value)}" for key, value in pairs)]
+
+
+def _quoted(value: str) -> str:
+    return quote(value, safe="/:+=")
+
+
+def _borrower(claim: Description, number: int) -> str:
+    """Leaves out its labels and annotations if they take too much room."""
+    whole, bare = (
+        json.dumps(encode(each), separators=(",", ":"))
+        for each in (claim, replace(claim, labels={}, annotations={}))
+    )
+    return whole if len(_quoted(whole)) <= min(BORROWER_BYTES, ALL_BORROWERS_BYTES // number) else bare
 
 
 def backup_of(snapshot: Mapping[str, Any]) -> Backup:
@@ -132,6 +155,7 @@ def backup_of(snapshot: Mapping[str, Any]) -> Backup:
         },
         static=last["static"].strip("/") if "static" in last else None,
         options=tuple(value for key, value in pairs if key == "option"),
+        borrowers=tuple(decode(Description, json.loads(value)) for key, value in pairs if key == "borrower"),
     )
     return Backup(
         id=snapshot["id"],
@@ -173,6 +197,22 @@ def title_of(what: str, titles: Iterable[str], absent: str) -> str:
     if not found:
         raise Unavailable(f"{absent} {what!r}; it has {first_few(known, MOST_NAMED) or 'none'}")
     return found[0]
+
+
+def refuse_borrower(what: str, backups: Collection[Backup]) -> None:
+    """Raises Unavailable if `what` names no PVC of these backups, but a borrower of one."""
+    name = what.strip().lower().removeprefix("pvc/")
+
+    def is_named(claim: Description) -> bool:
+        return name in (claim.title, claim.title.partition("/")[2])
+
+    if not any(is_named(backup.claim) for backup in backups):
+        for backup in sorted(backups, key=lambda backup: backup.at, reverse=True):
+            for borrower in filter(is_named, backup.claim.borrowers):
+                raise Unavailable(
+                    f"{borrower.title} shares the files of {backup.claim.title}, whose backups have them:"
+                    " name that PVC instead"
+                )
 
 
 def chosen(of_claim: Sequence[Backup], identity: str, until: datetime | None) -> Backup:

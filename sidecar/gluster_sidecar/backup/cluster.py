@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -18,7 +18,7 @@ from gluster_sidecar.contract import (
     volume_attributes,
 )
 from gluster_sidecar.contract.changes import overlap
-from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, is_provisioned
+from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, directory, is_provisioned
 from gluster_sidecar.contract.recovery import Recovery, parse_recovery
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube import Object
@@ -61,10 +61,23 @@ class LiveClaim:
     """Whether it shows a snapshot, whose files must not change."""
     changed_by: str = ""
     """The last Job that may have changed its files."""
+    owner_id: str = ""
+    """The ID of the PVC whose files it borrows; empty for none."""
+    owner: str = ""
+    """That PVC's title; empty if it is deleted."""
+    is_read_only: bool = False
+    """Set only for a borrower."""
+    is_shared: bool = False
+    """Whether it is a borrower, or has one."""
 
     @property
     def title(self) -> str:
         return self.description.title
+
+    @property
+    def may_change_files(self) -> bool:
+        """A PVC that only reads its owner's files cannot mark them as damaged."""
+        return not (self.is_read_only and self.owner)
 
     def overlaps(self, other: LiveClaim) -> bool:
         return self.other_volume == other.other_volume and overlap(self.folder, other.folder)
@@ -105,12 +118,12 @@ class Cluster:
             for item in self._all("/api/v1/persistentvolumes")
             if claims([item], self._namespace)
         }
-        found = (
+        bound = [
             self._claim(item, volumes[item["spec"]["volumeName"]])
             for item in self._all("/api/v1/persistentvolumeclaims")
             if item["spec"].get("volumeName") in volumes and item["status"].get("phase") == "Bound"
-        )
-        return sorted(found, key=lambda claim: claim.title)
+        ]
+        return _with_shares(bound)
 
     def exists(self, claim: LiveClaim) -> bool:
         found = find(self._api, _path(claim))
@@ -118,8 +131,8 @@ class Cluster:
 
     def overlapping(self, claim: LiveClaim) -> list[LiveClaim]:
         """Returns the PVC and those that share files with it, with the marks that they have now."""
-        if claim.description.static is not None:
-            return [other for other in self.claims() if claim.overlaps(other)]
+        if claim.description.static is not None or claim.is_shared:
+            return [other for other in self.claims() if claim.overlaps(other) and other.may_change_files]
         item = find(self._api, _path(claim))
         if item is None or item["metadata"]["uid"] != claim.uid:
             return []
@@ -194,6 +207,7 @@ class Cluster:
             options=tuple(volume.get("mountOptions") or ()) if is_static else (),
         )
         shown = attributes.get(volume_attributes.VOLUME) or self._volume
+        owner_id = attributes.get(OWNER_ATTRIBUTE, "")
         return LiveClaim(
             description,
             meta["uid"],
@@ -201,9 +215,23 @@ class Cluster:
             wish=annotations.get(BACKUP_ANNOTATION) or labels.get(BACKUP_ANNOTATION) or "",
             restoring=annotations.get(RESTORING_ANNOTATION, ""),
             other_volume="" if shown == self._volume else shown,
-            is_view=READ_ONLY_ATTRIBUTE in attributes,
+            is_view=READ_ONLY_ATTRIBUTE in attributes and not owner_id,
             changed_by=annotations.get(CHANGED_BY_ANNOTATION, ""),
+            owner_id=owner_id,
+            is_read_only=READ_ONLY_ATTRIBUTE in attributes and bool(owner_id),
         )
+
+
+def _with_shares(bound: Sequence[LiveClaim]) -> list[LiveClaim]:
+    """Sets `owner` and `is_shared`, and sorts by title."""
+    borrowed = {directory(claim.owner_id) for claim in bound if claim.owner_id}
+    owners = {claim.folder: claim.title for claim in bound if not (claim.owner_id or claim.is_view)}
+    return [
+        replace(claim, is_shared=True, owner=owners.get(claim.folder, "") if claim.owner_id else "")
+        if claim.folder in borrowed and not claim.is_view
+        else claim
+        for claim in sorted(bound, key=lambda claim: claim.title)
+    ]
 
 
 def placement(objects: Objects) -> object:

@@ -18,8 +18,8 @@ _BACKUP_ID: Final = re.compile(r"\b[0-9a-f]{8,64}\b")
 
 def affected(claims: Sequence[LiveClaim]) -> set[str]:
     """Returns the titles of the marked PVCs, and of those that share files with one."""
-    marked = [claim for claim in claims if claim.restoring]
-    return {claim.title for claim in claims if any(map(claim.overlaps, marked))}
+    marked = [claim for claim in claims if claim.restoring and claim.may_change_files]
+    return {claim.title for claim in claims if not claim.owner and any(map(claim.overlaps, marked))}
 
 
 def needed_by(claims: Sequence[LiveClaim]) -> Callable[[Backup], bool]:

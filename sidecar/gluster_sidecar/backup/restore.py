@@ -24,6 +24,7 @@ from gluster_sidecar.contract import marks
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.changes import SetAside, overlap
 from gluster_sidecar.contract.claims import FOLDER
+from gluster_sidecar.contract.shares import change_through_owner
 
 from .catalog import Backup
 from .cluster import LiveClaim
@@ -51,6 +52,7 @@ class Restore:
     """The PVCs that become equal to their backups."""
     gate: Gate = field(default_factory=Gate)
     mark: Callable[[LiveClaim, str], None] = lambda claim, text: None
+    is_recovery: bool = False
 
     def run(self, items: Sequence[Item], restored: Callable[[LiveClaim], None] = lambda claim: None) -> None:
         """Calls `restored` for each PVC that is done. Raises Refused, or Failed after trying all."""
@@ -125,6 +127,9 @@ class Restore:
             raise Failed(
                 f"{claim.title} is a read-only view, or shows another volume: give --as another name"
             )
+        # After its owner's deletion, shared files are backed up under the name of a borrower.
+        if claim.owner or (claim.is_read_only and not self.is_recovery):
+            raise Failed(change_through_owner(claim.title, claim.owner, claim.owner_id))
         with suppress(FileNotFoundError), self.volume.opened(claim.folder):
             pass  # fails if a link is on the way
         about = SetAside(marks.RESTORE_OF + own, claim.folder, marks.before(claim.restoring, own))
@@ -183,7 +188,7 @@ def _in_order(items: Sequence[Item]) -> list[Item]:
     newest = {
         item.claim.folder: item.backup
         for item in sorted(items, key=lambda item: item.backup.at)
-        if not item.claim.other_volume
+        if not (item.claim.other_volume or item.claim.owner_id)
     }
     ordered = sorted(items, key=lambda item: (item.claim.folder, item.claim.title))
     return [Item(newest.get(item.claim.folder, item.backup), item.claim) for item in ordered]

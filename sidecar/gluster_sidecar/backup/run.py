@@ -7,12 +7,13 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import filterfalse
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.claims import folder_notes, records
 from gluster_sidecar.claims.provisioner import NOT_PROMISED
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract import BACKUP_ANNOTATION
@@ -21,8 +22,8 @@ from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.contract.claims import DATA
 from gluster_sidecar.errors import ApiError
 
-from . import catalog, marks, order, save
-from .catalog import Backup
+from . import catalog, marks, order, save, shares
+from .catalog import Backup, Description
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
 from .restic import Failed, NoRepository, Unusable
@@ -68,7 +69,8 @@ class Run:
             catalog.newest(backups),
             catalog.newest(backup for backup in backups if backup.is_complete),
         )
-        self.confirmed.update({title: backup.at for title, backup in complete.items()})
+        for backup in sorted(complete.values(), key=lambda backup: backup.at):
+            self._note_confirmed(backup.claim, backup.at)
         self.snapshots.remove_leftovers()
         try:
             failures = self._back_up_each(claims, storage, parents)
@@ -143,9 +145,13 @@ class Run:
         self.volume.remove_abandoned(self.clock())
 
     def _wanted(self) -> list[LiveClaim]:
-        claims, only = self.cluster.claims(), self.request.claim
-        if only:
-            return [named(claims, only)]
+        bound = self.cluster.claims()
+        claims = shares.keepers(bound, _rank)
+        if self.request.claim:
+            only = named(bound, self.request.claim)
+            if only.owner_id:
+                return [next(claim for claim in claims if claim.is_shared and claim.folder == only.folder)]
+            return [claim for claim in claims if claim.title == only.title]
         for claim in claims:
             if _wish(claim) in _NO:
                 self.repository.say(f"{claim.title}: left out, as its annotation asks")
@@ -186,13 +192,13 @@ class Run:
         try:
             with self._folder(claim, snapshot.result() if snapshot else claim.folder) as folder:
                 source = save.Source(
-                    claim.description,
+                    self._described(claim),
                     folder,
                     without=[] if claim.folder else [self.volume.hidden],
                     may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
                 )
                 saved = save.save(self.repository, source, storage, now, parent)
-                if claim.is_view or _wish(claim) == SNAPSHOT:
+                if claim.is_view or _needs_snapshot(claim):
                     require_intact(folder, is_view=claim.is_view)
             marks.require_unchanged(claim, self._before[claim.title], self.cluster.overlapping(claim))
         except Unusable:
@@ -204,17 +210,41 @@ class Run:
         else:
             trouble = save.describe_missing(saved)
         if not self.cluster.exists(claim):  # its files may have been removed under restic's hands
+            if claim.is_shared and any(map(claim.overlaps, self.cluster.claims())):
+                raise Failed(
+                    "it was deleted meanwhile, but other PVCs still share its files: run `kubectl gluster"
+                    " backup now` again"
+                )
             self.repository.say(f"{claim.title}: deleted meanwhile")
         elif troubles := [one for one in (doubt or self.cluster.doubt(), trouble) if one]:
             raise Failed("; ".join(troubles))
         elif saved:
             self._confirm(claim, saved)
-            self.confirmed[claim.title] = now
+            self._note_confirmed(claim.description, now)
+
+    def _note_confirmed(self, claim: Description, at: datetime) -> None:
+        self.confirmed.update({each.title: at for each in (claim, *claim.borrowers)})
+
+    def _described(self, claim: LiveClaim) -> Description:
+        """Only the volume still knows the quota and the mark of a deleted owner."""
+        if not claim.owner_id:
+            return claim.description
+        folder = self.volume.hidden / claim.owner_id
+        back = f"`kubectl gluster claims restore {claim.owner_id} --as NAMESPACE/NAME`"
+        # A recovery marks the borrower too.
+        if (mark := folder_notes.mark(folder)) and not mark.startswith("recovery"):
+            raise Failed(f"its deleted owner was half changed ({mark}): bring that back with {back}")
+        with contextlib.suppress(records.Damaged):  # its files matter more than its size
+            if owner := records.read(folder):
+                return replace(claim.description, size=str(owner.size))
+        return claim.description
 
     def _confirm(self, claim: LiveClaim, saved: Saved) -> None:
         identity = self.repository.confirm(saved.id, claim.title)
         amounts = f"{count(saved.files, 'file', 'files')}, {size(saved.bytes)}, {size(saved.added)} new"
         self.repository.say(f"{claim.title}: backup {identity[:8]} has {amounts}")
+        if others := [borrower.title for borrower in claim.description.borrowers]:
+            self.repository.say(f"{claim.title}: that is also the backup of {first_few(others, MOST_NAMED)}")
 
     @contextmanager
     def _folder(self, claim: LiveClaim, folder: str) -> Iterator[Path]:
@@ -242,7 +272,12 @@ def _wish(claim: LiveClaim) -> str:
 
 
 def _needs_snapshot(claim: LiveClaim) -> bool:
-    return _wish(claim) == SNAPSHOT and not claim.is_view
+    return _wish(claim) == SNAPSHOT and not (claim.is_view or claim.is_read_only)
+
+
+def _rank(borrower: LiveClaim) -> int:
+    """The files of a deleted owner are backed up as well as any borrower asks."""
+    return 0 if _needs_snapshot(borrower) else 1 if _wish(borrower) in (*_YES, SNAPSHOT) else 2
 
 
 def _refuse_unfit(claim: LiveClaim) -> None:

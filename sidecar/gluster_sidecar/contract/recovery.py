@@ -103,6 +103,8 @@ class DeclaredClaim:
     """Whether all files that are left are set aside. Only the command of 0.3.0 asks for that."""
     backed_up: float = 0.0
     """The earliest instant that its backup may show, in seconds since the epoch."""
+    borrowers: tuple[DeclaredClaim, ...] = ()
+    """The claims that show its files. If its own PVC is deleted, `title` is that of one of them."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from typing import Final
 from uuid import uuid4
 
 from gluster_sidecar.claims import folder_notes, meter, records, room, tree
-from gluster_sidecar.claims.records import LEAST_SIZE, Damaged, Record
+from gluster_sidecar.claims.records import LEAST_SIZE, Damaged, Lending, Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.claims.volume import NO_LIMIT, Volume
 from gluster_sidecar.contract import marks
@@ -34,11 +34,13 @@ class ClaimFolders:
         self._store.root.mkdir(0o700, exist_ok=True)
         if self._volume.scratch.exists():  # a restore would go on with half of what it had loaded
             shutil.rmtree(self._volume.scratch)
-        for identity in self._identities() - {claim.id for claim in claims}:
-            self._retire(identity, reported or Reported(self._now))
+        reported = reported or Reported(self._now)
+        declared = {each.id for claim in claims for each in (claim, *claim.borrowers)}
+        for identity in self._identities() - declared:
+            self._retire(identity, reported)
         for claim in sorted(claims, key=lambda claim: claim.folder):
             if claim.id:
-                self._provide(claim)
+                self._provide(claim, reported)
             with self._volume.opened(claim.folder, make=True) as folder:
                 if claim.starts_empty:
                     self._empty(claim, folder)
@@ -84,14 +86,33 @@ class ClaimFolders:
             record = replace(record, size=max(2 * used, LEAST_SIZE))
         self._store.write(record)
         for other in (folder := self._store.folder(record.id)).glob(".record.*"):
-            if other.name != record.file_name:
+            if other.name not in (record.file_name, record.lending):
                 other.unlink()
+        if record.lending:
+            records.change_lending(folder, None, record.lending)
         meter.Meter(folder).recreate(meter.QuotaSettings(NO_LIMIT if record.aside else record.size, used))
 
-    def _provide(self, claim: DeclaredClaim) -> None:
+    def _declared(self, claim: DeclaredClaim) -> Record:
         declared = Record(claim.id, claim.size, self._now, claim.title, id=claim.id, state=State.READY)
-        declared = replace(declared, parameters=claim.parameters, modes=claim.modes, options=claim.options)
+        return replace(declared, parameters=claim.parameters, modes=claim.modes, options=claim.options)
+
+    def _owner(self, claim: DeclaredClaim, reported: Reported) -> Record:
+        """Stands in for the lost record of a claim that has borrowers. Without a PVC or a report, it is an
+        orphan."""
+        record = replace(self._declared(claim), lending=Lending.LENT)
+        if all(borrower.title != claim.title for borrower in claim.borrowers):
+            return record
+        if (entry := reported.entries.get(claim.id)) is None:
+            return replace(record, title="")
+        lending = Lending.RELEASED if entry.is_released else Lending.LENT
+        return replace(record, title=entry.title, size=max(entry.size, claim.size), lending=lending)
+
+    def _provide(self, claim: DeclaredClaim, reported: Reported) -> None:
+        declared = self._owner(claim, reported) if claim.borrowers else self._declared(claim)
         self._write(record := self._read(claim.id) or declared)
+        for borrower in claim.borrowers:
+            view = replace(self._declared(borrower), source=claim.id, origin=claim.id, is_view=True)
+            self._write(self._read(borrower.id) or view)
         (data := self._store.folder(claim.id) / DATA).mkdir(0, exist_ok=True)
         if not data.stat().st_mode & 0o777:
             os.chown(data, record.parameters.owner, record.parameters.group)

@@ -31,6 +31,7 @@ from .maintenance_jobs import MaintenanceJobs
 
 JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or the command is refused"
 MOST_NAMED: Final = 30
+MOST_BORROWERS: Final = 3
 
 
 def register(commands: Subparsers) -> None:
@@ -128,7 +129,9 @@ class Commands:
         if options.all:
             listing = self.jobs.listed(*when)
             backups, missing = select_all_backups(listing, until)
-            if gone := [entry.backup.claim.title for entry in listing if not entry.is_current]:
+            borrowers = _borrowers(backups)
+            gone = [entry.backup.claim.title for entry in listing if not entry.is_current]
+            if gone := [title for title in gone if title not in borrowers]:
                 tell(f"Skipping deleted or left-out PVCs, which you can name: {first_few(gone, MOST_NAMED)}")
         else:
             (entry,) = self.jobs.listed(
@@ -140,13 +143,15 @@ class Commands:
         change.consent.yes |= not (change.consent.dry_run or sys.stdin.isatty())
         with change.summing_up():
             self._restore(change, backups, where)
+            if options.all:
+                Targets(self.jobs.source, tell).ensure_borrowers(backups, dry_run=change.consent.dry_run)
             if missing:
                 raise JobFailed(
                     f"not restored, for lack of a complete backup{' from that time' if until else ''}:"
                     f" {first_few(missing, MOST_NAMED)}; see `kubectl gluster backup list CLAIM`"
                 )
             if options.all and not change.consent.dry_run:
-                tell(f"Restored {count(len(backups), 'PVC', 'PVCs')}")
+                tell(f"Restored {count(len({*backups, *_borrowers(backups)}), 'PVC', 'PVCs')}")
 
     def _restore(self, change: ChangeRunner, backups: Mapping[str, Backup], where: str) -> None:
         options, storage = self.options, self.jobs.source
@@ -206,7 +211,11 @@ def select_all_backups(
     found = {title: backup for title, backup in current.items() if backup.fits(until)}
     if not found:
         raise Unavailable(f"the repository has no complete backup{' from that time' if until else ''}")
-    return found, tuple(title for title in current if title not in found)
+    return found, tuple(sorted(current.keys() - found.keys() - _borrowers(found)))
+
+
+def _borrowers(backups: Mapping[str, Backup]) -> set[str]:
+    return {borrower.title for backup in backups.values() for borrower in backup.claim.borrowers}
 
 
 def _table(found: Sequence[Listed], *, of_one: bool) -> Iterator[str]:
@@ -218,6 +227,8 @@ def _table(found: Sequence[Listed], *, of_one: bool) -> Iterator[str]:
             notes.append(count(one.backups, "backup", "backups"))
             if not one.is_current:
                 notes.append("deleted or left out")
+        if others := [borrower.title for borrower in backup.claim.borrowers]:
+            notes.append(f"shared with {first_few(others, MOST_BORROWERS)}")
         cells = (backup.short, backup.time, str(backup.files), size(backup.bytes), ", ".join(notes))
         rows.append((backup.claim.title, *cells))
     return table(rows)

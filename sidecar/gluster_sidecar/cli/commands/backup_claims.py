@@ -4,19 +4,23 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup, Description
 from gluster_sidecar.claims.meter import NAME_BYTES
 from gluster_sidecar.contract import (
+    BORROW_ANNOTATION,
     CLUSTER_LABEL,
     RESTORING_ANNOTATION,
     driver_name,
     marks,
+    shares,
     volume_attributes,
 )
 from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
@@ -50,6 +54,8 @@ class Targets:
                 raise Unavailable(f"PVC {title} is being deleted: wait until it has gone")
             elif title not in ours and found["spec"].get("storageClassName") not in classes:
                 raise Unavailable(f"PVC {title} exists, and cannot take these files: give --as another name")
+            elif title in ours and ours[title].owner_id:
+                continue  # its size may lag behind the quota
             elif title in ours and ours[title].id and (room := ours[title].capacity or 0) < backup.bytes:
                 self.tell(
                     f"{title}: the backup has {size(backup.bytes)} and the PVC {size(room)}: enlarge it"
@@ -65,6 +71,40 @@ class Targets:
                 self._create(title, backup, classes, marks.of_restore(backup.short, "", path))
         for title in () if dry_run else backups:
             self.await_bound(title)
+
+    def ensure_borrowers(self, backups: Mapping[str, Backup], *, dry_run: bool = False) -> None:
+        """Creates the missing PVCs that have borrowed these files. Call it when the files are back."""
+        for owner, backup in sorted(backups.items(), key=lambda pair: pair[1].at, reverse=True):
+            for borrower in backup.claim.borrowers:
+                if borrower.title in backups or self._claim(borrower.title):
+                    continue
+                if dry_run:
+                    self.tell(f"{borrower.title}: will be created, and borrow from {owner}")
+                else:
+                    self._create_borrower(borrower, owner)
+
+    def _create_borrower(self, claim: Description, owner: str) -> None:
+        (namespace, name), classes = claim.title.split("/"), self.classes()
+        self._ensure_namespace(namespace)
+        annotations = {**claim.annotations, BORROW_ANNOTATION: owner}
+        metadata = {"name": name, "labels": dict(claim.labels), "annotations": annotations}
+        spec = {
+            "accessModes": [*claim.modes],
+            "storageClassName": claim.storage_class if claim.storage_class in classes else classes[0],
+            "resources": {"requests": {"storage": claim.size}},
+        }
+        self.source.create(claims_path(namespace), _object("PersistentVolumeClaim", metadata, spec=spec))
+        consent = ((self._claim(owner) or {}).get("metadata") or {}).get("annotations") or {}
+        outlook = "stays Pending until that PVC shares its files with this namespace again"
+        with suppress(Refusal):
+            if shares.admits(consent, namespace, to_write="ReadWriteMany" in claim.modes):
+                outlook = "is bound in a moment"
+        self.tell(f"Created PVC {claim.title}, which borrows from {owner} and {outlook}")
+
+    def _ensure_namespace(self, namespace: str) -> None:
+        if find(self.source, "/api/v1/namespaces", namespace) is None:
+            self.source.create("/api/v1/namespaces", _object("Namespace", {"name": namespace}))
+            self.tell(f"Created namespace {namespace}")
 
     def classes(self) -> list[str]:
         """Returns the StorageClasses of this storage, the stack's first."""
@@ -82,9 +122,7 @@ class Targets:
 
     def _create(self, title: str, backup: Backup, classes: list[str], mark: str) -> None:
         (namespace, name), claim = title.split("/"), backup.claim
-        if find(self.source, "/api/v1/namespaces", namespace) is None:
-            self.source.create("/api/v1/namespaces", _object("Namespace", {"name": namespace}))
-            self.tell(f"Created namespace {namespace}")
+        self._ensure_namespace(namespace)
         spec: Object = {"accessModes": [*claim.modes]}
         if _stays_static(title, claim):
             amount, kind = STATIC_REQUEST, "static"

@@ -63,13 +63,63 @@ class AffectedClaim:
         return self.left.changed > _shown_instant(self.backup)
 
 
+@dataclass(frozen=True, slots=True)
+class _Volume:
+    declared: DeclaredClaim
+    created: datetime
+    is_bound: bool
+    owner_id: str
+
+
 def _shown_instant(backup: Backup) -> float:
     wish = {**backup.claim.labels, **backup.claim.annotations}.get(BACKUP_ANNOTATION, "")
     return (backup.at - SNAPSHOT_AGE * (wish.strip().lower() == "snapshot")).timestamp()
 
 
 def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[AffectedClaim]:
-    """Leaves out the claims that show a snapshot. Raises Unavailable."""
+    """Yields one for each owner with all its borrowers, and none for those that show a snapshot. Raises
+    Unavailable."""
+    found = [*_each_volume(source)]
+    borrowers = dict[str, list[_Volume]]()
+    for volume in found:
+        if volume.owner_id:
+            borrowers.setdefault(volume.owner_id, []).append(volume)
+    for volume in found:
+        if not volume.owner_id:
+            others = borrowers.pop(volume.declared.id, [])
+            yield _affected(volume.declared, volume, others, backups)
+    for identity, others in borrowers.items():
+        size = max(other.declared.size for other in others)
+        owner = replace(others[0].declared, id=identity, size=size, modes=("ReadWriteMany",))
+        yield _affected(owner, None, others, backups)
+
+
+def _affected(
+    declared: DeclaredClaim, own: _Volume | None, borrowers: Sequence[_Volume], backups: Mapping[str, Backup]
+) -> AffectedClaim:
+    """If the owner's PVC is deleted, a borrower stands in for it, with the newest backup that names one."""
+    declared = replace(declared, borrowers=tuple(borrower.declared for borrower in borrowers))
+    heirs = [borrower for borrower in borrowers if borrower.is_bound] or borrowers
+    if own and (own.is_bound or not heirs):
+        keeper, backup = own, backups.get(declared.title)
+    else:
+        by_title = {heir.declared.title: heir for heir in heirs}
+        naming = (
+            (by_title[claim.title], backup)
+            for backup in backups.values()
+            for claim in (backup.claim, *backup.claim.borrowers)
+            if claim.title in by_title
+        )
+        keeper, backup = max(
+            naming, key=lambda pair: (pair[1].at >= pair[0].created, pair[1].at), default=(heirs[0], None)
+        )
+    declared = replace(
+        declared, title=keeper.declared.title, backed_up=_shown_instant(backup) if backup else 0.0
+    )
+    return AffectedClaim(declared, backup, bool(backup and declared.id and backup.at < keeper.created))
+
+
+def _each_volume(source: Source) -> Iterator[_Volume]:
     by_class = dict[str, Parameters]()
     for item in source.get(CLASSES, {})["items"]:
         with suppress(Refusal):  # another driver's
@@ -79,7 +129,7 @@ def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[A
         # A volume that was retained may have no claim.
         named = {"spec": {"claimRef": {"namespace": "", "name": volume["metadata"]["name"]}, **spec}}
         for claim in claims([named], source.namespace):
-            if READ_ONLY_ATTRIBUTE in (spec["csi"].get("volumeAttributes") or {}):
+            if READ_ONLY_ATTRIBUTE in (spec["csi"].get("volumeAttributes") or {}) and not claim.owner_id:
                 continue
             is_bound = volume["status"].get("phase") == "Bound"
             declared = DeclaredClaim(
@@ -91,11 +141,8 @@ def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[A
                 options=tuple(spec.get("mountOptions") or ()),
                 parameters=by_class.get(spec.get("storageClassName", ""), Parameters()),
             )
-            backup, created = backups.get(declared.title), volume["metadata"]["creationTimestamp"]
-            is_older = backup is not None and bool(claim.id) and backup.at < datetime.fromisoformat(created)
-            if backup:
-                declared = replace(declared, backed_up=_shown_instant(backup))
-            yield AffectedClaim(declared, backup, is_older)
+            created = datetime.fromisoformat(volume["metadata"]["creationTimestamp"])
+            yield _Volume(declared, created, is_bound, claim.owner_id)
 
 
 def with_enclosing(affected: Sequence[AffectedClaim], left_out: Collection[str]) -> Iterator[AffectedClaim]:
@@ -175,4 +222,9 @@ def loss_table(affected: Sequence[AffectedClaim], now: datetime) -> Iterator[str
             if claim.has_namesake:
                 lost += "; --roll-back takes a backup that is older than this PVC"
         rows.append((claim.title, count(claim.left.files, "file", "files"), age, lost))
+        sharing = (borrower.title for borrower in claim.declared.borrowers if borrower.title != claim.title)
+        rows += [
+            (title, "-", f"that of {claim.title}", "the same, because it shares those files")
+            for title in sharing
+        ]
     return table(rows)

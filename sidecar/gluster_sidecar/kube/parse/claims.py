@@ -8,7 +8,7 @@ from typing import Any
 
 from gluster_sidecar.contract import BACKUP, RESTORING_ANNOTATION, driver_name
 from gluster_sidecar.contract.changes import MAINTENANCE
-from gluster_sidecar.contract.claims import FOLDER, is_provisioned
+from gluster_sidecar.contract.claims import FOLDER, OWNER_ATTRIBUTE, is_provisioned
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
@@ -27,6 +27,8 @@ class Claim:
     """The bytes that its PersistentVolume promises; None if not known."""
     id: str = ""
     """The volume handle of a provisioned claim; empty for a static one, which has no limit."""
+    owner_id: str = ""
+    """The ID of the claim whose files it borrows; empty for none."""
 
     @property
     def title(self) -> str:
@@ -41,7 +43,8 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
         try:
             csi, owner = item["spec"].get("csi") or {}, item["spec"].get("claimRef")
             if csi.get("driver") == driver_name(namespace) and owner:
-                folder = (csi.get("volumeAttributes") or {}).get("directory", "")
+                attributes = csi.get("volumeAttributes") or {}
+                folder, lender = attributes.get("directory", ""), attributes.get(OWNER_ATTRIBUTE, "")
                 uid = str(owner.get("uid") or "")
                 amount = quantity(str((item["spec"].get("capacity") or {}).get("storage")))
                 capacity = None if amount is None else int(amount)
@@ -49,7 +52,7 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
                 identity = handle if is_provisioned(folder) and "/" not in handle else ""
                 named = str(owner["namespace"]), str(owner["name"])
                 if folder != FOLDER and named not in ((namespace, BACKUP), (namespace, MAINTENANCE)):
-                    found.append(Claim(*named, str(folder), uid, capacity, identity))
+                    found.append(Claim(*named, str(folder), uid, capacity, identity, str(lender)))
         except MALFORMED_OBJECT_ERRORS:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
