@@ -17,6 +17,7 @@ from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
 
 from .phrases import duration
+from .shares import describe, shares
 from .users import User
 from .view import MultiAttached, Provisioned, Room
 
@@ -40,9 +41,9 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
     def number(*states: State, is_snapshot: bool | None = None) -> int:
         return sum(one.state in states and is_snapshot in (None, one.is_snapshot) for one in report.entries)
 
-    age = now - report.at
+    age, released = now - report.at, sum(entry.is_released for entry in report.entries)
     return Provisioned(
-        claims=number(State.READY, is_snapshot=False) + report.omitted,
+        claims=number(State.READY, is_snapshot=False) - released + report.omitted,
         snapshots=number(State.READY, is_snapshot=True),
         promised=report.promised,
         used=report.used,
@@ -56,6 +57,7 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
         set_aside=report.set_aside_bytes,
         set_aside_entries=len(report.set_aside) + report.set_aside_omitted,
         marked=tuple(sorted(report.marks)),
+        shared=shares(report.entries),
         unknown=f"the controller last reported {duration(age.total_seconds())} ago; {_LOOK}"
         if age > STALE
         else "",
@@ -72,6 +74,8 @@ def summary(found: Provisioned) -> Iterator[str]:
         if found.allowed is not None:
             said.append(f"{size(max(0, found.allowed - found.promised))} left for new PVCs")
         yield f"Provisioned: {what}, {', '.join(said)}"
+    if found.shared:
+        yield f"Shared: {describe(found.shared)}"
     if found.set_aside_entries:
         changes = count(found.set_aside_entries, "change", "changes")
         yield (
@@ -128,6 +132,8 @@ class Listed:
     note: str
     mark: str = ""
     """Its `RESTORING_ANNOTATION`."""
+    owner: str = ""
+    """The ID of the PVC whose files it borrows."""
 
     @property
     def warning(self) -> str:
@@ -157,13 +163,14 @@ def listed(
             snapshots.setdefault(one.source, []).append(f"{name} ({one.note})" if one.note else name)
     rows = [
         Listed(
-            one.title or one.id,
+            one.id if one.is_released else one.title or one.id,  # a new PVC may have its name
             one.id,
             one.size,
             one.used,
-            (*pods.get(one.title, ()),),
+            () if one.is_released else (*pods.get(one.title, ()),),
             (*snapshots.get(one.id, ()),),
             one.note,
+            owner=one.owner,
         )
         for one in entries
         if not one.is_snapshot and one.state in (State.READY, State.CREATING)

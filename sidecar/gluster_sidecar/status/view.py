@@ -206,6 +206,16 @@ class MultiAttached:
 
 
 @dataclass(frozen=True, slots=True)
+class Share:
+    """A PVC whose files others borrow."""
+
+    owner: str
+    is_deleted: bool
+    writers: tuple[str, ...]
+    readers: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class Provisioned:
     """The claims of the StorageClass and their snapshots. Amounts are in bytes, and None if not known."""
 
@@ -228,6 +238,7 @@ class Provisioned:
     set_aside_entries: int = 0
     marked: tuple[str, ...] = ()
     """The PVCs that are half changed or damaged."""
+    shared: tuple[Share, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

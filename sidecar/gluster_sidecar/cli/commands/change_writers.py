@@ -9,6 +9,7 @@ from typing import Final
 from gluster_sidecar.contract import SAMPLE_APP
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source
@@ -28,7 +29,7 @@ def bound_claims(storage: Source, *, only_writable: bool = False) -> tuple[Claim
 
 
 def writers(storage: Source, targets: Sequence[Claim]) -> dict[str, str]:
-    """Returns `Terms.writers`. Pending pods count, and so do those of a static PVC with the same files."""
+    """Returns `Terms.writers`. Pending pods count, and so do those of other PVCs with the same files."""
     writable, named = bound_claims(storage, only_writable=True), dict[str, str]()
 
     @cache
@@ -50,8 +51,9 @@ def writers(storage: Source, targets: Sequence[Claim]) -> dict[str, str]:
 
 
 def _is_read_only(volume: Object) -> bool:
-    spec = volume["spec"]
-    return bool((spec.get("csi") or {}).get("readOnly")) or "ro" in (spec.get("mountOptions") or ())
+    spec, csi = volume["spec"], volume["spec"].get("csi") or {}
+    borrows_to_read = {OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE} <= {*(csi.get("volumeAttributes") or ())}
+    return borrows_to_read or bool(csi.get("readOnly")) or "ro" in (spec.get("mountOptions") or ())
 
 
 def _is_sample_app(pod: Object) -> bool:

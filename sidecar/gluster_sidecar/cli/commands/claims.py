@@ -98,6 +98,8 @@ def execute(options: argparse.Namespace) -> int:
         title = restore(reader.source, entry, options.name)
         kind = "read-only PVC" if entry.aside else "PVC"
         print_lines(f"Restored {entry.id} as {kind} {title}, which Kubernetes binds in a moment")
+    elif entry.is_released:
+        raise Unavailable(f"{entry.id} is {entry.note}: it goes to the trash when all borrowers are deleted")
     elif entry.state is State.READY:
         raise Unavailable(f"{entry.title} is not deleted: delete it, and wait until `claims trash` lists it")
     elif options.yes or confirm(printable(f"Discard the files of {entry.title or entry.id}?")):
@@ -148,7 +150,7 @@ def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
 def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
     """`kind` is `trash` or `orphans`."""
     by_name = sorted(report.entries, key=lambda one: (one.title, one.id))
-    found = tuple(one for one in by_name if one.state in (TRASH if kind == "trash" else ORPHANS))
+    found = tuple(one for one in by_name if (_is_deleted(one) if kind == "trash" else one.state in ORPHANS))
     if as_json:
         return json.dumps(plain(found), indent=2).splitlines()
     return (
@@ -156,6 +158,10 @@ def leftovers(report: Report, kind: str, *, as_json: bool) -> Iterable[str]:
         if found
         else ["The trash is empty" if kind == "trash" else "There are no orphans"]
     )
+
+
+def _is_deleted(entry: Entry) -> bool:
+    return entry.state in TRASH or entry.is_released
 
 
 def format_claims(rows: Iterable[Listed]) -> Iterator[str]:
@@ -179,7 +185,12 @@ def _some(names: Sequence[str]) -> str:
 
 def format_entries(entries: Iterable[Entry]) -> Iterator[str]:
     cells = [
-        (one.id, one.title or "?", "?" if one.used is None else size(one.used), f"{one.state} {one.note}")
+        (
+            one.id,
+            one.title or "?",
+            "?" if one.used is None else size(one.used),
+            one.note if one.is_released else f"{one.state} {one.note}",
+        )
         for one in entries
     ]
     return table([("ID", "CLAIM", "USED", "STATE"), *cells])
@@ -205,7 +216,7 @@ def select_entry(report: Report, what: str, *, set_aside_by_name: bool = False) 
     found = [
         one
         for one in report.entries
-        if one.state in (State.TRASHED, State.ORPHAN)
+        if (one.state in (State.TRASHED, State.ORPHAN) or one.is_released)
         and what
         and what in (one.id, one.title, one.title.partition("/")[2])
     ]

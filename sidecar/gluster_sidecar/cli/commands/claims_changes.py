@@ -23,6 +23,7 @@ from gluster_sidecar.status.reader import Reader
 
 from .change_marker import Marker
 from .change_runner import ChangeRunner, Consent
+from .change_sharers import refuse_borrower
 from .change_writers import bound_claims
 from .job_runner import JobFailed, TidyJobRunner
 from .lookup import find
@@ -38,6 +39,7 @@ class ClaimChanges:
         jobs, known = MaintenanceJobs(self.reader.source), bound_claims(self.reader.source)
         by_title = {claim.title: claim for claim in known}
         claim = by_title[title_of(self.options.what, by_title, "the storage has no PVC")]
+        refuse_borrower(claim, known)
         if claim.folder != directory(claim.id):
             raise Unavailable(f"{claim.title} is a static PVC or a read-only view, so it cannot be reverted")
         name, handle = self._snapshot(claim)
@@ -55,11 +57,13 @@ class ClaimChanges:
         sharing = [
             claim for claim in bound_claims(self.reader.source) if claim.folder.strip("/") == about.folder
         ]
-        if not (claim := max(sharing, key=lambda claim: claim.title == entry.title, default=None)):
+        claim = max(sharing, key=lambda claim: (not claim.owner_id, claim.title == entry.title), default=None)
+        if claim is None:
             raise Unavailable(
                 f"the PVC of {entry.id} is gone: take it out of the trash first, or read the files with"
                 f" `kubectl gluster claims restore {entry.id} --as NAME`"
             )
+        refuse_borrower(claim, sharing)
         remaining = partial(marks.after_undo, own=purpose, purpose=about.purpose, former=about.former_mark)
         if about.purpose == purpose:  # its Job has finished, and only the mark may be left
             remaining = partial(marks.before, own=purpose)

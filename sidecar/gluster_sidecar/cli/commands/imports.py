@@ -22,6 +22,8 @@ from . import change_runner
 from .backup import JOB_CODES
 from .backup_claims import Targets
 from .change_runner import ChangeRunner, Consent
+from .change_sharers import refuse_borrower
+from .change_writers import bound_claims
 from .import_jobs import LABEL, ImportJobs, label_of
 from .import_placement import machine_for, tolerations
 from .import_run import ImportRun
@@ -162,6 +164,8 @@ class Import:
         for volume in self.storage.get(VOLUMES, {})["items"]:
             for claim in claims([volume], self.storage.namespace):
                 if claim.title == self.title and volume["status"].get("phase") == "Bound":
+                    if claim.owner_id:
+                        refuse_borrower(claim, bound_claims(self.storage))
                     if claim.id and claim.folder != directory(claim.id):
                         raise Unavailable(f"PVC {self.title} is a read-only view: name another PVC")
                     return volume, claim
@@ -171,12 +175,19 @@ class Import:
         volume, claim = self._volume()
         if claim.id and (room := claim.capacity or 0) < needs.usage:
             raise Unavailable(f"PVC {self.title} has only {size(room)}: enlarge it to {_room_for(needs)}")
-        flags = volume["spec"].get("mountOptions") or ()
-        if needs.has_acls and "acl" not in mount_options.split(flags) and not dry_run:
+        if needs.has_acls and not dry_run:
+            self._switch_acls_on(volume, self.title)
+            for other in self.storage.get(VOLUMES, {})["items"] if claim.id else ():
+                for borrower in claims([other], self.storage.namespace):
+                    if borrower.owner_id == claim.id:
+                        self._switch_acls_on(other, borrower.title)
+        return claim
+
+    def _switch_acls_on(self, volume: Object, title: str) -> None:
+        if "acl" not in mount_options.split(flags := volume["spec"].get("mountOptions") or ()):
             change = {"spec": {"mountOptions": [*flags, "acl"]}}
             self.storage.merge(volume["metadata"]["name"], change, "persistentvolumes")
-            print_lines(f"The source has ACLs, so new pods mount {self.title} with the option acl")
-        return claim
+            print_lines(f"The source has ACLs, so new pods mount {title} with the option acl")
 
 
 def _room_for(needs: Measured) -> str:
