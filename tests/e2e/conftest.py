@@ -118,13 +118,22 @@ def apps(cluster: Stack) -> Iterator[Any]:
         one.delete("--grace-period=1")
 
 
-@pytest.fixture
-def team(cluster):
+def _new_team(cluster):
     made = Team(cluster, f"team-{secrets.token_hex(3)}")
     cluster.kubectl("create", "namespace", made.namespace)
     wait_for("it has a service account", lambda: made.field("serviceaccount/default", ".metadata.name"))
     yield made
     made.leave()
+
+
+@pytest.fixture
+def team(cluster):
+    yield from _new_team(cluster)
+
+
+@pytest.fixture
+def other_team(cluster):
+    yield from _new_team(cluster)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
