@@ -64,6 +64,7 @@ nav:
       - docs/sharing.md
       - docs/clients.md
       - docs/how-to/import.md
+      - docs/how-to/share.md
       - docs/how-to/claim-folder.md
       - docs/how-to/mount-outside.md
   - Operate:
