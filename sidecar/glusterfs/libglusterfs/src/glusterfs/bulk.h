@@ -59,6 +59,13 @@ typedef struct __attribute__((packed)) {
 #define GF_BULK "glusterfs.bulk"
 #define GF_BULK_CREATE "glusterfs.bulk-create"
 
+/* Attributes of a folder, with GF_BULK in the xdata: count or remove what is in
+ * its subfolders, for a moment. The value is "FILES IS_MARKED IS_CUT POSITION".
+ * A count that is cut goes on with that GF_BULK_POSITION in the xdata. */
+#define GF_BULK_COUNT "glusterfs.bulk-count"
+#define GF_BULK_REMOVE "glusterfs.bulk-remove"
+#define GF_BULK_POSITION "position"
+
 typedef struct __attribute__((packed)) {
     uint64_t seconds;
     uint32_t nanoseconds;

@@ -151,6 +151,24 @@ fuse_bulk_read(fuse_bulk_t *call)
     return 0;
 }
 
+int
+fuse_bulk_find(fuse_bulk_t *call, const char *name)
+{
+    syncbarrier_t barrier;
+    fuse_lookup_t lookup = {.barrier = &barrier};
+
+    if (syncbarrier_init(&barrier))
+        return -ENOMEM;
+    fuse_bulk_look_up(call, &lookup, name);
+    syncbarrier_wait(&barrier, 1);
+    syncbarrier_destroy(&barrier);
+    loc_wipe(&lookup.loc);
+    if (!lookup.xdata)
+        return -(lookup.error ?: EIO);
+    dict_unref(lookup.xdata);
+    return 0;
+}
+
 /* -- creating: one change of the folder on each set, with AFR's lock and mark.
  * It needs all copies. After a failure the mark stays, so the folder
  * is healed. */

@@ -14,13 +14,17 @@
  *   get room/                    "SIZE FREE" in bytes, a line for each set
  *   get journal/BRICK/POSITION   see bulk.h
  *   get sync/BRICK               nothing, once its disk has all
- *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known and
- * fits set create/                  creates such files */
+ *   get count/BRICK/POSITION     see bulk.h; only for a claim that is removed
+ *   get remove/BRICK             the same
+ *   get read/NAME/NAME...        a gf_bulk_file_t for each that is known
+ *   set create/                  creates such files */
 
 #include "fuse-bulk.h"
 
 #define PREFIX "system.gluster."
 #define SCRATCH_CLAIM ".restores"
+#define CLAIMS_PATH "/" FUSE_CLAIMS_FOLDER "/"
+#define REMOVING_RECORD ".record.removing"
 
 static int __attribute__((format(printf, 2, 3)))
 fuse_bulk_print(fuse_bulk_t *call, const char *format, ...)
@@ -121,6 +125,50 @@ fuse_bulk_sync(fuse_bulk_t *call)
                            call->state->xdata, NULL);
 }
 
+/* The record's state is final, so the folder is doomed once it has been seen.
+ */
+static int
+fuse_bulk_purge(fuse_bulk_t *call, const char *key)
+{
+    loc_t *folder = &call->state->loc;
+    dict_t *request = call->state->xdata;
+    xlator_t *brick = fuse_bulk_brick(call);
+    dict_t *reply = NULL;
+    data_t *text = NULL;
+    int ret = 0;
+
+    if (!folder->path ||
+        strncmp(folder->path, CLAIMS_PATH, SLEN(CLAIMS_PATH)) ||
+        strchr(folder->path + SLEN(CLAIMS_PATH), '/'))
+        return -EPERM;
+    if (!brick)
+        return -ENOTCONN;
+    if ((ret = fuse_bulk_find(call, REMOVING_RECORD)))
+        return ret == -ENOENT ? -EPERM : ret;
+    ret = dict_set_dynstr_with_alloc(request, GF_BULK_POSITION,
+                                     call->arguments ?: "")
+              ?: syncop_getxattr(brick, folder, &reply, key, request, NULL);
+    if (ret >= 0 && reply && (text = dict_get(reply, (char *)key)))
+        ret = fuse_bulk_print(call, "%.*s", (int)text->len, text->data);
+    else if (ret >= 0)
+        ret = -EOPNOTSUPP;
+    if (reply)
+        dict_unref(reply);
+    return ret;
+}
+
+static int
+fuse_bulk_count(fuse_bulk_t *call)
+{
+    return fuse_bulk_purge(call, GF_BULK_COUNT);
+}
+
+static int
+fuse_bulk_remove(fuse_bulk_t *call)
+{
+    return fuse_bulk_purge(call, GF_BULK_REMOVE);
+}
+
 static const struct {
     const char *name;
     uint32_t opcode;
@@ -130,6 +178,8 @@ static const struct {
     {"room", FUSE_GETXATTR, fuse_bulk_room},
     {"journal", FUSE_GETXATTR, fuse_bulk_journal},
     {"sync", FUSE_GETXATTR, fuse_bulk_sync},
+    {"count", FUSE_GETXATTR, fuse_bulk_count},
+    {"remove", FUSE_GETXATTR, fuse_bulk_remove},
     {"read", FUSE_GETXATTR, fuse_bulk_read},
     {"create", FUSE_SETXATTR, fuse_bulk_create},
 };

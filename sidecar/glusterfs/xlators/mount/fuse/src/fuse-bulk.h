@@ -32,6 +32,8 @@ int
 fuse_bulk_read(fuse_bulk_t *call);
 int
 fuse_bulk_create(fuse_bulk_t *call);
+int
+fuse_bulk_find(fuse_bulk_t *call, const char *name);
 
 /* fuse-bridge.c */
 void
