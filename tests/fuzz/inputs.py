@@ -96,6 +96,9 @@ SEEDS = {
             }
         ),
         "meter": message({"user.claim.terms": "1000 10 0 500 0", "user.claim.counters": pack(">QQ", 9, 1)}),
+        "audit": message(
+            {"user.claim.terms": "1 0 0", "user.claim.signals": bytes(40), "user.claim.audit": bytes(24)}
+        ),
         "journal": message({"command": "journal/brick/1", "journal": bytes(50)}),
         "read": message({"command": "read/file/other", "user.a": "b", "glusterfs.content": b"data"}),
         "create": message({"command": "create/", "value": bulk_file(b"a\0") + bulk_file(b"b\0")}),

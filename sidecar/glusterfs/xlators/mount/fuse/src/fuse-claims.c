@@ -12,8 +12,8 @@
  * A claim uses NAME_BYTES for each name, and the length of each file. The
  * client charges a request before it is sent. So all copies get it or none
  * does, and heals and rebalances are not concerned. Clients learn of each
- * other's charges through the claim's meter. The controller corrects the sum by
- * counting the files, so a charge that is lost or wrong does not last.
+ * other's charges through the claim's meter. The controller counts the files
+ * if a charge may be lost or wrong: see fuse-meter.c.
  *
  * Several machines may extend one file, and each knows only an old length. So
  * growth is only reserved, on this machine, until a brick says what it was.
@@ -34,6 +34,9 @@
 /* Charges are sent after this time, or with the next reading if many. */
 #define SEND_AGE MILLISECONDS(1000)
 #define SEND_BYTES (16 * GF_UNIT_MB)
+/* A ticket is kept so long after a change, and tended so often. */
+#define TICKET_TIME MILLISECONDS(30000)
+#define TICKET_AGE MILLISECONDS(2000)
 /* A hold that the controller does not renew ends by itself. */
 #define HOLD_TIME MILLISECONDS(5000)
 /* So does the wait for room, if the controller makes none. */
@@ -56,6 +59,10 @@ typedef struct fuse_claim {
     fuse_counters_t unsent;
     uint64_t sent_at;
     uint64_t local; /* what its members have reserved and kept */
+
+    fuse_ticket_t ticket;
+    uint64_t writes_until;     /* when the ticket goes back */
+    gf_boolean_t is_announced; /* it has the ticket, or has tried */
 
     uint64_t asked_at; /* when the running exchange began, or 0 */
     inode_t *meter;    /* only for that exchange */
@@ -251,6 +258,8 @@ fuse_claim_exchange(void *opaque)
     xlator_t *top = NULL;
     fuse_counters_t sent = {0};
     fuse_reading_t reading = {0};
+    fuse_ticket_t ticket = {0};
+    gf_boolean_t is_writing = _gf_false;
     int64_t wanted = 0;
     int ret = 0;
 
@@ -258,7 +267,10 @@ fuse_claim_exchange(void *opaque)
         synctask_usleep(10000);
 
     pthread_mutex_lock(&mutex);
-    if (claim->asked_at >= claim->sent_at + SEND_AGE ||
+    ticket = claim->ticket;
+    is_writing = claim->asked_at < claim->writes_until;
+    claim->is_announced &= is_writing;
+    if (!is_writing || claim->asked_at >= claim->sent_at + SEND_AGE ||
         claim->unsent.taken + claim->unsent.freed >= SEND_BYTES) {
         sent = claim->unsent;
         claim->sent_at = claim->asked_at;
@@ -274,8 +286,10 @@ fuse_claim_exchange(void *opaque)
         fuse_meter_want(top, claim->meter, wanted);
     /* Charges are sent once: a count finds what is lost, and the claim may be
      * gone. But with a meter in split-brain, they alone keep the limit. */
-    if (!ret && (sent.taken || sent.freed) &&
-        fuse_meter_add(top, claim->meter, &sent) == -EIO)
+    if (ret)
+        fuse_meter_fail(&ticket, is_writing || sent.taken || sent.freed, -ret);
+    else if (fuse_meter_add(top, claim->meter, &reading, &sent, &ticket,
+                            is_writing) == -EIO)
         sent = (fuse_counters_t){0};
     if (ret)
         gf_log(this->name, GF_LOG_WARNING, "the meter of claim %s: %s",
@@ -298,6 +312,8 @@ fuse_claim_exchange(void *opaque)
     claim->reading.counters.freed += sent.freed;
     claim->unsent.taken -= sent.taken;
     claim->unsent.freed -= sent.freed;
+    claim->ticket = ticket;
+    claim->is_announced = is_writing;
     claim->read_at = claim->asked_at;
     claim->asked_at = 0;
     pthread_cond_signal(&news);
@@ -324,7 +340,14 @@ __fuse_claim_ask(fuse_claim_t *claim)
     }
 }
 
-/* Sends all charges. A count finds those that a hanging meter does not take. */
+static gf_boolean_t
+__fuse_claim_has_ticket(fuse_claim_t *claim)
+{
+    return claim->ticket.amount || claim->ticket.has_doubt;
+}
+
+/* Sends all charges, and returns the tickets. One that stays behind in a
+ * hanging meter leads to a count. */
 void
 fuse_claims_flush(xlator_t *this)
 {
@@ -337,9 +360,10 @@ fuse_claims_flush(xlator_t *this)
         pthread_mutex_lock(&mutex);
         list_for_each_entry(claim, &claims, list)
         {
-            if (claim->unsent.taken || claim->unsent.freed) {
+            claim->writes_until = 0;
+            if (claim->unsent.taken || claim->unsent.freed ||
+                __fuse_claim_has_ticket(claim)) {
                 are_sent = _gf_false;
-                claim->sent_at = 0;
                 __fuse_claim_ask(claim);
             }
         }
@@ -387,6 +411,10 @@ __fuse_must_wait(fuse_request_t *request)
                               ? claim->read_at < request->arrived
                               : claim->read_at + STALE_AGE < request->arrived;
 
+    if (fuse_is_change(request->finh)) {
+        claim->writes_until = now + TICKET_TIME;
+        is_due |= !claim->is_announced;
+    }
     if (is_due || now >= claim->read_at + (is_held ? TICK : READ_AGE))
         __fuse_claim_ask(claim);
     return is_held || (is_due && claim->asked_at &&
@@ -452,7 +480,11 @@ __fuse_claim_tend(fuse_claim_t *claim, struct list_head *ready)
     }
     if (has_unsent && gf_now_ns() >= claim->sent_at + SEND_AGE)
         __fuse_claim_ask(claim);
-    return claim->refs || claim->asked_at || has_unsent;
+    if (__fuse_claim_has_ticket(claim) &&
+        gf_now_ns() >= claim->read_at + TICKET_AGE)
+        __fuse_claim_ask(claim);
+    return claim->refs || claim->asked_at || has_unsent ||
+           __fuse_claim_has_ticket(claim);
 }
 
 static void *

@@ -26,6 +26,10 @@
 #define FUSE_METER_COUNTERS "user.claim.counters"
 /* The bytes in decimal for which a request waits, as they exceed BACKED. */
 #define FUSE_METER_WANTED "user.claim.wanted"
+/* Big-endian numbers of 64 bits: see fuse-meter.c. The clients add to the
+ * first attribute, and the controller writes the second. */
+#define FUSE_METER_SIGNALS "user.claim.signals"
+#define FUSE_METER_AUDIT "user.claim.audit"
 
 typedef struct {
     uint64_t taken;
@@ -39,14 +43,29 @@ typedef struct {
     int64_t backed; /* unless 0: beyond this usage, the trash must make room */
     int no_names;   /* the other claims need the free inodes */
     fuse_counters_t counters;
+    gf_boolean_t is_audited;
+    int bucket;       /* in which the controller wants the tickets */
+    uint64_t tickets; /* the sum of those that are out */
 } fuse_reading_t;
+
+/* Tells the controller that this client may have charges that it has not sent.
+ */
+typedef struct {
+    uint64_t amount; /* 0 for none */
+    int bucket;
+    gf_boolean_t has_doubt; /* which the meter does not know yet */
+} fuse_ticket_t;
 
 /* fuse-meter.c */
 int
 fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
                 fuse_reading_t *reading);
 int
-fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters);
+fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
+               fuse_counters_t *counters, fuse_ticket_t *ticket,
+               gf_boolean_t is_writing);
+void
+fuse_meter_fail(fuse_ticket_t *ticket, gf_boolean_t is_writing, int error);
 int
 fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes);
 

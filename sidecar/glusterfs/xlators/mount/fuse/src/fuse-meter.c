@@ -8,11 +8,28 @@
 */
 
 /* Reads a claim's meter, and adds to it. For synctasks. Each function returns 0
- * or a negative errno. */
+ * or a negative errno.
+ *
+ * The controller counts a claim's files only if the signals give it a reason
+ * (doubts.py in gluster_sidecar/claims). A client that writes holds a ticket: a
+ * random amount in one of two buckets. The controller names the buckets in
+ * turn, and living clients move their tickets. What stays behind is the ticket
+ * of a client that has died or is cut off, and may have lost charges. */
 
 #include <endian.h>
 
 #include "fuse-claims.h"
+
+/* FUSE_METER_SIGNALS, after the two buckets. */
+enum {
+    SIGNAL_DOUBTS = 2,
+    SIGNAL_RACES,    /* a file was freed that another client may have changed */
+    SIGNAL_TURNOVER, /* of the clients that signal: older ones leave a gap */
+    SIGNAL_COUNT
+};
+/* The start of FUSE_METER_AUDIT, after what the buckets have without tickets.
+ */
+enum { AUDIT_BUCKET = 2, AUDIT_COUNT };
 
 /* Asks the bricks. The caller gets a reference of the linked inode. */
 static int
@@ -55,12 +72,26 @@ fuse_meter_descend(xlator_t *top, inode_t **folder, const char *name,
     return ret;
 }
 
+static gf_boolean_t
+fuse_meter_numbers(dict_t *answer, char *key, uint64_t *numbers, int count)
+{
+    data_t *value = dict_get(answer, key);
+
+    if (!value || value->len < count * sizeof(*numbers))
+        return _gf_false;
+    memcpy(numbers, value->data, count * sizeof(*numbers));
+    for (int i = 0; i < count; i++)
+        numbers[i] = be64toh(numbers[i]);
+    return _gf_true;
+}
+
 static int
 fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
 {
     data_t *terms = dict_get_sizen(answer, FUSE_METER_TERMS);
-    data_t *counters = dict_get_sizen(answer, FUSE_METER_COUNTERS);
-    uint64_t numbers[2] = {0};
+    uint64_t counters[2] = {0};
+    uint64_t signals[SIGNAL_COUNT] = {0};
+    uint64_t audit[AUDIT_COUNT] = {0};
     char text[128] = "";
 
     if (!terms || terms->len >= sizeof(text))
@@ -71,10 +102,14 @@ fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
                &reading->backed, &reading->no_names) < 3)
         return -EIO;
 
-    if (counters && counters->len == sizeof(numbers))
-        memcpy(numbers, counters->data, sizeof(numbers));
-    reading->counters.taken = be64toh(numbers[0]);
-    reading->counters.freed = be64toh(numbers[1]);
+    fuse_meter_numbers(answer, FUSE_METER_COUNTERS, counters, 2);
+    reading->counters = (fuse_counters_t){counters[0], counters[1]};
+    reading->is_audited = fuse_meter_numbers(answer, FUSE_METER_SIGNALS,
+                                             signals, SIGNAL_COUNT) &&
+                          fuse_meter_numbers(answer, FUSE_METER_AUDIT, audit,
+                                             AUDIT_COUNT);
+    reading->bucket = audit[AUDIT_BUCKET] % 2;
+    reading->tickets = signals[0] + signals[1] - audit[0] - audit[1];
     return 0;
 }
 
@@ -91,6 +126,8 @@ fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
 
     if (asked && !dict_set_int8(asked, GF_CONTENT_VERSION, 0) &&
         !dict_set_int8(asked, FUSE_METER_TERMS, 0) &&
+        !dict_set_int8(asked, FUSE_METER_SIGNALS, 0) &&
+        !dict_set_int8(asked, FUSE_METER_AUDIT, 0) &&
         !dict_set_int8(asked, FUSE_METER_COUNTERS, 0))
         ret = fuse_meter_descend(top, &folder, FUSE_CLAIMS_FOLDER, !!*meter);
     if (!ret)
@@ -111,29 +148,112 @@ fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
     return ret;
 }
 
-int
-fuse_meter_add(xlator_t *top, inode_t *meter, fuse_counters_t *counters)
+/* Leaves out numbers that are all 0. */
+static int
+fuse_meter_put(dict_t *change, char *key, uint64_t *numbers, int count)
 {
-    uint64_t *numbers = GF_MALLOC(2 * sizeof(*numbers), gf_fuse_mt_claim_t);
+    uint64_t *value = NULL;
+
+    if (!mem_0filled((char *)numbers, count * sizeof(*numbers)))
+        return 0;
+    if (!(value = GF_MALLOC(count * sizeof(*value), gf_fuse_mt_claim_t)))
+        return -ENOMEM;
+    for (int i = 0; i < count; i++)
+        value[i] = htobe64(numbers[i]);
+    if (!dict_set_bin(change, key, value, count * sizeof(*value)))
+        return 0;
+    GF_FREE(value);
+    return -ENOMEM;
+}
+
+/* A request that has failed on such a set may still have had its effect. */
+static gf_boolean_t
+fuse_meter_lacks_a_set(xlator_t *top)
+{
+    xlator_t *dht = top->graph->first;
+
+    while (dht && strcmp(dht->type, "cluster/distribute"))
+        dht = dht->next;
+    for (xlator_list_t *set = dht ? dht->children : NULL; set;
+         set = set->next) {
+        xlator_list_t alone = {set->xlator};
+        xlator_list_t *copy = set->xlator->children ?: &alone;
+        int majority = 0;
+
+        for (; copy; copy = copy->next)
+            majority += copy->xlator->is_connected ? 1 : -1;
+        if (majority < 0)
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
+/* Takes, moves or returns the ticket. Amounts are random, so that what two
+ * clients leave behind does not cancel out. */
+static void
+fuse_meter_signal(fuse_reading_t *reading, fuse_counters_t *counters,
+                  fuse_ticket_t *ticket, gf_boolean_t is_writing,
+                  uint64_t *signals)
+{
+    uuid_t random;
+
+    signals[SIGNAL_DOUBTS] = ticket->has_doubt;
+    signals[SIGNAL_RACES] = counters->freed &&
+                            reading->tickets != ticket->amount;
+    signals[SIGNAL_TURNOVER] = counters->taken + counters->freed;
+    signals[ticket->bucket] -= ticket->amount;
+    if (!is_writing) {
+        ticket->amount = 0;
+    } else if (!ticket->amount) {
+        gf_uuid_generate(random);
+        ticket->amount = gfid_to_ino(random) | 1;
+    }
+    ticket->bucket = reading->bucket;
+    signals[ticket->bucket] += ticket->amount;
+}
+
+/* Sends the counters and the signals in one change, if there is any. */
+int
+fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
+               fuse_counters_t *counters, fuse_ticket_t *ticket,
+               gf_boolean_t is_writing)
+{
+    uint64_t charges[] = {counters->taken, counters->freed};
+    uint64_t signals[SIGNAL_COUNT] = {0};
     dict_t *change = dict_new();
     loc_t loc = {.inode = inode_ref(meter)};
     int ret = -ENOMEM;
 
+    ticket->has_doubt |= is_writing && fuse_meter_lacks_a_set(top);
+    if (reading->is_audited)
+        fuse_meter_signal(reading, counters, ticket, is_writing, signals);
+    else
+        ticket->amount = 0; /* an audit begins with a count */
+    ticket->has_doubt = _gf_false;
+
     gf_uuid_copy(loc.gfid, meter->gfid);
-    if (numbers && change && inode_path(meter, NULL, (char **)&loc.path) > 0 &&
-        !dict_set_bin(change, FUSE_METER_COUNTERS, numbers,
-                      2 * sizeof(*numbers))) {
-        numbers[0] = htobe64(counters->taken);
-        numbers[1] = htobe64(counters->freed);
+    if (change && inode_path(meter, NULL, (char **)&loc.path) > 0)
+        ret = fuse_meter_put(change, FUSE_METER_COUNTERS, charges, 2)
+                  ?: fuse_meter_put(change, FUSE_METER_SIGNALS, signals,
+                                    SIGNAL_COUNT);
+    if (!ret && change->count)
         ret = syncop_xattrop(top, &loc, GF_XATTROP_ADD_ARRAY64, change, NULL,
                              NULL, NULL);
-    } else {
-        GF_FREE(numbers);
-    }
+    if (ret < 0)
+        fuse_meter_fail(ticket, _gf_true, -ret);
     if (change)
         dict_unref(change);
     loc_wipe(&loc);
     return min(ret, 0);
+}
+
+/* Nobody knows what a failed exchange has changed, so the ticket stays behind.
+ * A meter that is gone needs no doubt: a new one begins with a count. */
+void
+fuse_meter_fail(fuse_ticket_t *ticket, gf_boolean_t is_writing, int error)
+{
+    ticket->amount = 0;
+    ticket->has_doubt = error != ENOENT && (is_writing || ticket->has_doubt);
 }
 
 int
