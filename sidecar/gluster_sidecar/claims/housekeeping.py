@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import logging
 import time
+from collections.abc import Callable
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Final
 
 from gluster_sidecar.contract.claims import State
@@ -13,6 +15,7 @@ from gluster_sidecar.errors import SidecarError
 from . import workplaces
 from .provisioner import Provisioner
 from .records import Record
+from .store import Store
 
 log = logging.getLogger(__name__)
 
@@ -31,28 +34,41 @@ def expiry(record: Record, trash_days: int) -> datetime | None:
 def remove_expired(
     provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS
 ) -> None:
-    """Makes one round. A folder that fails is logged, and keeps no other from being removed."""
+    """Makes one round, and removes each folder itself, by ordinary requests."""
     if provisioner.copies.leads():
-        _remove_scratch(provisioner)
+        remove_scratch(provisioner)
+    start_removals(provisioner, trash_days, partial(_remove, provisioner.store), abandoned_seconds)
+
+
+def start_removals(
+    provisioner: Provisioner,
+    trash_days: int,
+    start: Callable[[Record], bool],
+    abandoned_seconds: float = ABANDONED_SECONDS,
+) -> None:
+    """Calls `start` for each folder that may go. It returns whether the folder's room is coming. A folder
+    that fails is logged, and keeps no other from being removed."""
     for record in provisioner.store.all():
         if not provisioner.copies.leads():
             return
+        is_going = False
         try:
             if _is_over(provisioner, record, trash_days, abandoned_seconds):
                 with provisioner.store.locked(record.id) as found:
                     if found == record:
                         record = provisioner.store.move(record, State.REMOVING)
-            if record.state is State.REMOVING:
-                _remove(provisioner, record)
+            if record.state is State.REMOVING and _may_go(provisioner, record):
+                is_going = start(record)
+                provisioner.asked.pop(record.id, None)
         except (OSError, SidecarError) as error:
             log.warning("%s is not removed yet: %s", record.id, error)
-        if record.state is State.REMOVING and record in provisioner.store.all():
+        if record.state is State.REMOVING and not is_going and record in provisioner.store.all():
             provisioner.unremoved.add(record.id)
         else:
             provisioner.unremoved.discard(record.id)
 
 
-def _remove_scratch(provisioner: Provisioner) -> None:
+def remove_scratch(provisioner: Provisioner) -> None:
     try:
         if workplaces.remove_dead(provisioner.store.root / workplaces.FOLDER, workplaces.GRACE_SECONDS):
             provisioner.unremoved.discard(workplaces.FOLDER)
@@ -74,18 +90,20 @@ def _is_over(provisioner: Provisioner, record: Record, trash_days: int, abandone
     return end is not None and provisioner.clock() >= end
 
 
-def _remove(provisioner: Provisioner, record: Record) -> None:
+def _may_go(provisioner: Provisioner, record: Record) -> bool:
     store = provisioner.store
     if job := provisioner.copies.running(record.id):
         job.cancelled.set()
-        return
+        return False
     # A damaged record may be that of a claim that shows this snapshot, or borrows these files.
     may_be_shown = record.is_snapshot or record.lending is not None
     if any(other.needs == record.id for other in store.all()) or (may_be_shown and store.damaged()):
-        return
+        return False
     with store.locked(record.id) as found:
-        if found is None or found.state is not State.REMOVING:
-            return
+        return found is not None and found.state is State.REMOVING
+
+
+def _remove(store: Store, record: Record) -> bool:
     store.remove(record)
-    provisioner.asked.pop(record.id, None)
     log.info("%s (%s) is removed", record.id, record.title)
+    return True
