@@ -3,7 +3,7 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
-                    [round-trips] [large-tree]
+                    [round-trips] [large-tree] [removal] [usage]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -40,9 +40,11 @@ from bench import (
     pool,
     profiles,
     recovery,
+    removal,
     repairs,
     search,
     sidecars,
+    usage,
 )
 from bench.comparison import large_tree, last_release, peers, requests, round_trips, sets
 from bench.preview import compare
@@ -141,6 +143,8 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "claim": lambda: claim.report(DRIVER_ROUNDS, say),
     "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
     "snapshots": lambda: copies.report(say),
+    "removal": lambda: removal.report(say),
+    "usage": lambda: usage.report(say),
     "many-claims": lambda: many_claims.report(say),
     "backup": lambda: backup.report(say),
     "peers": lambda: peers.report(say),

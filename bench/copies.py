@@ -15,9 +15,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import tree
 from gluster_sidecar.claims.copy_engine import files
-from gluster_sidecar.claims.copy_engine.writer import Writer
 
 from bench.pool import ROOT
 from bench.sidecars import scratch
@@ -87,18 +85,7 @@ def _snapshot(claims: harness.Claims, claim: Any, checkout: Path) -> list[float]
 
 def _with_files(claims: harness.Claims, count: int) -> Any:
     claim = claims.new(1 << 40)
-    top = claims.provisioner.store.folder(claim.id) / "data"
-    (top / "model").write_bytes(os.urandom(4096))
-    writer, model = Writer(top), files.File((top / "model").stat(), blocks=[(top / "model").read_bytes()])
-
-    def fill(number: int) -> None:
-        (folder := top / f"{number % 20}/{number}").mkdir(parents=True)
-        with tree.opened(folder, ()) as handle:
-            writer.create(handle, {f"file-{name}.txt": model for name in range(IN_A_FOLDER)})
-
-    with ThreadPoolExecutor(4) as pool:
-        list(pool.map(fill, range(count // IN_A_FOLDER)))
-    writer.sync()
+    harness.fill_tree(claims.provisioner.store.folder(claim.id) / "data", count, IN_A_FOLDER)
     return claim
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -50,6 +50,7 @@ class VolumeSite:
         with (
             self.volume.opened(self.about.folder, make=not is_provisioned(self.about.folder)),
             self.volume.workplace(secrets.token_hex(8), self.say) as place,
+            self._bypassing_meter(),
         ):
             yield place
 
@@ -61,7 +62,8 @@ class VolumeSite:
             record = store.begin(self.title, self.about, place, resumes=self.resumes)
         self.aside_id = record.id
         try:
-            yield store.opened(record)
+            with self._bypassing_meter():
+                yield store.opened(record)
         except BaseException:
             with suppress(OSError):  # the entry is whole without its usage
                 self._close(store, record, is_finished=False)
@@ -74,6 +76,9 @@ class VolumeSite:
         if is_provisioned(self.about.folder):
             meter = Meter(self.target.parent)
             meter.set(base=tree.usage(self.target) - meter.counters().net)
+
+    def _bypassing_meter(self) -> AbstractContextManager[None]:
+        return Meter(self.target.parent).bypassed() if is_provisioned(self.about.folder) else nullcontext()
 
     def _close(self, store: AsideStore, record: Record, *, is_finished: bool) -> None:
         aside = store.opened(record)

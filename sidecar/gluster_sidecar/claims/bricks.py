@@ -30,6 +30,16 @@ class Room(NamedTuple):
     free: int
 
 
+class Sweep(NamedTuple):
+    """What a brick has counted or removed in one request."""
+
+    files: int = 0
+    is_marked: bool = False
+    """Whether a copy may have missed a change of a folder that was counted."""
+    is_cut: bool = False
+    position: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Bricks:
     folder: Path
@@ -79,6 +89,25 @@ class Bricks:
         except OSError as error:
             return error.errno != errno.ENOSPC
         return True
+
+    def count(self, brick: str, position: str) -> Sweep | None:
+        """This and `remove` need the folder of a record in the state REMOVING, and concern what is in its
+        subfolders. They return None for a brick that is down."""
+        return self._sweep(f"count/{brick}/{position}")
+
+    def remove(self, brick: str) -> Sweep | None:
+        return self._sweep(f"remove/{brick}")
+
+    def _sweep(self, command: str) -> Sweep | None:
+        try:
+            files, is_marked, is_cut, position = self._get(command).decode().split(" ")
+        except OSError as error:
+            if error.errno in (errno.ENOENT, errno.ESTALE):  # a new brick may lack the folder
+                return Sweep(is_marked=True)
+            if error.errno != errno.ENOTCONN:
+                raise
+            return None
+        return Sweep(int(files), is_marked == "1", is_cut == "1", position)
 
     def _get(self, command: str) -> bytes:
         return os.getxattr(self.folder, PREFIX + command)

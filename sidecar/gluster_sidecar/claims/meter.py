@@ -1,14 +1,17 @@
 """The meter of a claim, through which its clients learn the limit and share their usage.
 
-fuse-claims.c in sidecar/glusterfs has the other side. Nothing is lost with a meter: the limit is in the
+fuse-meter.c in sidecar/glusterfs has the other side. Nothing is lost with a meter: the limit is in the
 record, and the usage can be counted.
 """
 
 from __future__ import annotations
 
 import errno
+import fcntl
 import os
 import struct
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import asdict, astuple, dataclass, replace
 from pathlib import Path
 from typing import Final
@@ -21,7 +24,13 @@ NAME_BYTES: Final = 4096
 _TERMS: Final = "user.claim.terms"
 _COUNTERS: Final = "user.claim.counters"
 _WANTED: Final = "user.claim.wanted"
+_SIGNALS: Final = "user.claim.signals"
+_AUDIT: Final = "user.claim.audit"
+_BLANK: Final = "user.claim.blank"
+_BYPASSED: Final = "user.claim.bypassed"
 _FORMAT: Final = struct.Struct(">QQ")
+_SIGNALS_FORMAT: Final = struct.Struct(">5Q")
+_AUDIT_FORMAT: Final = struct.Struct(">10Q?ddQQ")
 _WRITERS: Final = Locks()
 
 
@@ -57,6 +66,54 @@ class Counters:
         (6, -2)
         """
         return (self.taken - self.freed + 2**63) % 2**64 - 2**63
+
+    @property
+    def turnover(self) -> int:
+        return (self.taken + self.freed) % 2**64
+
+
+@dataclass(frozen=True, slots=True)
+class Signals:
+    """Sums to which the clients add, modulo 2**64."""
+
+    even: int = 0
+    odd: int = 0
+    """The two buckets for the tickets of clients that write."""
+    alarms: int = 0
+    """Grows when a client has lost touch with the meter or with a replica set."""
+    races: int = 0
+    """Grows when a client frees a file while another has a ticket."""
+    turnover: int = 0
+    """The part of the counters' that clients with tickets have added."""
+
+
+@dataclass(frozen=True, slots=True)
+class Audit:
+    """What the controller remembers of a meter. The clients read the first three fields."""
+
+    even: int = 0
+    odd: int = 0
+    """What the buckets have without the tickets of living clients."""
+    turn: int = 0
+    """Its last bit names the bucket for the tickets."""
+    alarms: int = 0
+    races: int = 0
+    unsignalled: int = 0
+    outage: int = 0
+    """These four are the last values that were seen."""
+    doubts: int = 1
+    suspicions: int = 0
+    """These two number the reasons for a count that none has answered. A suspicion is less urgent."""
+    serial: int = 0
+    """New with each count."""
+    is_rough: bool = False
+    """Whether the last count ran beside changes, in which an error of the meter may hide."""
+    counted_at: float = 0.0
+    """In seconds since the epoch."""
+    took: float = 0.0
+    names: int = 0
+    turnover: int = 0
+    """That of the counters when the last count began."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +157,52 @@ class Meter:
         with _WRITERS.of(self.folder):
             (self.folder / FILE).unlink(missing_ok=True)
         self.set(**asdict(terms))
+
+    def signals(self) -> Signals:
+        found = self._get(_SIGNALS)
+        return Signals(*_SIGNALS_FORMAT.unpack(found)) if len(found) == _SIGNALS_FORMAT.size else Signals()
+
+    def audit(self) -> Audit | None:
+        found = self._get(_AUDIT)
+        return Audit(*_AUDIT_FORMAT.unpack(found)) if len(found) == _AUDIT_FORMAT.size else None
+
+    def begin_audit(self, audit: Audit) -> None:
+        """Makes room for the signals first, or a full disk could refuse the charges that come with them."""
+        if not self._get(_SIGNALS):
+            os.setxattr(self.folder / FILE, _SIGNALS, bytes(_SIGNALS_FORMAT.size))
+        self.set_audit(audit)
+
+    def set_audit(self, audit: Audit) -> None:
+        os.setxattr(self.folder / FILE, _AUDIT, _AUDIT_FORMAT.pack(*astuple(audit)))
+
+    def is_blank(self) -> bool:
+        """Whether it was made for files that nobody has counted."""
+        return bool(self._get(_BLANK))
+
+    def set_blank(self, is_blank: bool) -> None:
+        if is_blank:
+            (self.folder / FILE).touch(0o600)
+            os.setxattr(self.folder / FILE, _BLANK, b"1")
+        elif self.is_blank():
+            os.removexattr(self.folder / FILE, _BLANK)
+
+    @contextmanager
+    def bypassed(self) -> Iterator[None]:
+        """For a Job that renames files into the claim or out of it, which no client charges. The claim is
+        counted once the block has ended, or the Job has died."""
+        with ExitStack() as stack:
+            with suppress(FileNotFoundError):  # a new meter begins with a count
+                fcntl.flock(file := stack.enter_context((self.folder / FILE).open()), fcntl.LOCK_SH)
+                os.setxattr(file.fileno(), _BYPASSED, b"1")
+            yield
+
+    def end_bypass(self, note: Callable[[], None]) -> None:
+        """Calls `note` if a Job has bypassed the meter, and none still does."""
+        if self._get(_BYPASSED):
+            with (self.folder / FILE).open("r+") as file, suppress(BlockingIOError):
+                fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                note()
+                os.removexattr(file.fileno(), _BYPASSED)
 
     def _get(self, name: str) -> bytes:
         try:

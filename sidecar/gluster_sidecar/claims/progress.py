@@ -1,4 +1,4 @@
-"""Says how far a copy is, in bytes as a claim counts them."""
+"""Says how far a copy is, in bytes as a claim counts them, or a removal, in files."""
 
 from __future__ import annotations
 

@@ -6,11 +6,11 @@ import ctypes
 import errno
 import os
 import stat
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, Generic, TypeVar
+from typing import Final, Generic, NamedTuple, TypeVar
 
 from gluster_sidecar.system import libc
 from gluster_sidecar.system.nofollow import DIRECTORY_FLAGS, open_directory
@@ -102,8 +102,11 @@ def _list(names: Names, handle: int, look: Callable[[os.DirEntry[str]], T]) -> L
     return listing
 
 
-def usage(top: Path, on_names: Callable[[int], None] = lambda count: None) -> int:
-    """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once."""
+def usage(
+    top: Path, on_names: Callable[[int], None] = lambda count: None, check: Callable[[], None] = lambda: None
+) -> int:
+    """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once. `check` is
+    called after each folder, and may raise."""
     linked = set[int]()
 
     def length(entry: os.DirEntry[str]) -> int:
@@ -118,8 +121,50 @@ def usage(top: Path, on_names: Callable[[int], None] = lambda count: None) -> in
     for listing in walk(top, length):
         names += len(listing.files) + len(listing.folders)
         lengths += sum(listing.files.values())
+        check()
     on_names(names)
     return NAME_BYTES * names + lengths
+
+
+def unlink_below(top: Path) -> Generator[bool, None, None]:
+    """Removes the subfolders. Yields after each step whether it was the removal of a file."""
+    levels = [_open_level(top, None)]
+    try:
+        levels[0].files.clear()
+        while len(levels) > 1 or levels[0].folders:
+            level = levels[-1]
+            is_file = bool(level.files)
+            with unless_gone():
+                if level.files:
+                    os.unlink(level.files.pop(), dir_fd=level.handle)
+                elif level.folders:
+                    levels.append(_open_level(level.folders.pop(), level.handle))
+                else:
+                    os.close(levels.pop().handle)
+                    os.rmdir(level.name, dir_fd=levels[-1].handle)
+            yield is_file
+    finally:
+        for level in levels:
+            os.close(level.handle)
+
+
+class _Level(NamedTuple):
+    name: str | Path
+    handle: int
+    files: list[str]
+    folders: list[str]
+
+
+def _open_level(name: str | Path, above: int | None) -> _Level:
+    level = _Level(name, os.open(name, DIRECTORY_FLAGS | os.O_RDONLY, dir_fd=above), [], [])
+    try:
+        with os.scandir(level.handle) as entries:
+            for entry in entries:
+                (level.folders if entry.is_dir(follow_symlinks=False) else level.files).append(entry.name)
+    except OSError:
+        os.close(level.handle)
+        raise
+    return level
 
 
 @dataclass(frozen=True, slots=True)

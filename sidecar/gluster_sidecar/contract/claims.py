@@ -10,6 +10,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Final
 
+from .amounts import about, count
 from .attachments import parse_switch
 from .objects import DOMAIN
 from .refusal import invalid
@@ -150,6 +151,32 @@ class SetAside:
 
 
 @dataclass(frozen=True, slots=True)
+class Removed:
+    """How far the removal of a claim or a snapshot is."""
+
+    files: int = 0
+    total: int | None = None
+    """None until the files are counted."""
+    seconds_left: int | None = None
+    obstacle: str = ""
+    """Why it does not go on."""
+
+    def __str__(self) -> str:
+        """
+        >>> str(Removed(20, 100, 70)), str(Removed(1))
+        ('20 of 100 files removed, about 1 minute left', '1 file removed, total unknown')
+        """
+        if self.total is None and not self.files:
+            return self.obstacle or "its files are being counted"
+        if self.total is None:
+            done = f"{count(self.files, 'file', 'files')} removed, total unknown"
+        else:
+            done = f"{self.files} of {count(self.total, 'file', 'files')} removed"
+        left = "" if self.seconds_left is None else f"{about(self.seconds_left)} left"
+        return ", ".join(filter(None, (done, self.obstacle or left)))
+
+
+@dataclass(frozen=True, slots=True)
 class Entry:
     """A claim, a snapshot or set-aside files in the report."""
 
@@ -173,6 +200,17 @@ class Entry:
     """Set only for a borrower."""
     is_released: bool = False
     """Whether its PVC is deleted, and it is kept for its borrowers. Another PVC may have its title now."""
+    removed: Removed | None = None
+    """Set while it is being removed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Unmeasured:
+    """How many entries each sum lacks, because their usage is not known."""
+
+    used: int = 0
+    trashed: int = 0
+    set_aside: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,6 +243,7 @@ class Report:
     """The PVCs that are half changed or damaged, with their `RESTORING_ANNOTATION`."""
     purgeable: int = 0
     """The part of `trashed` that is purged early if writes need its space."""
+    unmeasured: Unmeasured = field(default_factory=Unmeasured)
 
 
 @dataclass(frozen=True, slots=True)

@@ -185,9 +185,17 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_claims_promised_bytes": _of_claims("The sizes of all claims, and the usage of their snapshots"),
     "gluster_claims_allowed_bytes": _of_claims("The most that may be promised; absent without a bound"),
     "gluster_claims_trashed_bytes": _of_claims(
-        "The usage of deleted claims and snapshots that are still there"
+        "The usage of deleted claims and snapshots that are still there; absent while a part is not known"
     ),
-    "gluster_claims_set_aside_bytes": _of_claims("The usage of the files that commands have set aside"),
+    "gluster_claims_set_aside_bytes": _of_claims(
+        "The usage of the files that commands have set aside; absent while a part is not known"
+    ),
+    "gluster_claims_unmeasured": Metric(
+        "Claims and snapshots whose usage is not known, by the sum that lacks them: used, trashed, set_aside",
+        ("sum",),
+        Reporter.CONTROLLER,
+    ),
+    "gluster_claims_removing": _of_claims("Deleted claims and snapshots whose files are being removed"),
     "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
     # the first release's names
     "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),

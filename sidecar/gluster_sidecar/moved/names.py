@@ -24,6 +24,10 @@ RENAMED: dict[str, dict[str, str]] = {
     },
     "gluster_sidecar.claims.housekeeping": {"tidy": "remove_expired"},
     "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
+    "gluster_sidecar.claims.recount": {
+        **_now_in("gluster_sidecar.claims.auditor", "IDLE_SECONDS", "REST_AFTER_CHANGE", "corrected"),
+        **_now_in("gluster_sidecar.claims.auditor", "REST_WHILE_CHANGING", "REST_WHILE_IDLE"),
+    },
     "gluster_sidecar.claims.space": {
         **_now_in("gluster_sidecar.claims.shortages", "LOW", "NOISE_BYTES"),
         **_now_in("gluster_sidecar.claims.trash", "RESERVE"),

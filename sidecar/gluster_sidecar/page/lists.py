@@ -124,16 +124,16 @@ def claims(use: Use, sets: int, volume: Volume | None) -> Iterator[Element]:
     if use.unknown:
         yield tag("p", f"Not known: {use.unknown}")
         return
+    sums = [tag("p", *prose(f"{line}.")) for line in (summary(use.provisioned) if use.provisioned else ())]
     if not use.claims:
         yield tag("p", "No PVC uses the volume.")
+        yield from sums if use.provisioned and use.provisioned.removing else ()
         return
     by_claim = {claim: list(users) for claim, users in groupby(use.users, key=lambda user: user.claim)}
     spread = f"all {sets} sets" if sets > 1 else "one set"
     yield tag("p", f"Files of every PVC are spread over {spread}.") if sets else tag("p")
     yield tag("p", f"{promised_words(promised_to(use.claims), volume)}.")
-    yield from (
-        tag("p", *prose(f"{line}.")) for line in (summary(use.provisioned) if use.provisioned else ())
-    )
+    yield from sums
     rows = {
         row.claim: row for row in listed(use.report, use.claims, (), use.report.marks if use.report else None)
     }

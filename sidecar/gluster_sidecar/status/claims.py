@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -11,7 +12,7 @@ from typing import Final
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.amounts import count, first_few, size
-from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State
+from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State, Unmeasured
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
@@ -19,7 +20,7 @@ from gluster_sidecar.kube.parse.claims import Claim
 from .phrases import duration
 from .shares import describe, shares
 from .users import User
-from .view import MultiAttached, Provisioned, Room
+from .view import MultiAttached, PartialSum, Provisioned, Removing, Room
 
 STALE: Final = timedelta(minutes=3)
 MOST_NAMED: Final = 5
@@ -42,35 +43,83 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
         return sum(one.state in states and is_snapshot in (None, one.is_snapshot) for one in report.entries)
 
     age, released = now - report.at, sum(entry.is_released for entry in report.entries)
+    partial = {part.name: part for part in _partial_sums(report)}
     return Provisioned(
         claims=number(State.READY, is_snapshot=False) - released + report.omitted,
         snapshots=number(State.READY, is_snapshot=True),
         promised=report.promised,
-        used=report.used,
+        used=None if "used" in partial else report.used,
         allowed=report.allowed,
-        trashed=report.trashed,
+        trashed=None if "trashed" in partial else report.trashed,
         orphans=number(State.ORPHAN, State.DAMAGED),
         without_limits=report.without_limits,
         multi_attached=tuple(MultiAttached(*item) for item in sorted(report.multi_attached.items())),
         fenced=report.fenced,
         old_plugins=report.old_plugins,
-        set_aside=report.set_aside_bytes,
+        set_aside=None if "setAside" in partial else report.set_aside_bytes,
         set_aside_entries=len(report.set_aside) + report.set_aside_omitted,
         marked=tuple(sorted(report.marks)),
         shared=shares(report.entries),
         unknown=f"the controller last reported {duration(age.total_seconds())} ago; {_LOOK}"
         if age > STALE
         else "",
+        partial_sums=tuple(partial.values()),
+        removing=tuple(
+            Removing(one.id, one.title, one.is_snapshot, one.used, one.removed)
+            for one in report.entries
+            if one.state is State.REMOVING
+        ),
     )
+
+
+def _partial_sums(report: Report) -> Iterator[PartialSum]:
+    """A controller before 0.4.0 tells what it does not know only in its entries."""
+    lacking, unknown = report.unmeasured, Counter(one.state for one in report.entries if one.used is None)
+    if lacking == Unmeasured():
+        lacking = Unmeasured(
+            unknown[State.READY] + unknown[State.ORPHAN],
+            unknown[State.TRASHED] + unknown[State.REMOVING],
+            sum(one.used is None for one in report.set_aside),
+        )
+    sums = (
+        PartialSum("used", report.used, lacking.used),
+        PartialSum("trashed", report.trashed, lacking.trashed),
+        PartialSum("setAside", report.set_aside_bytes, lacking.set_aside),
+    )
+    return (part for part in sums if part.unmeasured)
+
+
+def _amount(found: Provisioned, name: str, whole: int | None, where: str) -> str:
+    """Describes a sum.
+
+    >>> found = Provisioned(partial_sums=(PartialSum("used", 4096, 1), PartialSum("trashed", 0, 2)))
+    >>> _amount(found, "used", None, "used"), _amount(found, "trashed", None, "in the trash")
+    ('at least 4 KiB used (1 not measured)', 'an unknown amount in the trash (2 not measured)')
+    """
+    if whole is not None:
+        return f"{size(whole)} {where}"
+    part = next((part for part in found.partial_sums if part.name == name), None)
+    known = f"at least {size(part.at_least)}" if part and part.at_least else "an unknown amount"
+    return f"{known} {where}" + (f" ({part.unmeasured} not measured)" if part else "")
+
+
+def _removing_lines(removing: Sequence[Removing]) -> Iterator[str]:
+    for one in removing[:MOST_NAMED]:
+        what = f"{'snapshot' if one.is_snapshot else 'PVC'} {one.title or one.id}"
+        what += "" if one.used is None else f" ({size(one.used)})"
+        yield f"Being removed: {what}" + (f", {one.removed}" if one.removed else "")
+    if more := len(removing[MOST_NAMED:]):
+        yield f"Being removed: {more} more; see `kubectl gluster claims trash`"
 
 
 def summary(found: Provisioned) -> Iterator[str]:
     """Yields the lines of `status`."""
-    if found.promised is not None and found.used is not None:
+    if found.promised is not None:
         what = count(found.claims, "PVC", "PVCs")
         what += f" and {count(found.snapshots, 'snapshot', 'snapshots')}" if found.snapshots else ""
-        said = [f"{size(found.promised)} requested", f"{size(found.used)} used"]
-        said += [f"{size(found.trashed)} in the trash"] if found.trashed else []
+        said = [f"{size(found.promised)} requested", _amount(found, "used", found.used, "used")]
+        if found.trashed or any(part.name == "trashed" for part in found.partial_sums):
+            said.append(_amount(found, "trashed", found.trashed, "in the trash"))
         if found.allowed is not None:
             said.append(f"{size(max(0, found.allowed - found.promised))} left for new PVCs")
         yield f"Provisioned: {what}, {', '.join(said)}"
@@ -79,9 +128,10 @@ def summary(found: Provisioned) -> Iterator[str]:
     if found.set_aside_entries:
         changes = count(found.set_aside_entries, "change", "changes")
         yield (
-            f"Set aside: {size(found.set_aside or 0)} from {changes}, kept until you discard it; see"
-            " `kubectl gluster claims set-aside`"
+            f"Set aside: {_amount(found, 'setAside', found.set_aside, f'from {changes}')}, kept until you"
+            " discard it; see `kubectl gluster claims set-aside`"
         )
+    yield from _removing_lines(found.removing)
     if found.marked:
         yield (
             f"Half changed or damaged, and not backed up: PVC {first_few(found.marked, MOST_NAMED)}. See"

@@ -7,6 +7,7 @@ from datetime import datetime
 from enum import StrEnum
 
 from gluster_sidecar.contract import CLIENT
+from gluster_sidecar.contract.claims import Removed
 from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.report.refill import Files
 from gluster_sidecar.report.replicas import SERVES, CopyState, is_available
@@ -216,6 +217,28 @@ class Share:
 
 
 @dataclass(frozen=True, slots=True)
+class PartialSum:
+    name: str
+    """That of the field in the JSON."""
+    at_least: int
+    unmeasured: int
+    """How many entries it lacks."""
+
+
+@dataclass(frozen=True, slots=True)
+class Removing:
+    """A deleted claim or snapshot whose room is not free yet."""
+
+    id: str
+    title: str
+    is_snapshot: bool
+    used: int | None
+    """Before the removal began."""
+    removed: Removed | None
+    """None from a controller before 0.4.0."""
+
+
+@dataclass(frozen=True, slots=True)
 class Provisioned:
     """The claims of the StorageClass and their snapshots. Amounts are in bytes, and None if not known."""
 
@@ -239,6 +262,9 @@ class Provisioned:
     marked: tuple[str, ...] = ()
     """The PVCs that are half changed or damaged."""
     shared: tuple[Share, ...] = ()
+    partial_sums: tuple[PartialSum, ...] = ()
+    """For each of `used`, `trashed` and `set_aside` that is None because a part is not known."""
+    removing: tuple[Removing, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

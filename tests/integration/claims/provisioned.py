@@ -2,11 +2,16 @@
 
 import itertools
 import os
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from gluster_sidecar.claims import tree
+from gluster_sidecar.claims.auditor import DAY_SECONDS
 from gluster_sidecar.claims.copies import Copies
+from gluster_sidecar.claims.copy_engine import files
+from gluster_sidecar.claims.copy_engine.writer import Writer
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.recount import Recount
@@ -113,8 +118,9 @@ class Claims:
             await_bricks_at(self.pool, client, place, self.bricks)
 
     def recount(self):
-        """Counts as a new leader does, and then corrects."""
-        counter = Recount(self.provisioner.store)
+        """Counts as a new leader does a day later, and then corrects."""
+        later = now().timestamp() + next(_NUMBERS) * 2 * DAY_SECONDS
+        counter = Recount(self.provisioner.store, wall=lambda: later)
         counter.round()
         counter.round()
         return counter.used
@@ -130,6 +136,22 @@ def claims_on(folder, layout, options=None, **disks):
         for client in CLIENTS:
             made.mount(client)
         yield made
+
+
+def fill_tree(top, count, in_a_folder=10):
+    """Creates files of 4 KiB in batches, through the controller's mount. Twenty folders have the others."""
+    (model := top / "model").write_bytes(content := os.urandom(4096))
+    writer, file = Writer(top), files.File(model.stat(), blocks=[content])
+    model.unlink()
+
+    def fill(number):
+        (folder := top / f"{number % 20}/{number}").mkdir(parents=True)
+        with tree.opened(folder, ()) as handle:
+            writer.create(handle, {f"file-{name}.txt": file for name in range(in_a_folder)})
+
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(fill, range(count // in_a_folder)))
+    writer.sync()
 
 
 def fill_set(folder, index, size):

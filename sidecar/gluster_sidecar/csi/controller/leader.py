@@ -12,10 +12,19 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import folder_notes, housekeeping, lending, recount, set_aside_watcher, space
+from gluster_sidecar.claims import (
+    auditor,
+    folder_notes,
+    housekeeping,
+    lending,
+    recount,
+    set_aside_watcher,
+    space,
+)
 from gluster_sidecar.claims.copies import Copies
 from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Damaged, Record
+from gluster_sidecar.claims.removal import Removals
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
@@ -71,6 +80,7 @@ class Leader:
         copies = Copies(store, options.copy_rate * 1e6, _now, self.is_ready)
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
         self._recount = recount.Recount(store)
+        self._removals = Removals(store)
         self._set_aside = set_aside_watcher.SetAsideWatcher(store)
         self._cluster = Cluster(api, namespace)
         self.is_ephemeral = self._cluster.is_ephemeral
@@ -92,13 +102,13 @@ class Leader:
         self._outbox.start()
         self._every(stop, "records", 0.5, self._load, always=True)
         self._every(stop, "set aside", set_aside_watcher.ROUND_SECONDS, self._set_aside.round)
-        self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.round)
-        self._every(
-            stop,
-            "trash",
-            2.0,
-            lambda: housekeeping.remove_expired(self.provisioner, self._options.trash_days),
-        )
+        self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.read)
+        self._every(stop, "audits", auditor.WATCH_SECONDS, self._watch_meters)
+        self._every(stop, "counts", 0.2, self._count)
+        self._every(stop, "small counts", 0.2, lambda: self._count(only_small=True))
+        self._every(stop, "trash", 2.0, self._start_removals)
+        self._every(stop, "removals", 0.2, self._removals.round)
+        self._every(stop, "scratch", 2.0, lambda: housekeeping.remove_scratch(self.provisioner))
         self._every(stop, "space", space.ROUND_SECONDS, self._space.round)
         self._every(stop, "snapshot API", 5.0, lambda: self._restart_for_snapshots(stop), always=True)
         self._every(stop, "guard", 0.5, self._guard, always=True)
@@ -148,10 +158,26 @@ class Leader:
             self.provisioner.store.load()
             self._loaded_term, self._loaded_at = term, time.monotonic()
 
+    def _watch_meters(self) -> None:
+        self._recount.auditor.has_unmetered_clients = bool(self._cluster.old_clients())
+        self._recount.auditor.watch()
+
+    def _count(self, *, only_small: bool = False) -> None:
+        while self.is_ready() and self._recount.auditor.count(only_small=only_small):
+            pass
+
+    def _start_removals(self) -> None:
+        housekeeping.start_removals(self.provisioner, self._options.trash_days, self._removals.start)
+
     def _sources(self) -> report.Sources:
-        users = self._cluster.volumes(), self._cluster.snapshots()
         return report.Sources(
-            self.provisioner, self._recount.used, self._options.trash_days, *users, self._options.keep_trash
+            self.provisioner,
+            self._recount.used.copy(),
+            self._options.trash_days,
+            self._cluster.volumes(),
+            self._cluster.snapshots(),
+            self._options.keep_trash,
+            self._removals.progress(),
         )
 
     def _note_marks(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Final
 
@@ -15,7 +15,7 @@ from gluster_sidecar.claims.provisioner import Provisioner
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import ASIDE_PREFIX
-from gluster_sidecar.contract.claims import Entry, Report, State
+from gluster_sidecar.contract.claims import Entry, Removed, Report, State, Unmeasured
 from gluster_sidecar.contract.metrics import Samples
 
 from .cluster import User
@@ -41,6 +41,7 @@ class Sources:
     volumes: Users
     snapshots: Users
     keeps_trash: bool = False
+    removals: Mapping[str, Removed] = field(default_factory=dict)
 
 
 def entries(sources: Sources) -> Iterator[Entry]:
@@ -60,7 +61,10 @@ def _entry(sources: Sources, record: Record) -> Entry:
     user, state, note = (users or {}).get(record.id), record.state, ""
     asked = sources.provisioner.asked.get(record.id)
     is_new = asked is not None and time.monotonic() - asked < DECLARE_SECONDS
-    if job := sources.provisioner.copies.running(record.id):
+    removed = _removed(sources, record) if state is State.REMOVING else None
+    if removed:
+        note = str(removed)
+    elif job := sources.provisioner.copies.running(record.id):
         note = job.progress()
     elif end := expiry(record, sources.trash_days):
         until = f"until {end:%Y-%m-%d %H:%M} UTC"
@@ -77,7 +81,18 @@ def _entry(sources: Sources, record: Record) -> Entry:
         note = "shows a snapshot"
     title = user.title if user else record.title
     used = sources.used.get(record.id)
-    return Entry(record.id, state, title, record.size, used, record.is_snapshot, record.source, note)
+    entry = Entry(record.id, state, title, record.size, used, record.is_snapshot, record.source, note)
+    return replace(entry, removed=removed) if removed else entry
+
+
+def _removed(sources: Sources, record: Record) -> Removed:
+    if removed := sources.removals.get(record.id):
+        return removed
+    store = sources.provisioner.store
+    if users := [other.title or other.id for other in store.all() if other.needs == record.id]:
+        return Removed(obstacle=f"kept while {first_few(users, 1)} uses the files")
+    is_blocked = record.id in sources.provisioner.unremoved and store.damaged()
+    return Removed(obstacle="kept while a folder is damaged" if is_blocked else "")
 
 
 def _set_aside_entry(record: Record) -> Entry:
@@ -92,9 +107,13 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
     set_aside = sorted((record for record in known if record.aside), key=lambda record: record.created)
     owners = [record for record in known if not (record.is_view or record.aside)]
     purgeable = trash.purgeable(known, sources.keeps_trash)
+    aside_entries = tuple(map(_set_aside_entry, reversed(set_aside)))
 
     def used(*states: State) -> int:
         return sum(sources.used.get(record.id, 0) for record in owners if record.state in states)
+
+    def unmeasured(*states: State) -> int:
+        return sum(record.id not in sources.used for record in owners if record.state in states)
 
     return Report(
         at=provisioner.clock(),
@@ -104,9 +123,14 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
         allowed=provisioner.allowed(),
         entries=tuple(entries(sources)),
         without_limits=old_clients,
-        set_aside=tuple(map(_set_aside_entry, reversed(set_aside))),
+        set_aside=aside_entries,
         set_aside_bytes=sum(record.copied for record in set_aside),
         purgeable=sum(sources.used.get(record.id, 0) for record in owners if record.id in purgeable),
+        unmeasured=Unmeasured(
+            used=unmeasured(State.READY) + len(provisioner.store.damaged()),
+            trashed=unmeasured(State.TRASHED, State.REMOVING),
+            set_aside=sum(entry.used is None for entry in aside_entries),
+        ),
     )
 
 
@@ -137,10 +161,16 @@ def samples(whole: Report) -> Samples:
     wrong = sum(one.state in (State.ORPHAN, State.DAMAGED) for one in whole.entries)
     found: dict[tuple[str, ...], float] = {
         ("gluster_claims_promised_bytes",): whole.promised,
-        ("gluster_claims_trashed_bytes",): whole.trashed,
-        ("gluster_claims_set_aside_bytes",): whole.set_aside_bytes,
         ("gluster_claims_orphans",): wrong,
+        ("gluster_claims_removing",): sum(one.state is State.REMOVING for one in whole.entries),
+        ("gluster_claims_unmeasured", "used"): whole.unmeasured.used,
+        ("gluster_claims_unmeasured", "trashed"): whole.unmeasured.trashed,
+        ("gluster_claims_unmeasured", "set_aside"): whole.unmeasured.set_aside,
     }
+    if not whole.unmeasured.trashed:
+        found[("gluster_claims_trashed_bytes",)] = whole.trashed
+    if not whole.unmeasured.set_aside:
+        found[("gluster_claims_set_aside_bytes",)] = whole.set_aside_bytes
     if whole.allowed is not None:
         found[("gluster_claims_allowed_bytes",)] = whole.allowed
     ready = [one for one in whole.entries if one.state is State.READY]
