@@ -108,6 +108,7 @@ nav:
       - docs/design/clocks.md
       - docs/design/repairs.md
       - docs/design/upgrades.md
+      - docs/design/usage.md
   - Contribute:
       - CONTRIBUTING.md
       - docs/testing.md
