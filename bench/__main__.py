@@ -3,7 +3,7 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
-                    [round-trips] [large-tree] [removal] [usage]
+                    [round-trips] [large-tree] [removal] [usage] [neighbours]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -35,6 +35,7 @@ from bench import (
     many,
     many_claims,
     moves,
+    neighbours,
     observation,
     pauses,
     pool,
@@ -142,6 +143,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "driver": lambda: driver.report(DRIVER_ROUNDS, say),
     "claim": lambda: claim.report(DRIVER_ROUNDS, say),
     "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
+    "neighbours": lambda: neighbours.report(say),
     "snapshots": lambda: copies.report(say),
     "removal": lambda: removal.report(say),
     "usage": lambda: usage.report(say),

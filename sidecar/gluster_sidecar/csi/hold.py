@@ -107,6 +107,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
         near_hosts,
     )
     holder.on_subpath_gone = pod_events.subpath_gone
+    holder.on_limit = pod_events.limit_reached
 
     def follow_volume() -> None:
         pod_events.refresh()

@@ -16,12 +16,13 @@ from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi import session
 from gluster_sidecar.csi.holder.fuse_client import Client
 
-losses = []
+losses, reached = [], []
 
 def mount(options, place):
     global client
     client = Client(place[1:], "data", options, Path("/"), Path("/var/log/glusterfs"))
     client.on_loss = lambda loss: losses.append([loss.is_lock, loss.name])
+    client.on_limit = lambda limit: reached.append([limit.option, limit.value, limit.claim])
     return replace()
 
 def replace():
@@ -48,6 +49,17 @@ def pid():
 
 def reported():
     return losses
+
+def limits():
+    return reached
+
+def has_waiting_write():
+    def writes():
+        requests = struct.iter_unpack("=4xIQ112x", os.pread(client.mount.record, 8192, 4096))
+        return {{unique for opcode, unique in requests if opcode == 16 and unique}}
+    before = writes()
+    time.sleep(2)  # longer than the wait for a meter
+    return bool(before & writes())
 
 def has_lookup():
     requests = struct.iter_unpack("=4xIQ112x", os.pread(client.mount.record, 8192, 4096))

@@ -13,6 +13,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.controller.observe.observer import Seen
 from gluster_sidecar.controller.publish.claim_events import FEW_MACHINES, LASTS_SECONDS, Users
+from gluster_sidecar.csi.holder.client_reports import Limit
 from gluster_sidecar.csi.holder.pod_events import FEW_PODS, PodEventRecorder
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
@@ -189,6 +190,17 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
     one.refresh()
     assert len(box.events) == told
     assert {event.reason for event in box.events} <= {"StorageReadOnly"}
+
+
+def test_only_the_pods_of_a_claim_at_its_limit_are_told_how_to_raise_it(tmp_path: Path) -> None:
+    box = Box()
+    uses = [Use("v", "data", f".gluster-claims/{name}/data", pod=f"web/{name}/uid") for name in ("a", "b")]
+    told = PodEventRecorder(Record(tmp_path / "published.json"), box, list)
+    told.limit_reached(uses, Limit("open-files", 50, 0, "b"))
+    (event,) = box.events
+    assert (event.name, event.reason) == ("b", "StorageLimitReached")
+    assert "has 50 files" in event.message
+    assert "xlator-option=fuse.open-files=NUMBER" in event.message
 
 
 def test_a_pod_gets_an_event_after_a_remount(tmp_path: Path) -> None:

@@ -24,11 +24,27 @@ class Loss:
     name: str
 
 
+@dataclass(frozen=True, slots=True)
+class Limit:
+    """A claim's call has failed, because the claim keeps too much in the client."""
+
+    option: str
+    """The client's option that raises the limit, without `fuse.`."""
+    value: int
+    pid: int
+    claim: str
+
+
 class Reports:
     """One thread at a time calls `read`."""
 
-    def __init__(self, connection: socket.socket, on_loss: Callable[[Loss], None]) -> None:
-        self._connection, self._on_loss = connection, on_loss
+    def __init__(
+        self,
+        connection: socket.socket,
+        on_loss: Callable[[Loss], None],
+        on_limit: Callable[[Limit], None] = lambda limit: None,
+    ) -> None:
+        self._connection, self._on_loss, self._on_limit = connection, on_loss, on_limit
         self.serves = False
         self.failure = ""
         """Why it could not take the mount over."""
@@ -48,6 +64,9 @@ class Reports:
             case "lost":
                 what, pid, claim, name = details.split("/", 3)
                 self._on_loss(Loss(what == "lock", int(pid), claim, name))
+            case "limit":
+                option, value, pid, claim = details.split("/", 3)
+                self._on_limit(Limit(option, int(value), int(pid), claim))
             case "":
                 time.sleep(0.01)  # the process is ending
         return bool(kind)

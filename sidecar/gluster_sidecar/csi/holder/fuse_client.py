@@ -19,7 +19,7 @@ from gluster_sidecar.system import filesystem
 from gluster_sidecar.system.process_stat import ProcessStat
 
 from . import mounts
-from .client_reports import Loss, Reports
+from .client_reports import Limit, Loss, Reports
 from .fuse_mount import FuseMount
 from .zones import NearHosts, near_arguments
 
@@ -69,6 +69,7 @@ class Client:
         """The process, running or exited unexpectedly; None after a deliberate stop."""
         self.mount: FuseMount | None = None
         self.on_loss: Callable[[Loss], None] = lambda loss: None
+        self.on_limit: Callable[[Limit], None] = lambda limit: None
         self.near_hosts: NearHosts = tuple
         self._reports: Reports | None = None
         self._orphaned_at = 0.0
@@ -162,7 +163,7 @@ class Client:
         log.info("volume %s: %s", self.volume, " ".join(command))
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         descriptors = (mount.device, mount.record, theirs.fileno())
-        self._reports = reports = Reports(ours, self.on_loss)
+        self._reports = reports = Reports(ours, self.on_loss, self.on_limit)
         with theirs:
             self.process = process = subprocess.Popen(
                 command,

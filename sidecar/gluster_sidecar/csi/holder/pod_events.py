@@ -13,7 +13,7 @@ from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 
-from .client_reports import Loss
+from .client_reports import Limit, Loss
 from .subpaths import SubPath
 
 FEW_PODS: Final = 10
@@ -29,9 +29,15 @@ SUBPATH_GONE: Final = (
 LOCK_LOST: Final = "StorageLockLost", "the lock on the file {!r} is lost, so another process may hold it now"
 WRITES_LOST: Final = "StorageWritesLost", "writes to the file {!r} that were not synced may be lost"
 BROKEN: Final = ": reads and writes through that descriptor fail with EIO until the application closes it"
+LIMIT_REASON: Final = "StorageLimitReached"
+LIMITS: Final = {
+    "open-files": "has {} files and folders open on this node, so further opens fail with ENFILE",
+    "listed-mib": "has open folders on this node whose names take {} MiB, so listings fail with ENOMEM",
+}
+RAISE_LIMIT: Final = ": close some, or raise the limit with the mount option xlator-option=fuse.{}=NUMBER"
 
 
-def affected_pods(uses: Collection[Use], loss: Loss, proc: Path = Path("/proc")) -> set[str]:
+def affected_pods(uses: Collection[Use], loss: Loss | Limit, proc: Path = Path("/proc")) -> set[str]:
     """Returns the pod of the process that opened the file. If that has ended: all pods that may have it."""
     pods = {
         use.pod
@@ -69,6 +75,11 @@ class PodEventRecorder:
         reason, message = LOCK_LOST if loss.is_lock else WRITES_LOST
         for pod in sorted(affected_pods(uses, loss)):
             self._put(pod, reason, message.format(loss.name) + BROKEN, warning=True)
+
+    def limit_reached(self, uses: Collection[Use], limit: Limit) -> None:
+        message = "the PVC " + LIMITS[limit.option].format(limit.value) + RAISE_LIMIT.format(limit.option)
+        for pod in sorted(affected_pods(uses, limit)):
+            self._put(pod, LIMIT_REASON, message, warning=True)
 
     def refresh(self) -> None:
         """Emits Events if the state that the leader reports has changed. The first call only records the

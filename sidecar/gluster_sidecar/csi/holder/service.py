@@ -24,7 +24,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.system import filesystem
 
 from . import containers, mounts
-from .client_reports import Loss
+from .client_reports import Limit, Loss
 from .fuse_client import LOOK_SECONDS, Client, Servers
 from .regroup import Walks
 from .subpaths import SubPath, SubPaths
@@ -59,6 +59,8 @@ class Holder:
         self._targets = Targets(record, folder, remounted)
         self._clients = Clients(place, logs, self._targets, servers, near_hosts)
         self._clients.on_loss = on_loss
+        self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
+        self._clients.on_limit = lambda uses, limit: self.on_limit(uses, limit)
         self._patience = CallLimiter()
         self._walks = Walks()
         self._strange = place / "strange.turn"

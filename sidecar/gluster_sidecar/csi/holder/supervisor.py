@@ -21,7 +21,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc
 
-from .client_reports import Loss
+from .client_reports import Limit, Loss
 from .fuse_client import LOOK_SECONDS, START_SECONDS, STOP_SECONDS, Client, Servers
 from .targets import Targets, client_key, client_options
 from .zones import NearHosts
@@ -55,6 +55,7 @@ class Clients:
         self.is_paused = False
         """During a hand-over, and in a pod that is not the holder: no client starts or stops by itself."""
         self.on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None
+        self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
 
     def of(self, use: Use) -> Client:
         key = client_key(use)
@@ -69,11 +70,15 @@ class Clients:
                     read_only=use.read_only_client,
                 )
                 self._clients[key].on_loss = partial(self._report_loss, key)
+                self._clients[key].on_limit = partial(self._report_limit, key)
                 self._clients[key].near_hosts = self._near_hosts
             return self._clients[key]
 
     def _report_loss(self, key: str, loss: Loss) -> None:
         self.on_loss(self._targets.of(key).values(), loss)
+
+    def _report_limit(self, key: str, limit: Limit) -> None:
+        self.on_limit(self._targets.of(key).values(), limit)
 
     def with_device(self, device: str) -> Client | None:
         """Returns the client that serves this device now, if any."""

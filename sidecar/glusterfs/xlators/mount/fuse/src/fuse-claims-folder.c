@@ -12,8 +12,8 @@
 
 #include "fuse-claims.h"
 
-/* Reads --xlator-option=fuse.claims=VALUE, which reaches only the translators
- * of a graph by itself. */
+/* Reads --xlator-option=fuse.KEY=VALUE, which reaches only the translators of a
+ * graph by itself. */
 int
 fuse_claims_configure(xlator_t *this)
 {
@@ -22,9 +22,12 @@ fuse_claims_configure(xlator_t *this)
 
     list_for_each_entry(option, &this->ctx->cmd_args.xlator_options, cmd_args)
     {
-        if (strcmp(option->volume, "fuse") || strcmp(option->key, "claims"))
+        if (strcmp(option->volume, "fuse"))
             continue;
-        if (!strcmp(option->value, "limited")) {
+        if (strcmp(option->key, "claims")) {
+            if (fuse_budget_configure(this, option->key, option->value))
+                return -1;
+        } else if (!strcmp(option->value, "limited")) {
             priv->claims = FUSE_CLAIMS_LIMITED;
         } else if (!strcmp(option->value, "managed")) {
             priv->claims = FUSE_CLAIMS_MANAGED;

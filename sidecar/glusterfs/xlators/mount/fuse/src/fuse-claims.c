@@ -58,7 +58,11 @@ typedef struct fuse_claim {
 
     fuse_counters_t unsent;
     uint64_t sent_at;
-    uint64_t local; /* what its members have reserved and kept */
+    uint64_t local;      /* what its members have reserved and kept */
+    uint64_t unanswered; /* the sum of theirs */
+
+    fuse_traffic_t traffic;
+    fuse_budget_t budget;
 
     fuse_ticket_t ticket;
     uint64_t writes_until;     /* when the ticket goes back */
@@ -194,12 +198,22 @@ __fuse_add_local(fuse_member_t *member, uint64_t *part, int64_t bytes)
         member->claim->local += bytes;
 }
 
+static void
+__fuse_add_unanswered(fuse_member_t *member, int64_t weight)
+{
+    weight = max(weight, -(int64_t)member->unanswered);
+    member->unanswered += weight;
+    if (weight)
+        member->claim->unanswered += weight;
+}
+
 /* No change of the contents is under way. */
 static void
 __fuse_set_size(fuse_member_t *member, uint64_t size)
 {
     __fuse_add_local(member, &member->reserved, -member->reserved);
-    member->unanswered = member->answered_size = 0;
+    __fuse_add_unanswered(member, -member->unanswered);
+    member->answered_size = 0;
     member->size = size;
 }
 
@@ -225,7 +239,7 @@ __fuse_answered(fuse_member_t *member, uint64_t weight, struct iatt *before,
     /* The answers to writes come in any order. */
     if (growth < 0 || after->ia_size > member->answered_size)
         member->answered_size = after->ia_size;
-    member->unanswered -= min(weight, member->unanswered);
+    __fuse_add_unanswered(member, -weight);
     if (!member->unanswered)
         __fuse_set_size(member, member->answered_size);
 }
@@ -360,6 +374,7 @@ fuse_claims_flush(xlator_t *this)
         pthread_mutex_lock(&mutex);
         list_for_each_entry(claim, &claims, list)
         {
+            fuse_traffic_send(&claim->traffic, claim->name, 0);
             claim->writes_until = 0;
             if (claim->unsent.taken || claim->unsent.freed ||
                 __fuse_claim_has_ticket(claim)) {
@@ -421,6 +436,12 @@ __fuse_must_wait(fuse_request_t *request)
                        (claim->error || now < claim->asked_at + PATIENCE));
 }
 
+static gf_boolean_t
+fuse_needs_meter(fuse_in_header_t *finh)
+{
+    return fuse_is_change(finh) || finh->opcode == FUSE_STATFS;
+}
+
 /* The member that a request is about, if it is in a claim. For a request that
  * adds or removes a name, that is the folder. */
 static fuse_member_t *
@@ -429,8 +450,7 @@ fuse_request_member(xlator_t *this, fuse_in_header_t *finh)
     fuse_member_t *member = NULL;
     inode_t *inode = NULL;
 
-    if (fuse_limits_claims(this) && finh->nodeid != 1 &&
-        (fuse_is_change(finh) || finh->opcode == FUSE_STATFS))
+    if (fuse_limits_claims(this) && finh->nodeid > 1 && finh->padding)
         inode = fuse_ino_to_inode(finh->nodeid, this);
     if (inode) {
         member = fuse_member(this, inode);
@@ -453,8 +473,11 @@ fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
     request.arrived = gf_now_ns();
 
     pthread_mutex_lock(&mutex);
-    if (__fuse_must_wait(&request) && (request.kept = iobref_new()) &&
-        !iobref_add(request.kept, iobuf) &&
+    /* The kubelet asks every claim for its usage. */
+    if (finh->opcode != FUSE_STATFS)
+        fuse_traffic_count(&request.member->claim->traffic, finh);
+    if (fuse_needs_meter(finh) && __fuse_must_wait(&request) &&
+        (request.kept = iobref_new()) && !iobref_add(request.kept, iobuf) &&
         (delayed = gf_memdup(&request, sizeof(request))))
         list_add_tail(&delayed->list, &request.member->claim->delayed);
     pthread_mutex_unlock(&mutex);
@@ -483,7 +506,8 @@ __fuse_claim_tend(fuse_claim_t *claim, struct list_head *ready)
     if (__fuse_claim_has_ticket(claim) &&
         gf_now_ns() >= claim->read_at + TICKET_AGE)
         __fuse_claim_ask(claim);
-    return claim->refs || claim->asked_at || has_unsent ||
+    return fuse_traffic_send(&claim->traffic, claim->name, SEND_AGE) ||
+           claim->refs || claim->asked_at || has_unsent ||
            __fuse_claim_has_ticket(claim);
 }
 
@@ -538,9 +562,19 @@ fuse_claims_start(xlator_t *this)
 
     if (!fuse_limits_claims(this))
         return 0;
+    fuse_traffic_init();
     fuse_cond_init(&news);
     return gf_thread_create_detached(&thread, fuse_claims_thread, this,
                                      "fuseclms");
+}
+
+/* For a write that goes on later: its bytes go when its handler returns. */
+gf_boolean_t
+fuse_keep_payload(fuse_state_t *state)
+{
+    return !state->iobuf || state->charge.payload ||
+           ((state->charge.payload = iobref_new()) &&
+            !iobref_add(state->charge.payload, state->iobuf));
 }
 
 /* -- charges */
@@ -555,7 +589,7 @@ fuse_claim_charge(fuse_state_t *state)
     uint64_t growth = 0;
     int error = 0;
 
-    if (state->charge.member ||
+    if (state->charge.member || !fuse_needs_meter(finh) ||
         !(member = fuse_request_member(state->this, finh)))
         return 0;
 
@@ -577,7 +611,7 @@ fuse_claim_charge(fuse_state_t *state)
         } else {
             __fuse_add_local(member, &member->reserved, growth);
             member->size += growth;
-            member->unanswered += fuse_weight(state);
+            __fuse_add_unanswered(member, fuse_weight(state));
         }
     }
     pthread_mutex_unlock(&mutex);
@@ -614,7 +648,7 @@ fuse_claim_settle(fuse_state_t *state, gf_boolean_t succeeded)
     } else if (!succeeded) {
         __fuse_add_local(member, &member->reserved, -bytes);
         member->size -= min(bytes, member->size);
-        member->unanswered -= min(fuse_weight(state), member->unanswered);
+        __fuse_add_unanswered(member, -fuse_weight(state));
     } else if (finh->opcode == FUSE_UNLINK || finh->opcode == FUSE_RMDIR) {
         __fuse_lose_name(claim, named);
     } else if (finh->opcode == FUSE_RENAME || finh->opcode == FUSE_RENAME2) {
@@ -697,6 +731,7 @@ __fuse_claim_named(const char *name)
     claim = GF_CALLOC(1, sizeof(*claim) + strlen(name) + 1, gf_fuse_mt_claim_t);
     if (claim) {
         strcpy(claim->name, name);
+        claim->budget.claim = claim->name;
         claim->error = EIO;
         INIT_LIST_HEAD(&claim->delayed);
         list_add(&claim->list, &claims);
@@ -734,6 +769,33 @@ const char *
 fuse_claim_name(fuse_member_t *member)
 {
     return member->claim ? member->claim->name : "";
+}
+
+/* Returns NULL for an inode that is in no claim. */
+fuse_budget_t *
+fuse_claim_budget(xlator_t *this, inode_t *inode)
+{
+    fuse_member_t *member = inode && fuse_limits_claims(this) &&
+                                    !__is_root_gfid(inode->gfid)
+                                ? fuse_member(this, inode)
+                                : NULL;
+
+    return member && member->claim ? &member->claim->budget : NULL;
+}
+
+/* For a charged write: the bytes of its claim that the bricks have yet to
+ * answer, with its own. */
+uint64_t
+fuse_claim_unanswered(fuse_state_t *state)
+{
+    uint64_t bytes = 0;
+
+    if (state->charge.member) {
+        pthread_mutex_lock(&mutex);
+        bytes = state->charge.member->claim->unanswered;
+        pthread_mutex_unlock(&mutex);
+    }
+    return bytes;
 }
 
 /* See GF_WATCHED. All that is in no claim has one scope. */

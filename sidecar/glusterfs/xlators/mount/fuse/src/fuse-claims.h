@@ -10,7 +10,7 @@
 #ifndef _GF_FUSE_CLAIMS_H_
 #define _GF_FUSE_CLAIMS_H_
 
-/* Layer 3: the quotas of claims. */
+/* Layer 3: the quotas of claims, and what else is counted for each. */
 
 #include "fuse-node.h"
 
@@ -56,6 +56,32 @@ typedef struct {
     gf_boolean_t has_doubt; /* which the meter does not know yet */
 } fuse_ticket_t;
 
+/* Since they were last sent. */
+typedef struct {
+    uint64_t reads;
+    uint64_t writes;
+    uint64_t others;
+    uint64_t read_bytes;
+    uint64_t written_bytes;
+    uint64_t sent_at;
+} fuse_traffic_t;
+
+/* What a claim keeps in this client. It lives as long as any of its inodes. */
+typedef struct fuse_budget {
+    const char *claim;
+    _Atomic int64_t handles;
+    _Atomic int64_t listed; /* bytes */
+    _Atomic uint64_t reported_at;
+} fuse_budget_t;
+
+/* fuse-traffic.c, under the mutex of the claims */
+void
+fuse_traffic_init(void);
+void
+fuse_traffic_count(fuse_traffic_t *traffic, fuse_in_header_t *finh);
+gf_boolean_t
+fuse_traffic_send(fuse_traffic_t *traffic, const char *claim, uint64_t age);
+
 /* fuse-meter.c */
 int
 fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
@@ -89,6 +115,8 @@ fuse_claim_delays(xlator_t *this, fuse_in_header_t *finh, void *msg,
                   struct iobuf *iobuf);
 int
 fuse_claims_start(xlator_t *this);
+gf_boolean_t
+fuse_keep_payload(fuse_state_t *state);
 int
 fuse_claim_charge(fuse_state_t *state);
 void
@@ -104,6 +132,10 @@ void
 fuse_claim_inherit(fuse_member_t *member, fuse_node_record_t *record);
 const char *
 fuse_claim_name(fuse_member_t *member);
+fuse_budget_t *
+fuse_claim_budget(xlator_t *this, inode_t *inode);
+uint64_t
+fuse_claim_unanswered(fuse_state_t *state);
 int
 fuse_claim_scope(fuse_member_t *member);
 int
@@ -121,5 +153,13 @@ void
 fuse_claim_count_open(xlator_t *this, fuse_member_t *member, int change);
 void
 fuse_claim_leave(fuse_member_t *member);
+
+/* fuse-budgets.c */
+int
+fuse_budget_configure(xlator_t *this, const char *key, const char *value);
+int
+fuse_budget_error(fuse_state_t *state);
+gf_boolean_t
+fuse_budget_allows_names(fuse_budget_t *budget, uint32_t pid);
 
 #endif /* _GF_FUSE_CLAIMS_H_ */

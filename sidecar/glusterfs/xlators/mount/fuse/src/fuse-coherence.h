@@ -19,6 +19,9 @@
 typedef struct {
     uint64_t heard; /* the bricks have reported all changes before this */
     gf_boolean_t from_all; /* and none was down */
+    /* Of that round: */
+    gf_boolean_t met_queue;
+    uint32_t active_scopes; /* the most that one brick knew */
     gf_boolean_t are_late;
     gf_boolean_t are_unknown; /* to a brick before 0.2.0 */
 } fuse_news_t;
@@ -43,6 +46,8 @@ uint64_t
 fuse_last_change(uuid_t gfid);
 fuse_news_t
 fuse_news(void);
+void
+fuse_news_note_active(gf_scopes_t *scopes);
 void
 fuse_news_ask(xlator_t *this);
 void
@@ -201,5 +206,15 @@ gf_boolean_t
 fuse_locks_rename(fuse_state_t *state);
 void
 fuse_unlock_rename(fuse_state_t *state);
+
+/* fuse-turns.c */
+void
+fuse_take_turn(fuse_state_t *state, fuse_resume_fn_t resume);
+void
+fuse_end_turn(fuse_state_t *state);
+void
+fuse_limit_write_behind(fuse_state_t *state);
+int
+fuse_turns_start(xlator_t *this);
 
 #endif /* _GF_FUSE_COHERENCE_H_ */

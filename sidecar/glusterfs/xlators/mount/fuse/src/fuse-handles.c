@@ -35,6 +35,13 @@ fuse_handle_ctx(fd_t *base)
     return fd_ctx_get_ptr(base, THIS->ctx->root);
 }
 
+static void
+fuse_handle_charge(xlator_t *this, fd_t *base, fuse_fd_ctx_t *fdctx)
+{
+    if ((fdctx->budget = fuse_claim_budget(this, base->inode)))
+        fdctx->budget->handles++;
+}
+
 /* The kernel is about to be told of it. */
 uint64_t
 fuse_handle_new(xlator_t *this, fd_t *base)
@@ -43,6 +50,7 @@ fuse_handle_new(xlator_t *this, fd_t *base)
     uint64_t node = inode_to_fuse_nodeid(base->inode);
     uint16_t seen_errors = fuse_errors_sample(node);
 
+    fuse_handle_charge(this, base, fdctx);
     pthread_mutex_lock(&mutex);
     fdctx->handle = fuse_take_record(&free_list, &fuse_session->handle_end,
                                      FUSE_MOST_HANDLES);
@@ -303,6 +311,7 @@ fuse_handle_inherit(xlator_t *this, uint32_t handle, inode_t *inode)
     if (record->is_loss_counted)
         fdctx->close_error = fuse_session->nodes[record->node].write_errno;
     fdctx->lost_position = IA_ISDIR(inode->ia_type);
+    fuse_handle_charge(this, base, fdctx);
     fuse_count_open(this, base, inode, _gf_false);
     WITH_NODE(node, this, inode)
     {

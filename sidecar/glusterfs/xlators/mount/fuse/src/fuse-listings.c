@@ -29,6 +29,8 @@ typedef struct fuse_listing {
     off_t position;
     gf_boolean_t is_complete;
     fop_readdir_cbk_t reply;
+    fuse_budget_t *budget; /* or NULL */
+    size_t charged;
 } fuse_listing_t;
 
 static _Atomic size_t offered; /* bytes */
@@ -37,10 +39,27 @@ static _Atomic size_t offered; /* bytes */
     for (struct fuse_dirent *entry = (void *)(start); (char *)entry < (end); \
          entry = (void *)entry + FUSE_DIRENT_SIZE(entry))
 
+static fuse_listing_t *
+fuse_listing_new(fuse_fd_ctx_t *fdctx)
+{
+    if ((fdctx->listing = calloc(1, sizeof(*fdctx->listing))))
+        fdctx->listing->budget = fdctx->budget;
+    return fdctx->listing;
+}
+
+static void
+fuse_listing_charge(fuse_listing_t *listing, size_t bytes)
+{
+    if (listing->budget)
+        listing->budget->listed += bytes - listing->charged;
+    listing->charged = bytes;
+}
+
 void
 fuse_listing_free(fuse_listing_t *listing)
 {
     if (listing) {
+        fuse_listing_charge(listing, 0);
         free(listing->entries);
         free(listing->starts);
         free(listing);
@@ -132,6 +151,9 @@ fuse_listing_add(fuse_listing_t *listing, struct fuse_dirent *entry,
     *fuse_bucket_of(listing, entry->off) = start + 1;
     listing->size += FUSE_DIRENT_SIZE(entry);
     listing->count++;
+    /* The unused room is untouched, and takes no memory. */
+    fuse_listing_charge(
+        listing, listing->size + listing->buckets * sizeof(*listing->starts));
     return 0;
 }
 
@@ -302,6 +324,8 @@ fuse_readdir_continue(fuse_state_t *state)
         fuse_readdir_fail(state, ESTALE);
     else if (listing->is_complete)
         fuse_send_success(state);
+    else if (!fuse_budget_allows_names(listing->budget, state->finh->pid))
+        fuse_readdir_fail(state, ENOMEM);
     else if (state->finh->opcode == FUSE_READDIR)
         FUSE_FOP(state, fuse_list_cbk, GF_FOP_READDIR, readdir, state->fd,
                  state->size, listing->position, state->xdata);
@@ -325,8 +349,7 @@ fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply)
         fuse_readdir_fail(state, ESTALE);
         return;
     }
-    if (!fdctx->listing &&
-        !(fdctx->listing = calloc(1, sizeof(*fdctx->listing)))) {
+    if (!fdctx->listing && !fuse_listing_new(fdctx)) {
         fuse_readdir_fail(state, ENOMEM);
         return;
     }
@@ -374,7 +397,7 @@ fuse_listing_inherit(xlator_t *this, fd_t *base)
     if (!record->listing_size || !fuse_listing_is_valid(record))
         return 0;
     start = fuse_session->listings + record->listing_start;
-    if (!(fdctx->listing = calloc(1, sizeof(*fdctx->listing))))
+    if (!fuse_listing_new(fdctx))
         return -ENOMEM;
     EACH_ENTRY(entry, start, start + record->listing_size)
     {

@@ -13,14 +13,20 @@
  * a change counts as one of all files: a gap in a brick's news, a brick that
  * comes or goes, another graph.
  *
- * The same rounds of questions bring the lost names for fuse-names.c, and
- * renew this client's watch for fuse-recalls.c. */
+ * The same rounds of questions bring the lost names for fuse-names.c, renew
+ * this client's watch for fuse-recalls.c, and are timed for fuse-turns.c. */
+
+#include <glusterfs/turns.h>
 
 #include "fuse-coherence.h"
 
 #define LATE (500 * MILLISECOND)
 /* A brick's term, less the time in which the kernel applies an answer. */
 #define WATCH_TERM (GF_RECALL_MS * MILLISECOND - SLACK / 2)
+/* A brick has a queue if two answers in a row take this much longer than its
+ * fastest. That one is slowly forgotten, since the network can change. */
+#define QUEUE_DELAY MILLISECOND
+#define DRIFT (MILLISECOND / 100)
 #define PLACES 65536
 /* A place has a time in units of about a quarter of a second. */
 #define UNIT_BITS 28
@@ -30,6 +36,8 @@ typedef struct {
     uint64_t position;
     uint64_t names_position;
     gf_boolean_t is_down;
+    uint64_t fastest; /* answer; 0 before the first */
+    gf_boolean_t was_slow;
 } fuse_brick_t;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -47,8 +55,11 @@ static gf_boolean_t all_answer;
 static gf_boolean_t asks_again;
 static gf_scopes_t watching;
 static gf_scopes_t expiring;
+static gf_scopes_t active_now;
+static fuse_news_t so_far;    /* of this round */
 static uint64_t granted_term; /* for the watch, by the answers so far */
 
+static gf_scopes_t active_next;          /* for the next round */
 static uint64_t use_time[GF_SCOPES];     /* of the last request for a name */
 static uint64_t renewal_time[GF_SCOPES]; /* when the watch is due for it */
 static uint64_t watch_expiry[GF_SCOPES];
@@ -108,6 +119,21 @@ __fuse_news_read_names(fuse_brick_t *brick, dict_t *reply)
 }
 
 static void
+__fuse_news_read_load(fuse_brick_t *brick, dict_t *reply, uint64_t duration)
+{
+    gf_boolean_t was_slow = brick->was_slow;
+    uint32_t count = 0;
+
+    brick->fastest = brick->fastest ? min(brick->fastest + DRIFT, duration)
+                                    : duration;
+    brick->was_slow = duration > brick->fastest + QUEUE_DELAY;
+    so_far.met_queue |= was_slow && brick->was_slow;
+    /* A brick before 0.4.0 does not count them. */
+    if (!dict_get_uint32(reply, GF_ACTIVE, &count))
+        so_far.active_scopes = max(so_far.active_scopes, count);
+}
+
+static void
 __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
 {
     uint64_t now = gf_now_ns();
@@ -131,6 +157,7 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
     if (error)
         return;
 
+    __fuse_news_read_load(brick, reply, now - asked);
     __fuse_news_read_names(brick, reply);
     if (!dict_get_uint32(reply, GF_NEWS_GAP, &gap))
         all_changed = max(all_changed, fuse_ago(now, gap));
@@ -143,6 +170,7 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
 static void
 __fuse_news_end_round(void)
 {
+    news = so_far;
     news.heard = asked;
     news.from_all = all_answer;
     for (int scope = 0; scope < GF_SCOPES; scope++) {
@@ -196,6 +224,8 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
     if (frame && xdata &&
         !dict_set_static_bin(xdata, GF_WATCHED, &watching, sizeof(watching)) &&
         !dict_set_static_bin(xdata, GF_EXPIRING, &expiring, sizeof(expiring)) &&
+        !dict_set_static_bin(xdata, GF_ACTIVE, &active_now,
+                             sizeof(active_now)) &&
         !dict_set_uint64(xdata, GF_NAMES_POSITION, brick->names_position) &&
         !dict_set_uint64(xdata, GF_NEWS_POSITION, brick->position)) {
         frame->root->op = frame->op = GF_FOP_IPC;
@@ -239,7 +269,9 @@ __fuse_news_begin_round(void)
     all_answer = _gf_true;
     asks_again = _gf_false;
     granted_term = 0;
-    watching = (gf_scopes_t){0};
+    so_far = (fuse_news_t){0};
+    active_now = active_next;
+    watching = active_next = (gf_scopes_t){0};
     expiring = fuse_expiring_scopes();
     for (int scope = 0; scope < GF_SCOPES; scope++) {
         if (asked < use_time[scope] + WATCH_TERM)
@@ -247,6 +279,16 @@ __fuse_news_begin_round(void)
         if (asked < names_known_at)
             gf_scopes_add(&expiring, scope);
     }
+}
+
+/* The next round tells the bricks that these have had requests. */
+void
+fuse_news_note_active(gf_scopes_t *scopes)
+{
+    pthread_mutex_lock(&mutex);
+    for (size_t i = 0; i < sizeof(scopes->bits); i++)
+        active_next.bits[i] |= scopes->bits[i];
+    pthread_mutex_unlock(&mutex);
 }
 
 /* Starts a round, unless one is under way or the bricks do not know news. */

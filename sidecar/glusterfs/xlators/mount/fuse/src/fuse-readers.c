@@ -16,10 +16,15 @@
 #include "fuse-coherence.h"
 
 #define TICK ((uint64_t)GF_SEC_IN_NS / 4)
+/* More would queue before the next question for news. That would be late again,
+ * and make all files due once more. */
+#define MOST_CHECKS 32
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t opened = PTHREAD_COND_INITIALIZER;
 static struct list_head arrived = {&arrived, &arrived};
+static pthread_cond_t checked;
+static int checks; /* under way */
 
 /* Call it with the node locked, when it gets a reader. */
 void
@@ -32,6 +37,35 @@ fuse_watch_reader(fuse_node_t *node, inode_t *inode)
     list_add_tail(&node->watch.list, &arrived);
     pthread_cond_signal(&opened);
     pthread_mutex_unlock(&mutex);
+}
+
+static void
+fuse_count_check(int change)
+{
+    pthread_mutex_lock(&mutex);
+    checks = max(checks + change, 0);
+    if (checks == MOST_CHECKS / 2)
+        pthread_cond_signal(&checked);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* Returns whether it had to wait. Checks that hang are no longer counted, or
+ * they would stop those of the other replica sets. */
+static gf_boolean_t
+fuse_await_checks(void)
+{
+    uint64_t end = gf_now_ns() + TICK;
+    struct timespec until = {end / GF_SEC_IN_NS, end % GF_SEC_IN_NS};
+    gf_boolean_t waits = _gf_false;
+
+    pthread_mutex_lock(&mutex);
+    waits = checks >= MOST_CHECKS;
+    while (waits && checks > MOST_CHECKS / 2) {
+        if (pthread_cond_timedwait(&checked, &mutex, &until))
+            checks = 0;
+    }
+    pthread_mutex_unlock(&mutex);
+    return waits;
 }
 
 static void
@@ -77,6 +111,7 @@ fuse_no_read_finds_end(fuse_state_t *state)
 static void
 fuse_reader_checked(fuse_state_t *state)
 {
+    fuse_count_check(-1);
     state->wait.since = gf_now_ns();
     fuse_wait(state, fuse_no_read_finds_end, fuse_reader_settle);
 }
@@ -95,6 +130,7 @@ fuse_reader_check(xlator_t *this, inode_t *inode)
     finh->nodeid = inode_to_fuse_nodeid(inode);
     state->inode = inode_ref(inode);
     if ((state->loc.inode = inode_find(state->itable, inode->gfid))) {
+        fuse_count_check(1);
         fuse_check(state, fuse_reader_checked);
     } else {
         state->check.error = EAGAIN; /* it is yet to be reopened */
@@ -141,6 +177,13 @@ fuse_reader_review(xlator_t *this, fuse_node_t *node, fuse_news_t *news)
         node->watch.is_checking = _gf_false;
 }
 
+static void
+fuse_renew_news(xlator_t *this)
+{
+    if (gf_now_ns() >= fuse_news().heard + TICK)
+        fuse_news_ask(this);
+}
+
 static void *
 fuse_reader_thread(void *this)
 {
@@ -159,9 +202,15 @@ fuse_reader_thread(void *this)
 
         news = fuse_news();
         list_for_each_entry_safe(node, next, &watched, watch.list)
+        {
             fuse_reader_review(this, node, &news);
-        if (!list_empty(&watched) && gf_now_ns() >= news.heard + TICK)
-            fuse_news_ask(this);
+            if (fuse_await_checks()) {
+                fuse_renew_news(this);
+                news = fuse_news();
+            }
+        }
+        if (!list_empty(&watched))
+            fuse_renew_news(this);
         gf_nanosleep(TICK);
     }
     return NULL;
@@ -172,6 +221,7 @@ fuse_readers_start(xlator_t *this)
 {
     pthread_t thread;
 
+    fuse_cond_init(&checked);
     return gf_thread_create_detached(&thread, fuse_reader_thread, this,
                                      "fuseread");
 }

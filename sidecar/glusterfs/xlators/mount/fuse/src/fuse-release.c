@@ -19,6 +19,8 @@ fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
     if (fdctx->was_locked)
         fuse_forget_locks(base);
     fuse_listing_free(fdctx->listing);
+    if (fdctx->budget)
+        fdctx->budget->handles--;
     fuse_handle_free(fdctx->handle);
 }
 

@@ -28,7 +28,7 @@ typedef struct {
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t admitted = PTHREAD_COND_INITIALIZER;
-static gf_boolean_t is_admitting;
+static _Atomic gf_boolean_t is_admitting;
 static struct list_head reading = {&reading, &reading};
 static uint32_t resting; /* readers */
 static uint32_t running; /* requests that are not parked */
@@ -157,6 +157,12 @@ fuse_admit_requests(gf_boolean_t admits)
         list_for_each_entry(reader, &reading, list)
             pthread_kill(reader->thread, WAKE_SIGNAL);
     pthread_mutex_unlock(&mutex);
+}
+
+gf_boolean_t
+fuse_is_pausing(void)
+{
+    return !is_admitting;
 }
 
 gf_boolean_t

@@ -218,6 +218,8 @@ fuse_request_answered(fuse_in_header_t *finh);
 void
 fuse_admit_requests(gf_boolean_t admits);
 gf_boolean_t
+fuse_is_pausing(void);
+gf_boolean_t
 fuse_requests_rest(xlator_t *this);
 void
 fuse_park(fuse_state_t *state);

@@ -14,6 +14,7 @@
 
 #include <glusterfs/sharing.h>
 #include <glusterfs/monotonic.h>
+#include <glusterfs/turns.h>
 
 #include "server.h"
 #include "server-helpers.h"
@@ -33,6 +34,7 @@ static uint64_t origin;     /* the position at the start */
 static uint64_t first;      /* the position of the oldest change in the ring */
 static uint64_t next;       /* and that after the latest */
 static uint64_t known_from; /* no change after this time is missing */
+static uint64_t active_until[GF_SCOPES];
 
 uint64_t
 server_now_ms(void)
@@ -140,6 +142,26 @@ server_news_note(call_frame_t *frame)
         server_note(state->fd_out->inode, client);
 }
 
+/* Notes the scopes that a client names, and counts all. See GF_ACTIVE. */
+static uint32_t
+server_active_scopes(dict_t *request)
+{
+    data_t *named = request ? dict_get_sizen(request, GF_ACTIVE) : NULL;
+    uint64_t now = server_now_ms();
+    uint32_t count = 0;
+
+    if (named && named->len != sizeof(gf_scopes_t))
+        named = NULL;
+    pthread_mutex_lock(&mutex);
+    for (int scope = 0; scope < GF_SCOPES; scope++) {
+        if (named && gf_scopes_have((gf_scopes_t *)named->data, scope))
+            active_until[scope] = now + GF_ACTIVE_MS;
+        count += now < active_until[scope];
+    }
+    pthread_mutex_unlock(&mutex);
+    return count;
+}
+
 /* Returns the reply to GF_IPC_NEWS, or NULL without memory. */
 dict_t *
 server_news_reply(call_frame_t *frame)
@@ -154,7 +176,8 @@ server_news_reply(call_frame_t *frame)
     int64_t gap = -1;
     int count = 0;
 
-    if (!news || !reply || server_names_reply(frame, origin, reply))
+    if (!news || !reply || server_names_reply(frame, origin, reply) ||
+        dict_set_uint32(reply, GF_ACTIVE, server_active_scopes(state->xdata)))
         goto failed;
     if (!state->xdata ||
         dict_get_uint64(state->xdata, GF_NEWS_POSITION, &position))
