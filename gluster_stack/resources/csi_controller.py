@@ -18,6 +18,7 @@ from gluster_stack.resources import pod
 from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import Rules, allow_everywhere, declare_lease, grant, policy_rules
 from gluster_stack.resources.scheduling import mounting, non_preempting_class
+from gluster_stack.resources.traffic_report import declare_traffic_report
 from gluster_stack.values.outputs import when_known
 
 IMAGES: Final[Mapping[str, str]] = {
@@ -51,7 +52,7 @@ _SNAPSHOTS: Final = "snapshot.storage.k8s.io"
 RULES: Final[Rules] = (
     ("coordination.k8s.io", "leases", (*_READ, "update", "create", "delete")),  # its own, and attachments
     ("", "configmaps", ("get", "patch")),  # its report, and the deletions that wait for the volume
-    ("", "pods", ("list", "watch")),  # which clients are too old for limits
+    ("", "pods", ("list", "watch")),  # which clients are too old for limits, and the plugins' addresses
 )
 """API group, resource, verbs: in the storage's namespace."""
 CLUSTER_RULES: Final[Rules] = (
@@ -120,6 +121,7 @@ def _declare_rights(
     return (
         declare_lease(own, CONTROLLER, args, opts),
         *grant(own, CONTROLLER, RULES, args, opts, {"configmaps": CLAIMS_NAME}),
+        *declare_traffic_report(name, args, opts),
         *allow_everywhere(
             own, layout.controller_role(args.namespace), CONTROLLER, args.namespace, rules, labels, opts
         ),

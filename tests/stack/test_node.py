@@ -60,6 +60,7 @@ def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
         "gluster-protection",
         "gluster-settled",
         "gluster-status",
+        "gluster-traffic",
     }
 
 

@@ -2,9 +2,9 @@
 
 import re
 
-from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
+from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER, KIND_LABEL, TRAFFIC_NAME
 
-from tests.stack.recording import DEPLOYMENT, MAP, STORAGE_CLASS, record
+from tests.stack.recording import DEPLOYMENT, MAP, ROLE, STORAGE_CLASS, record
 
 
 def containers(recording):
@@ -41,6 +41,13 @@ def test_a_refused_destroy_has_taken_nothing_that_claims_need():
         urn for urn, request in recording.requests.items() if request.type.startswith(("kubernetes:", "gcp:"))
     }
     assert objects - recording.before(guard.urn) == {guard.urn, recording.one(MAP, "gluster-protection").urn}
+
+
+def test_the_controller_may_write_the_traffic_and_that_wakes_no_sidecar():
+    recording = record()
+    assert KIND_LABEL not in recording.manifest(MAP, TRAFFIC_NAME)["metadata"]["labels"]
+    (rule,) = recording.manifest(ROLE, TRAFFIC_NAME)["rules"]
+    assert (rule["verbs"], rule["resourceNames"]) == (["patch"], [TRAFFIC_NAME])
 
 
 def test_nothing_of_it_is_declared_without_provisioning():

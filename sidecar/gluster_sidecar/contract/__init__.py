@@ -16,6 +16,8 @@ ConfigMap (settled)       `gluster-settled`: whether the cluster matches the pla
 ConfigMap (status)        `gluster-status`: the whole cluster in one document, for people
 ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people. It has
                           no `KIND_LABEL`, so no sidecar watches it
+ConfigMap (traffic)       `gluster-traffic`: the controller's report on the traffic of claims, rewritten
+                          every ten seconds. Nobody watches it
 ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned claims. No sidecar
                           watches it
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
@@ -148,6 +150,7 @@ from .objects import (
     STORAGE_LABEL,
     SUBPATH_GONE_REASON,
     TEMPLATE_ANNOTATION,
+    TRAFFIC_NAME,
     WRITERS_ANNOTATION,
     Kind,
     controller_name,
@@ -244,6 +247,7 @@ __all__ = [
     "STORAGE_LABEL",
     "SUBPATH_GONE_REASON",
     "TEMPLATE_ANNOTATION",
+    "TRAFFIC_NAME",
     "TRUSTED",
     "WRITERS_ANNOTATION",
     "ZONE_LABEL",

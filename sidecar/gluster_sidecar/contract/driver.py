@@ -17,7 +17,7 @@ def registration_socket(namespace: str, kubelet: str = KUBELET_FOLDER) -> str:
 
 
 PLUGIN_HEALTH_PORT: Final = 9808
-"""The CSI plugin's /healthz and /readyz, on its pod's own address."""
+"""The CSI plugin's /healthz, /readyz and /traffic, which the controller reads, on its pod's own address."""
 
 CLIENT: Final = "gluster-client"
 """Name of the DaemonSet whose pods hold the FUSE processes of their machines, and their label `name`."""

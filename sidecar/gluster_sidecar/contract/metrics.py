@@ -25,6 +25,7 @@ class Reporter(StrEnum):
     NODE = "each node, about itself"
     LEADER = "the leader, about the cluster"
     CONTROLLER = "the controller, about provisioned claims"
+    TRAFFIC = "the controller, about the traffic of provisioned claims"
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +56,11 @@ def _of_claims(text: str) -> Metric:
 def _of_claim(text: str) -> Metric:
     """Not `namespace`, which scrapers set to that of the controller."""
     return Metric(text, ("claim_namespace", "claim"), Reporter.CONTROLLER)
+
+
+def _of_traffic(text: str, *labels: str) -> Metric:
+    """A PVC can have the name of a deleted one. `folder` keeps their counters apart."""
+    return Metric(text, ("claim_namespace", "claim", "machine", "folder", *labels), Reporter.TRAFFIC)
 
 
 def _replaced_by(name: str, teller: Reporter = Reporter.NODE) -> Metric:
@@ -197,6 +203,14 @@ METRICS: Final[Mapping[str, Metric]] = {
     ),
     "gluster_claims_removing": _of_claims("Deleted claims and snapshots whose files are being removed"),
     "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
+    "gluster_claim_requests_total": _of_traffic(
+        "Requests of a machine's pods to a claim, by operation: read, write, other", "operation"
+    ),
+    "gluster_claim_read_bytes_total": _of_traffic("Bytes that their reads asked for"),
+    "gluster_claim_written_bytes_total": _of_traffic("Bytes that their writes carried"),
+    "gluster_machine_traffic_known": Metric(
+        "1 if the machine's counters could be read, else 0", ("machine",), Reporter.TRAFFIC
+    ),
     # the first release's names
     "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),
     "gluster_sidecar_actor": _replaced_by("gluster_sidecar_leader"),

@@ -209,6 +209,7 @@ SETTLED_NAME: Final = "gluster-settled"
 STATUS_NAME: Final = "gluster-status"
 OBSERVED_NAME: Final = "gluster-observed"
 CLAIMS_NAME: Final = "gluster-claims"
+TRAFFIC_NAME: Final = "gluster-traffic"
 LEASE_NAME: Final = "gluster-actor"
 
 

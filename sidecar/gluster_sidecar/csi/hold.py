@@ -132,6 +132,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 def hold(holder: Holder, folder: Path, stop: threading.Event, around: Surroundings | None = None) -> bool:
     """Serves the plugin from this pod's turn until `stop`. Returns False if another pod does by then."""
     keep_on("subpaths", holder.subpaths.run, stop, lambda: None)
+    keep_on("traffic", holder.traffic.run, stop, lambda: None)
     return Succession(holder, folder, stop, around or Surroundings()).run()
 
 

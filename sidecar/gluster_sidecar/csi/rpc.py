@@ -28,6 +28,8 @@ HOLDER: Final = "the pod that holds this node's mounts"
 PING: Final = "ping"
 PING_SECONDS: Final = 4
 """Shorter than the kubelet's probe timeout. Otherwise repeated probes would use up the plugin's workers."""
+LONGEST_ANSWER: Final = 4 << 20
+"""Enough for the traffic of 20,000 claims."""
 _LINE: Final = 65_536
 _MOST_DESCRIPTORS: Final = 8
 _NO_REQUEST: Final = "no request"
@@ -59,7 +61,7 @@ def call(path: Path, method: str, whom: str = HOLDER, seconds: float = CALL_SECO
             connection.sendall(json.dumps({"method": method, **words}).encode() + b"\n")
             first, descriptors, _, _ = socket.recv_fds(connection, 1, _MOST_DESCRIPTORS)
             with connection.makefile("rb") as lines:
-                answer = json.loads(first + lines.readline(_LINE))
+                answer = json.loads(first + lines.readline(LONGEST_ANSWER))
     except (OSError, ValueError) as error:
         kind = NotListening if isinstance(error, FileNotFoundError | ConnectionRefusedError) else Refusal
         raise kind(Code.UNAVAILABLE, f"{whom} does not answer at {path}: {error}") from error

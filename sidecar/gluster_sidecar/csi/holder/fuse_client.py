@@ -18,7 +18,7 @@ from gluster_sidecar.csi import session
 from gluster_sidecar.system import filesystem
 from gluster_sidecar.system.process_stat import ProcessStat
 
-from . import mounts
+from . import mounts, traffic
 from .client_reports import Limit, Loss, Reports
 from .fuse_mount import FuseMount
 from .zones import NearHosts, near_arguments
@@ -71,6 +71,8 @@ class Client:
         self.on_loss: Callable[[Loss], None] = lambda loss: None
         self.on_limit: Callable[[Limit], None] = lambda limit: None
         self.near_hosts: NearHosts = tuple
+        self.traffic_socket: socket.socket | None = None
+        """Where the process sends its counts of requests."""
         self._reports: Reports | None = None
         self._orphaned_at = 0.0
 
@@ -162,7 +164,11 @@ class Client:
         command = self.command(servers)
         log.info("volume %s: %s", self.volume, " ".join(command))
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        descriptors = (mount.device, mount.record, theirs.fileno())
+        descriptors = [mount.device, mount.record, theirs.fileno()]
+        variables = {"GLUSTERFS_FUSE_SESSION": ",".join(map(str, descriptors))}
+        if self.traffic_socket is not None:
+            descriptors.append(self.traffic_socket.fileno())
+            variables[traffic.VARIABLE] = str(descriptors[-1])
         self._reports = reports = Reports(ours, self.on_loss, self.on_limit)
         with theirs:
             self.process = process = subprocess.Popen(
@@ -170,7 +176,7 @@ class Client:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
-                env={**os.environ, "GLUSTERFS_FUSE_SESSION": ",".join(map(str, descriptors))},
+                env={**os.environ, **variables},
                 pass_fds=descriptors,
                 process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
             )

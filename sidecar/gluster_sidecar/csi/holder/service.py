@@ -14,7 +14,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.contract import claims
+from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.contract import claims, traffic
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc, session
@@ -30,6 +31,7 @@ from .regroup import Walks
 from .subpaths import SubPath, SubPaths
 from .supervisor import Clients
 from .targets import Targets, is_ours
+from .traffic import TrafficCounter
 from .zones import NearHosts
 
 log = logging.getLogger(__name__)
@@ -61,6 +63,8 @@ class Holder:
         self._clients.on_loss = on_loss
         self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
         self._clients.on_limit = lambda uses, limit: self.on_limit(uses, limit)
+        self.traffic = TrafficCounter(record)
+        self._clients.traffic_socket = self.traffic.sender
         self._patience = CallLimiter()
         self._walks = Walks()
         self._strange = place / "strange.turn"
@@ -109,10 +113,19 @@ class Holder:
         """Replaces the processes that serve the adopted mounts. Raises Refusal or OSError."""
         self._clients.take_over()
 
+    def inherit_traffic(self, socket: Path) -> None:
+        """After `take_over`: continues the counters of that holder, if it has any."""
+        try:
+            last = rpc.call(socket, traffic.METHOD, rpc.HOLDER, rpc.PING_SECONDS)
+            self.traffic.inherit(decode(traffic.Reading, last))
+        except (Refusal, ValueError) as error:
+            log.info("the traffic counters start at zero: %s", error)
+
     def withdraw(self) -> None:
         """Leaves the mounts to another holder."""
         self.pause()
         self._clients.withdraw()
+        self.traffic.reset()
 
     def follow_recovery(self, slices: Sequence[Object]) -> None:
         """Takes the clients' EndpointSlices. Raises ValueError."""
@@ -151,6 +164,7 @@ class Holder:
             "unpublish": self.unpublish,
             "stats": self.stats,
             "name": self.name,
+            traffic.METHOD: lambda: encode(self.traffic.read()),
             session.FETCH: self._clients.share,
         }
 

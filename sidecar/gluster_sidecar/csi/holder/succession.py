@@ -114,6 +114,7 @@ class Succession:
         rpc.call(self._socket, PAUSE)
         self._holder.adopt(self._socket)
         self._holder.take_over()
+        self._holder.inherit_traffic(self._socket)
         log.info("has taken over the mounts of this machine")
         return True
 

@@ -6,6 +6,7 @@ At most one thread starts a client and one remounts its targets, however many ca
 from __future__ import annotations
 
 import logging
+import socket
 import subprocess
 import threading
 import time
@@ -56,6 +57,7 @@ class Clients:
         """During a hand-over, and in a pod that is not the holder: no client starts or stops by itself."""
         self.on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None
         self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
+        self.traffic_socket: socket.socket | None = None
 
     def of(self, use: Use) -> Client:
         key = client_key(use)
@@ -72,6 +74,7 @@ class Clients:
                 self._clients[key].on_loss = partial(self._report_loss, key)
                 self._clients[key].on_limit = partial(self._report_limit, key)
                 self._clients[key].near_hosts = self._near_hosts
+                self._clients[key].traffic_socket = self.traffic_socket
             return self._clients[key]
 
     def _report_loss(self, key: str, loss: Loss) -> None:

@@ -23,6 +23,7 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.traffic import PATH
 from gluster_sidecar.csi import grpc_server, leftovers, rpc
 from gluster_sidecar.csi.leftovers import CSI_SOCKET, KEEPER_SOCKET
 from gluster_sidecar.csi.messages import Identity
@@ -33,6 +34,7 @@ from gluster_sidecar.system import logs, signals
 from gluster_sidecar.system.http_server import serve_text
 from gluster_sidecar.system.threads import keep_on
 
+from . import traffic
 from .attacher import Attacher
 from .keeper import Keeper
 from .node_server import Node
@@ -88,7 +90,7 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     keeper = Keeper(folder / rpc.SOCKET)
     rpc.Server(folder / KEEPER_SOCKET, keeper.methods()).started()
     keep_on("keeper", keeper.run, stop, lambda: None)
-    health = serve_text(PLUGIN_HEALTH_PORT, partial(_health, ask), look_seconds=0.5)
+    health = serve_text(PLUGIN_HEALTH_PORT, partial(_answer, folder / rpc.SOCKET), look_seconds=0.5)
     registration = grpc_server.registration_services(name, str(socket), on_registration)
     announced = Path(registration_socket(settings.namespace, kubelet))
     servers.append(grpc_server.server(announced, registration))
@@ -115,15 +117,17 @@ def _attacher(namespace: str, machine: str, folder: Path) -> Attacher | None:
         return None
 
 
-def _health(ask: rpc.Method, path: str) -> tuple[int, str]:
+def _answer(holder: Path, path: str) -> tuple[int, str]:
     """/healthz: this process runs; /readyz: the holder on this machine answers, too."""
+    if path == PATH:
+        return traffic.answer(holder)
     if path == "/readyz":
         try:
-            ask(rpc.PING)
+            rpc.call(holder, rpc.PING)
         except Refusal as refusal:
             return 503, f"{refusal}\n"
     elif path != "/healthz":
-        return 404, "known: /healthz /readyz\n"
+        return 404, "known: /healthz /readyz /traffic\n"
     return 200, "ok\n"
 
 
