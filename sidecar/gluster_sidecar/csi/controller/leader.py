@@ -30,6 +30,7 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.claims import Report, Restored, State
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.contract.traffic import INTERVAL_SECONDS
 from gluster_sidecar.errors import ApiError, SidecarError
 from gluster_sidecar.kube.client import Api
 from gluster_sidecar.kube.election import RENEW_SECONDS, Lease
@@ -44,6 +45,7 @@ from .detacher import Detacher
 from .evictions import Evictions
 from .publisher import Publisher
 from .service import attributes, refusing
+from .traffic import Collector
 
 log = logging.getLogger(__name__)
 
@@ -89,6 +91,7 @@ class Leader:
         self._evictions = Evictions(api, self._outbox)
         self._detacher = Detacher(api, namespace, self._warn_claim)
         self._deferred = DeferredDeletions(api, namespace)
+        self.traffic = Collector(api, namespace, self._cluster.volumes, _now)
         self._device: int | None = None
         self._publisher = Publisher(api, namespace)
         self.report: Report | None = None
@@ -114,6 +117,7 @@ class Leader:
         self._every(stop, "guard", 0.5, self._guard, always=True)
         self._every(stop, "deleted objects", 2.0, self._release_deleted, always=True)
         self._every(stop, "attachments", 2.0, self._detach, always=True)
+        self._every(stop, "traffic", INTERVAL_SECONDS, self._collect_traffic, always=True)
         self._every(stop, "deferred deletions", 10.0, self._replay_deletions)
         self._every(stop, "shared claims", 2.0, self._settle_loans)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
@@ -242,6 +246,13 @@ class Leader:
     def _detach(self) -> None:
         if self._lease.held(clock.now()):
             self._detacher.round()
+
+    def _collect_traffic(self) -> None:
+        """Needs no volume, so that it also shows who overloads that."""
+        if self._lease.held(clock.now()):
+            self.traffic.round()
+        else:
+            self.traffic.forget()
 
     def _evict(self) -> None:
         if (volumes := self._cluster.volumes()) is not None:
