@@ -43,6 +43,11 @@ def _rate(metric: str, by: str) -> str:
     return f"sum by ({by}) (rate({_of(metric)}[5m])) * 60"
 
 
+def _traffic(metric: str, by: str = "claim_namespace, claim") -> str:
+    """`rate` comes before `sum`, so that the reset of one machine's counter is recognized."""
+    return f"topk(10, sum by ({by}) (rate({_of(metric)}[2m])))"
+
+
 def _members(state: str) -> str:
     """Adds a `state` label, because not every Prometheus accepts a pattern as the metric name."""
     return f'label_replace(max({_of(f"gluster_members_{state}")}), "state", "{state}", "", "")'
@@ -74,6 +79,7 @@ NUMBERS: Final = (
 """Current values, shown in one row."""
 
 NODE: Final = "node {{gluster_node}}"
+CLAIM: Final = "{{claim_namespace}}/{{claim}}"
 CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
     "Copies": (
         Panel("Copies in sync", _most("gluster_set_copies_in_sync", "set"), "set {{set}}"),
@@ -99,12 +105,38 @@ CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
             "Fullest PVCs",
             f"topk(10, {_most('gluster_claim_used_bytes', 'claim_namespace', 'claim')}"
             f" / {_most('gluster_claim_size_bytes', 'claim_namespace', 'claim')})",
-            "{{claim_namespace}}/{{claim}}",
+            CLAIM,
             unit="percentunit",
         ),
         Panel("Requested by PVCs", f"max({_of('gluster_claims_promised_bytes')})", "promised", unit="bytes"),
         Panel("In the trash", f"max({_of('gluster_claims_trashed_bytes')})", "trash", unit="bytes"),
         Panel("Set aside", f"max({_of('gluster_claims_set_aside_bytes')})", "set aside", unit="bytes"),
+    ),
+    "Traffic": (
+        Panel(
+            "Requests by PVC",
+            _traffic("gluster_claim_requests_total"),
+            CLAIM,
+            unit="reqps",
+            about="Static PVCs, backups, heals and hits of the kernel's cache are not counted.",
+        ),
+        Panel("Read by PVC", _traffic("gluster_claim_read_bytes_total"), CLAIM, unit="binBps"),
+        Panel("Written by PVC", _traffic("gluster_claim_written_bytes_total"), CLAIM, unit="binBps"),
+    ),
+    "Traffic by node": (
+        Panel(
+            "Requests by PVC and node",
+            _traffic("gluster_claim_requests_total", "claim_namespace, claim, machine"),
+            CLAIM + " on {{machine}}",
+            unit="reqps",
+            about="`kubectl gluster top` names the pods.",
+        ),
+        Panel(
+            "Nodes whose traffic is not known",
+            f"1 - {_most('gluster_machine_traffic_known', 'machine')} > 0",
+            "{{machine}}",
+            about="The other panels lack a node while it has a line here. `kubectl gluster top` says why.",
+        ),
     ),
     "Load": (
         Panel(
