@@ -69,6 +69,7 @@ nav:
       - docs/how-to/mount-outside.md
   - Operate:
       - docs/status.md
+      - docs/top.md
       - docs/how-to/grow-or-shrink.md
       - docs/backup.md
       - docs/changes.md

@@ -26,6 +26,7 @@ from .commands import (
     split_brain,
     status,
     take_as_right,
+    top,
     version,
     who,
 )
@@ -36,6 +37,7 @@ COMMANDS: Final = {
     "explain": explain,
     "can-i": can_i,
     "who": who,
+    "top": top,
     "claims": claims,
     "backup": backup,
     "import": imports,

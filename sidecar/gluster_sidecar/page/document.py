@@ -9,13 +9,14 @@ from typing import Final
 from xml.etree.ElementTree import Element
 
 from gluster_sidecar.contract.amounts import count
+from gluster_sidecar.contract.traffic import Report
 from gluster_sidecar.model.disk_usage import is_full
 from gluster_sidecar.report.replicas import CopyState
 from gluster_sidecar.status import backup, jobs, shared_disks
 from gluster_sidecar.status.render import WORDS, forecast_words, progress_words, room_words, unplanned
 from gluster_sidecar.status.view import Happened, Level, Room, View
 
-from . import lists
+from . import lists, traffic
 from .charts import curves
 from .drawing import MOST_IN_SYNC, drawing, mark, symbols
 from .html import Child, html, items, moment, prose, tag
@@ -42,6 +43,8 @@ class PageContent:
     use: Use = field(default_factory=Use)
     zone: tzinfo | None = None
     """The time zone for all displayed times; None for the local one."""
+    traffic: Report | str | None = None
+    """A text says why it is not known. None if the stack counts none."""
 
 
 def page(shown: PageContent) -> str:
@@ -71,6 +74,8 @@ def _sections(shown: PageContent) -> Iterator[Element]:
         yield _section("Replica sets", *drawing(view.sets), *table)
     if view.idle:
         yield _section("Storage nodes without a brick", *lists.idle(view.idle))
+    if shown.traffic is not None:
+        yield _section("Traffic", *traffic.section(shown.traffic, shown.use))
     yield _section("The last hours", _back(), curves(shown.samples, view.at, shown.zone))
     yield _section("What happened", *lists.timeline(shown.journal, view.at, shown.zone))
     yield _section("PVCs", *lists.claims(shown.use, len(view.sets), view.volume))

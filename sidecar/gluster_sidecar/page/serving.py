@@ -7,6 +7,7 @@ import threading
 from collections.abc import Callable
 from typing import Final
 
+from gluster_sidecar.contract.traffic import INTERVAL_SECONDS
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, SidecarError
 from gluster_sidecar.status.overview import happened, status
 from gluster_sidecar.status.reader import Reader
@@ -42,6 +43,7 @@ def serve(reader: Reader, address: tuple[str, int], key: str, opened: Callable[[
                 threading.Thread(target=serves.serve_forever, name="page", daemon=True).start()
                 more = (reader, boards[0], stop)
                 threading.Thread(target=_read_more, args=more, name="claims", daemon=True).start()
+                threading.Thread(target=_read_traffic, args=more, name="traffic", daemon=True).start()
                 opened(serves.server_port)
         finally:
             stop.set()
@@ -61,3 +63,12 @@ def _read_more(reader: Reader, board: PageState, stop: threading.Event) -> None:
             use = Use(unknown=str(error))
         board.use(use)
         stop.wait(USE_SECONDS)
+
+
+def _read_traffic(reader: Reader, board: PageState, stop: threading.Event) -> None:
+    while not stop.is_set():
+        try:
+            board.show_traffic(reader.traffic())
+        except (SidecarError, *MALFORMED_OBJECT_ERRORS) as error:
+            board.show_traffic(str(error))
+        stop.wait(INTERVAL_SECONDS)

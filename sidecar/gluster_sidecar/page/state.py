@@ -11,9 +11,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.contract.traffic import Report
 from gluster_sidecar.status.backup import with_affected_claims
 from gluster_sidecar.status.clients import by_machine, promised_to
 from gluster_sidecar.status.json_output import document
+from gluster_sidecar.status.traffic import busiest
 from gluster_sidecar.status.view import Clients, Happened, Promised, Set, View
 
 from .document import PageContent, page
@@ -71,6 +73,11 @@ class PageState:
             self._promised = None if use.unknown else promised_to(use.claims)
             self._change(use=use)
 
+    def show_traffic(self, traffic: Report | str | None) -> None:
+        with self._lock:
+            if traffic != self.shown.traffic:
+                self._change(traffic=traffic)
+
     def answer(self, path: str) -> Response | None:
         """Returns the response for a path; None if it is not found."""
         if path in FILES:
@@ -83,6 +90,7 @@ class PageState:
             version, age = f'"{self._name}-{self._changes}"', int(self.clock() - self._read_at)
             view = with_affected_claims(self.shown.view, self.shown.use.claims)
             if path:
+                traffic = self.shown.traffic
                 body = json.dumps(
                     document(
                         replace(
@@ -90,6 +98,7 @@ class PageState:
                             clients=self._clients,
                             promised=self._promised,
                             provisioned=self.shown.use.provisioned,
+                            busiest=busiest(traffic) if isinstance(traffic, Report) else None,
                         )
                     ),
                     indent=2,

@@ -21,11 +21,13 @@ from gluster_sidecar.contract import (
     LEASE_NAME,
     NODE_LABEL,
     OBSERVED_NAME,
+    TRAFFIC_NAME,
     Kind,
     ObservedKey,
 )
 from gluster_sidecar.contract.claims import Report
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.traffic import Report as TrafficReport
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, SidecarError
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
@@ -38,6 +40,7 @@ from .client_upgrades import outdated_clients
 from .clients import by_machine, promised_to
 from .objects import Objects
 from .phrases import parse_time
+from .traffic import busiest, parse_traffic
 from .users import User, users
 from .view import Clients, Promised, Provisioned, View
 
@@ -153,6 +156,19 @@ class Reader:
             return None, Provisioned(unknown=str(error))
         return report, provisioned(report, self.clock() - self._ahead) if report else None
 
+    def traffic(self) -> TrafficReport | None:
+        """Returns the current traffic; None if the stack counts none. Raises SidecarError."""
+        path = f"/api/v1/namespaces/{self.source.namespace}/configmaps"
+        for item in _items(self.source.get(path, {"fieldSelector": f"metadata.name={TRAFFIC_NAME}"})):
+            if item["metadata"]["name"] == TRAFFIC_NAME:
+                return parse_traffic(item, self.clock() - self._ahead)
+        return None
+
+    def follow_leaders_clock(self) -> None:
+        """Corrects the ages of reports for a wrong local clock, as `read` does."""
+        with suppress(SidecarError):
+            self._now(self.source.get(self._lease, {}))
+
     def with_clients(self, view: View) -> View:
         """Adds clients and claims. Does nothing without a volume, because Kubernetes may be unreachable."""
         if view.lost:
@@ -168,6 +184,9 @@ class Reader:
             except SidecarError as error:
                 found, promised = Clients(unknown=str(error)), None
             self._clients = self.clock(), found, promised, self.provisioned()[1]
+        with suppress(SidecarError, *MALFORMED_OBJECT_ERRORS):  # `top` says why
+            if self._clients[3] and (traffic := self.traffic()):
+                view = replace(view, busiest=busiest(traffic))
         return replace(
             view, clients=self._clients[1], promised=self._clients[2], provisioned=self._clients[3]
         )

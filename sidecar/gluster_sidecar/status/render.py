@@ -19,6 +19,7 @@ from .claims import summary
 from .client_upgrades import outdated_lines
 from .clients import client_words, promised_words
 from .phrases import duration, files_words
+from .traffic import busiest_words
 from .view import Copy, Forecast, Idle, Level, Progress, Room, Set, View, Volume
 
 MOST_IN_SYNC: Final = 4
@@ -78,6 +79,8 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
         lines += _wrap(f"Clients: {client_words(view.clients)}", width, "  ")
         for line in outdated_lines(view.clients.outdated):
             lines += _wrap(line, width, "  ")
+    if view.busiest:
+        lines += _wrap(busiest_words(view.busiest), width, "  ")
     if view.leader:
         where = f"storage node {view.leader.node}" if view.leader.node else f"pod {view.leader.pod}"
         doing = view.leader.doing or "idle"

@@ -350,6 +350,15 @@ class SharedDisk:
 
 
 @dataclass(frozen=True, slots=True)
+class BusyClaim:
+    """A PVC that loads the storage. The figures are per second."""
+
+    claim: str
+    requests: int
+    bytes: int
+
+
+@dataclass(frozen=True, slots=True)
 class View:
     """Everything that `status` reports."""
 
@@ -384,3 +393,5 @@ class View:
     """Whether a replica set is lost, or its recovery has not ended."""
     shared_disks: tuple[SharedDisk, ...] = ()
     """They do not affect the level, because each cluster has its own thresholds for evictions."""
+    busiest: tuple[BusyClaim, ...] | None = None
+    """Of the machines whose traffic is known. None if there is no current report."""

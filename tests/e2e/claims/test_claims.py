@@ -1,5 +1,7 @@
 """Claims on demand, with Kubernetes' own provisioner, resizer and snapshotter."""
 
+import json
+
 import pytest
 
 from lab.errors import LabError
@@ -42,6 +44,17 @@ def test_a_claim_is_bound_limited_expanded_and_guarded(team, machine):
     team.apply(claim("after-the-refusal"))
     team.bound("after-the-refusal")
     team.shell("app", "rm /files/big; sync /files/more")
+
+    def writes_in_top():
+        team.shell("app", "dd if=/dev/zero of=/files/direct bs=64k count=16 oflag=direct status=none")
+        rows = json.loads(team.stack.command("top", "-o", "json"))["claims"]
+        nodes = [node for row in rows if row["claim"] == title for node in row["machines"]]
+        return [
+            (node["machine"], node["pods"]) for node in nodes if (node["rates"] or {}).get("writtenBytes")
+        ]
+
+    wait_for("top names it", lambda: writes_in_top() == [(f"kn{machine}", [f"{team.namespace}/app"])])
+    assert title in team.stack.checked("top")
     team.stack.up()
 
 

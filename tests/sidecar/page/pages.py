@@ -13,7 +13,7 @@ from gluster_sidecar.page.state import PageState
 from gluster_sidecar.status.objects import Objects
 from gluster_sidecar.status.view import Room, View
 
-from tests.sidecar.status import states
+from tests.sidecar.status import states, traffic_samples
 from tests.sidecar.status.samples import KNOWN, USING
 
 
@@ -27,6 +27,13 @@ def of_view(view: View) -> PageState:
     found.recall(hours(view), ())
     found.use(Use(KNOWN, USING))
     return found
+
+
+def with_traffic() -> PageState:
+    state = board(states.healthy)
+    state.use(traffic_samples.USE)
+    state.show_traffic(traffic_samples.REPORT)
+    return state
 
 
 def hours(view: View) -> Iterator[Sample]:

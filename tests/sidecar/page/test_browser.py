@@ -60,6 +60,16 @@ def test_the_page_fits_phone_and_desktop_widths(
                 browser.picture(Path(folder) / f"{name}-{width}-{scheme}.png")
 
 
+def test_the_table_of_traffic_scrolls_within_a_phone_width(browser: Chromium) -> None:
+    with served(pages.with_traffic()) as address:
+        for width in (390, 1200):
+            browser.open(address, width)
+            assert browser.run("document.documentElement.scrollWidth") == width
+            assert browser.run("document.querySelectorAll('.traffic tbody tr').length") == 4
+            if folder := os.environ.get("PAGE_PICTURES"):
+                browser.picture(Path(folder) / f"traffic-{width}.png")
+
+
 def test_live_updates_preserve_user_input(browser: Chromium) -> None:
     view = pages.thousand_nodes()
     board = pages.of_view(view)

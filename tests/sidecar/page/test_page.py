@@ -94,6 +94,19 @@ def test_it_shows_how_far_data_has_moved() -> None:
     assert "40 % done" in read(pages.of_view(replace(view, volume=moving))).text
 
 
+def test_it_shows_the_traffic_of_each_pvc_or_why_that_is_not_known() -> None:
+    board = pages.with_traffic()
+    text = read(board).text
+    assert "".join(("web/videos", "40", "40", "0", "40 MiB", "0 B", "m2 web/player")) in text
+    assert "m3 (? requests/s) ci/build-3" in text
+    assert "The traffic of m3 is not known" in text
+    answer = board.answer("status.json")
+    assert answer
+    assert json.loads(answer.body)["busiest"][0]["claim"] == "ci/cache"
+    board.show_traffic("the controller is silent")
+    assert "Not known: the controller is silent." in read(board).text
+
+
 def test_names_cannot_become_markup() -> None:
     """Whoever may create a pod, a claim or a folder chooses names that an operator's browser shows."""
     view = states.view(states.catching_up)
