@@ -23,6 +23,8 @@ FETCH: Final = "session"
 # The layout of `fuse_session_t`, in fuse-session.h.
 _VERSION: Final = 1
 _HEADER: Final = struct.Struct("=II")
+_PHASE: Final = struct.Struct("=20xI")
+_OFFERED: Final = 2
 _SERVER: Final = struct.Struct("=160xI")
 _FUTEX_TID_MASK: Final = 0x3FFFFFFF
 _REQUESTS_START: Final = 4096
@@ -84,6 +86,12 @@ def has_server(record: int) -> bool:
     """Whether a client of any pod serves the session. The kernel clears a dead owner of a robust mutex."""
     (futex,) = _SERVER.unpack(os.pread(record, _SERVER.size, 0).ljust(_SERVER.size, b"\0"))
     return bool(futex & _FUTEX_TID_MASK)
+
+
+def is_handing_over(record: int) -> bool:
+    """Whether a client has paused for its successor, and that one does not serve yet."""
+    (phase,) = _PHASE.unpack(os.pread(record, _PHASE.size, 0).ljust(_PHASE.size, b"\0"))
+    return bool(phase >= _OFFERED)
 
 
 def offer_at(socket: Path) -> Offer:

@@ -12,8 +12,10 @@ PLACE = "/held"
 HOLDER = f"""
 import signal
 import struct
+import types
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi import session
+from gluster_sidecar.csi.holder import fuse_client
 from gluster_sidecar.csi.holder.fuse_client import Client
 
 losses, reached = [], []
@@ -94,8 +96,15 @@ def prepare_successor():
     os.pwrite(client.mount.record, b"\\0", 20)
     old.send_signal(signal.SIGCONT)
 
-def finish_replacement():
+def finish_replacement(is_late=False):
     os.pwrite(client.mount.record, b"\\1", 20)
+    if is_late:  # the time for the start ends during the offer
+        while not session.is_handing_over(client.mount.record):
+            time.sleep(0.01)
+        looks, late = [], fuse_client.START_SECONDS
+        fuse_client.time = types.SimpleNamespace(monotonic=lambda: looks.append(1) or time.monotonic() + late)
+        while len(looks) < 2 and replacement.is_alive():
+            time.sleep(0.01)
     client.process.send_signal(signal.SIGCONT)
     replacement.join()
     return outcome[0]

@@ -170,6 +170,14 @@ def test_the_pause_needs_only_the_requests_for_locks(claims, holder, start):
     assert 2 * copies * FILES <= later_locks - locks < 3 * copies * FILES
 
 
+@pytest.mark.thorough
+def test_a_hand_over_that_begins_late_may_end(holder, start, other):
+    locked(start(), "held")
+    holder.prepare_successor()
+    assert holder.finish_replacement(True) is None
+    assert not is_free(other, "held")
+
+
 def test_an_awaited_lock_is_granted_by_the_next_client(claims, holder, start, other):
     held, waiter = locked(other, "wanted"), start()
     waiter.begin("lock", "flock", waiter.call("open", "wanted", CREATE), "LOCK_EX")

@@ -27,6 +27,9 @@ log = logging.getLogger(__name__)
 
 START_SECONDS: Final = 60
 """The kubelet gives a publish two minutes."""
+HAND_OVER_SECONDS: Final = 60
+"""More time for a hand-over that has begun. The old client may be releasing its locks, so to kill the new one
+would lose them."""
 STOP_SECONDS: Final = 10
 KILL_SECONDS: Final = 5
 """How long to wait for a killed process to exit. One that hangs in the kernel does not exit."""
@@ -181,7 +184,10 @@ class Client:
                 process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
             )
         while not reports.serves:
-            if reports.read(POLL_SECONDS) or ((lives := _lives(process)) and time.monotonic() < end):
+            if reports.read(POLL_SECONDS):
+                continue
+            grace = HAND_OVER_SECONDS if session.is_handing_over(mount.record) else 0
+            if (lives := _lives(process)) and time.monotonic() < end + grace:
                 continue
             _killed(process)
             reports.close()

@@ -30,6 +30,7 @@
 #define LAST_PATIENCE SECONDS(16)
 #define OFFER_TIME SECONDS(20)
 #define OFFER_TIME_PER_HANDLE (2 * MILLISECOND)
+#define OFFER_TIME_PER_LOCK (MILLISECOND / 2)
 #define LINGER_TIME SECONDS(10)
 
 /* Returns false while another process that lives has it. */
@@ -147,7 +148,8 @@ fuse_offer(xlator_t *this)
         return "too many locks or listings are open";
 
     until = gf_now_ns() + OFFER_TIME +
-            fuse_session->handle_end * OFFER_TIME_PER_HANDLE;
+            fuse_session->handle_end * OFFER_TIME_PER_HANDLE +
+            fuse_session->lock_end * OFFER_TIME_PER_LOCK;
     fuse_session->phase = FUSE_OFFERED;
     while (fuse_session->phase == FUSE_OFFERED && fuse_successor_lives() &&
            gf_now_ns() < until)
