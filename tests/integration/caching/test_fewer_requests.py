@@ -15,12 +15,14 @@ from tests.integration.sharing.pools import (
     CLIENTS,
     DUMP,
     counting_volume,
+    cut_off,
     option,
     requests,
     start,
     total_requests,
     traffic,
 )
+from tests.sharing.promises import FUTURE
 from tests.sharing.remote import together
 from tests.simulation.pool import host
 from tests.tries import assert_repeatable, new_names
@@ -84,6 +86,45 @@ def test_the_end_of_a_listing_needs_no_request(pool, start):
     before = total_requests(pool, "READDIRP")
     assert a.each([("call", "listdir")] * TIMES) == [["f"]] * TIMES
     assert TIMES <= total_requests(pool, "READDIRP") - before < 1.5 * TIMES
+
+
+def test_a_new_file_keeps_its_pages(pool, start):
+    """Whole pages, and too many to come with a lookup."""
+    a, text = start(0), "a" * (1 << 20)
+
+    def needs_no_read():
+        [name], before = new_names(1), total_requests(pool, "READ")
+        a.write(name, text)
+        assert a.read(name) == text
+        return total_requests(pool, "READ") == before
+
+    assert_repeatable("the pages stay", needs_no_read)
+
+
+@pytest.mark.parametrize("writes_again", [False, True])
+def test_the_maker_of_a_file_sees_what_another_machine_writes(start, writes_again):
+    """Neither the length nor the time shows the change."""
+    a, b, size = start(0), start(1), 1 << 17
+    a.write("f", "a" * size, FUTURE)
+    b.write("f", "b" * size, FUTURE)
+    if writes_again:
+        a.write("f", "b", FUTURE)
+    assert set(a.read("f")) == {"b"}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("node", NODES)
+def test_the_maker_of_a_file_sees_a_write_that_a_copy_has_missed(pool, start, node):
+    """That copy stays up, and takes the maker for the only writer until it is healed."""
+    a, b, size, names = start(0), start(1), 1 << 17, new_names(12)
+    a.each([("write", name, "a" * size, FUTURE) for name in names])
+    with option(pool, "cluster.self-heal-daemon", "off"):
+        with cut_off(pool, B, node):
+            b.each([("write", name, "b" * size, FUTURE) for name in names])
+        assert {*"".join(a.each([("read", name) for name in names[:6]]))} == {"b"}
+    await_bricks(pool, B, len(NODES))
+    heal(pool, *NODES)
+    assert {*"".join(a.each([("read", name) for name in names[6:]]))} == {"b"}
 
 
 def test_a_client_reads_the_copy_that_is_near_unless_that_is_stale(pool, start):

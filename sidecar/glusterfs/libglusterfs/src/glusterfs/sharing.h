@@ -20,6 +20,9 @@
  * two bricks have nothing to do with each other.
  * In a stat: no cache may answer. */
 #define GF_CONTENT_VERSION "glusterfs.content-version"
+/* That number on each brick, for the client that has created the file, until
+ * another one changes it. */
+#define GF_CREATORS_VERSION 1
 
 /* In that reply: another client appends to the file. */
 #define GF_FOREIGN_APPENDS "glusterfs.foreign-appends"

@@ -139,6 +139,17 @@ fuse_check_wind(fuse_state_t *state)
         dict_unref(xdata);
 }
 
+/* What is added to a brick's version. The sum changes with the graph, and with
+ * each lost write, which the pages still show. */
+uint64_t
+fuse_version_base(fuse_node_t *node, inode_t *inode)
+{
+    uint64_t errors = __atomic_load_n(
+        &fuse_session->nodes[node->index.id].write_errors, __ATOMIC_RELAXED);
+
+    return (uintptr_t)inode + (errors << 48);
+}
+
 /* Fills state->check for a regular file, then calls done. */
 void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
@@ -153,9 +164,9 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
     check->began = gf_now_ns();
     loc->inode = inode_ref(state->fd ? state->fd->inode : state->loc.inode);
 
-    check->version = (uintptr_t)loc->inode;
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
+        check->version = fuse_version_base(node, loc->inode);
         node->refresh_time = check->began;
         is_cached = fuse_dentry_is_cached(node, state->began);
         if (node->name && !node->entry_loss_time) {

@@ -136,6 +136,8 @@ void
 fuse_node_forget(xlator_t *this, inode_t *inode);
 
 /* fuse-check.c */
+uint64_t
+fuse_version_base(fuse_node_t *node, inode_t *inode);
 void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
 gf_boolean_t

@@ -32,6 +32,9 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         if (created && !node->check_start)
             node->create_time = node->refresh_time = node->check_start =
                 gf_now_ns();
+        if (created && !node->has_pages)
+            node->pages_version = fuse_version_base(node, fd->inode) +
+                                  GF_CREATORS_VERSION;
         node->has_pages |= created;
     }
 }

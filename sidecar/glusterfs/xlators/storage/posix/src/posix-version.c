@@ -10,6 +10,8 @@
 /* The version of a file's contents. It depends on no clock, and lives in memory
  * alone: an inode that is read anew gets a version that was never in use. */
 
+#include <glusterfs/sharing.h>
+
 #include "posix.h"
 
 #define APPENDS_SECONDS 60
@@ -63,6 +65,19 @@ posix_version_lock(xlator_t *this, inode_t *inode)
     if (!ctx->version.latest)
         ctx->version.latest = posix_next_version();
     return &ctx->version;
+}
+
+/* Call it before the inode is linked, when no other request can use it. */
+void
+posix_note_creator(call_frame_t *frame, xlator_t *this, inode_t *inode)
+{
+    posix_version_t *version = posix_version_lock(this, inode);
+
+    if (!version)
+        return;
+    version->writer = posix_client_of(frame);
+    version->before = GF_CREATORS_VERSION;
+    UNLOCK(&inode->lock);
 }
 
 /* Call it after the change, and before the reply. */
