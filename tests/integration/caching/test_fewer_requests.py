@@ -47,6 +47,16 @@ def each_costs(pool, side, steps):
     return {kind: round(count / TIMES) for kind, count in asked.items() if count > TIMES / 2}
 
 
+def succeeds(call):
+    try:
+        call()
+    except OSError as error:
+        if error.errno not in (errno.ENOENT, errno.ESTALE, errno.ENOTEMPTY):
+            raise
+        return False
+    return True
+
+
 def test_a_busy_folder_needs_no_lock_and_no_lookup_for_each_name(pool, start):
     """The profile counts locks and marks that come with other requests, and the brick's own lookup of the
     new name."""
@@ -125,6 +135,30 @@ def test_the_maker_of_a_file_sees_a_write_that_a_copy_has_missed(pool, start, no
     await_bricks(pool, B, len(NODES))
     heal(pool, *NODES)
     assert {*"".join(a.each([("read", name) for name in names[6:]]))} == {"b"}
+
+
+def test_the_removal_of_a_busy_folder_takes_no_lock(pool, start):
+    """The folder's lock comes with the mkdir, and goes after the rmdir."""
+    a = start(0)
+    cycle = [
+        ("call", "mkdir", "d"),
+        ("call", "mknod", "d/f"),
+        ("call", "unlink", "d/f"),
+        ("call", "rmdir", "d"),
+    ]
+    assert_repeatable("the locks are few", lambda: each_costs(pool, a, cycle * TIMES).get("ENTRYLK") == 2)
+
+
+def test_a_folder_goes_or_keeps_what_another_machine_puts_there(pool, start):
+    a, b = start(0), start(1)
+    for name in new_names(TIMES):
+        a.call("mkdir", name)
+        a.begin("call", "rmdir", name)
+        was_made = succeeds(lambda: b.call("mknod", f"{name}/f"))  # noqa: B023
+        assert succeeds(a.end) != was_made
+        folders = [pool.files(node) / "data/brick" / start.name / name for node in NODES]
+        assert {(folder.exists(), (folder / "f").exists()) for folder in folders} == {(was_made, was_made)}
+    wait_for("no lock", lambda: all("(ACTIVE)" not in pool.shell(node, DUMP) for node in NODES))
 
 
 def test_a_client_reads_the_copy_that_is_near_unless_that_is_stale(pool, start):

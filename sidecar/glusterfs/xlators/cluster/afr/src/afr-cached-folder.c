@@ -138,7 +138,8 @@ afr_share_a_name(afr_internal_lock_t *one, afr_internal_lock_t *other)
 
     for (i = 0; i < one->lockee_count; i++) {
         for (j = 0; j < other->lockee_count; j++) {
-            if (!strcmp(one->lockee[i].basename, other->lockee[j].basename))
+            if (one->lockee[i].basename && other->lockee[j].basename &&
+                !strcmp(one->lockee[i].basename, other->lockee[j].basename))
                 return _gf_true;
         }
     }
@@ -175,11 +176,51 @@ afr_folder_suffices(call_frame_t *frame)
     return !local->fd && afr_may_cache(frame);
 }
 
+/* An rmdir needs the whole lock of its folder, and that of the name. Returns
+ * whether it has the first: the cached one, which admits nobody else now. */
 static gf_boolean_t
-__afr_folder_is_busy(afr_inode_ctx_t *ctx)
+afr_folder_reserve(call_frame_t *frame)
+{
+    afr_local_t *local = frame->local;
+    afr_inode_ctx_t *ctx = NULL;
+    afr_cached_lock_t *cached = NULL;
+    gf_boolean_t is_free = _gf_false;
+
+    if (local->op != GF_FOP_RMDIR || !afr_may_cache(frame) ||
+        !(ctx = afr_cached_enter(frame->this, local->loc.inode)))
+        return _gf_false;
+
+    cached = ctx->cached.lock;
+    is_free = __afr_cached_holds(cached) && list_empty(&cached->users);
+    if (is_free) {
+        cached->remover = local;
+        cached->must_go = _gf_true;
+    }
+    afr_cached_leave(NULL);
+    return is_free;
+}
+
+/* Call it when a transaction ends, and before it takes locks of its own. */
+void
+afr_folder_unreserve(afr_local_t *local, xlator_t *this)
+{
+    afr_inode_ctx_t *ctx = NULL;
+
+    if (local->op != GF_FOP_RMDIR ||
+        !(ctx = afr_cached_enter(this, local->loc.inode)))
+        return;
+    if (ctx->cached.lock && ctx->cached.lock->remover == local)
+        ctx->cached.lock->remover = NULL;
+    afr_cached_leave(ctx->cached.lock);
+}
+
+/* `is_subfolder_busy` if this client keeps the lock of one. */
+static gf_boolean_t
+__afr_folder_is_busy(afr_inode_ctx_t *ctx, gf_boolean_t is_subfolder_busy)
 {
     return !afr_is_within(ctx->cached.contended, SHARED) &&
-           (afr_is_within(ctx->cached.used, AFR_FOLDER_IDLE) ||
+           (is_subfolder_busy ||
+            afr_is_within(ctx->cached.used, AFR_FOLDER_IDLE) ||
             afr_is_within(ctx->cached.created, NEW));
 }
 
@@ -204,7 +245,8 @@ afr_folder_lock(call_frame_t *frame)
 {
     afr_local_t *local = frame->local;
     afr_internal_lock_t *wanted = &local->internal_lock;
-    gf_boolean_t suffices = afr_folder_suffices(frame);
+    gf_boolean_t has_reserved = afr_folder_reserve(frame);
+    gf_boolean_t suffices = has_reserved || afr_folder_suffices(frame);
     afr_inode_ctx_t *ctx = NULL;
     afr_cached_lock_t *taken = NULL;
     afr_cached_lock_t *cached = NULL;
@@ -212,7 +254,8 @@ afr_folder_lock(call_frame_t *frame)
     int i = 0;
 
     for (i = 0; i < (suffices ? 1 : wanted->lockee_count); i++) {
-        inode = wanted->lockee[i].loc.inode;
+        inode = has_reserved ? local->transaction.parent_loc.inode
+                             : wanted->lockee[i].loc.inode;
         if (!(ctx = afr_cached_enter(frame->this, inode)))
             continue;
 
@@ -222,7 +265,7 @@ afr_folder_lock(call_frame_t *frame)
             __afr_cached_add_user(cached, local);
         } else if (cached) {
             cached->must_go = _gf_true;
-        } else if (suffices && __afr_folder_is_busy(ctx)) {
+        } else if (suffices && __afr_folder_is_busy(ctx, has_reserved)) {
             taken = __afr_cached_new(frame, ctx, inode);
         }
         ctx->cached.used = gf_now_ns();
@@ -231,11 +274,13 @@ afr_folder_lock(call_frame_t *frame)
         afr_cached_leave(cached);
     }
 
+    if (!taken && !local->transaction.cached) {
+        afr_folder_unreserve(local, frame->this);
+        return _gf_false;
+    }
     if (taken)
         afr_folder_take(taken, frame);
-    else if (local->transaction.cached)
-        afr_cached_use(frame);
     else
-        return _gf_false;
+        afr_cached_use(frame);
     return _gf_true;
 }

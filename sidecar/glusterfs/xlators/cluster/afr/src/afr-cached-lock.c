@@ -14,8 +14,8 @@
  * else can have changed. The lock goes when it is idle, when a copy comes or
  * goes, or when a brick reports that somebody waits for it.
  *
- * Only a transaction that needs no other lock uses it, and nobody waits to get
- * it. So it has no place in the order of locks. */
+ * Only a transaction that waits for no other lock uses it, and nobody waits to
+ * get it. So it has no place in the order of locks. */
 
 #include <glusterfs/timer.h>
 #include <glusterfs/timespec.h>
@@ -72,8 +72,10 @@ afr_cached_release_answered(afr_cached_lock_t *cached)
     __afr_names_unref(cached->names);
     pthread_mutex_unlock(&afr_cached_mutex);
 
-    if (cached->taker)
+    if (cached->taker) {
+        afr_folder_unreserve(cached->taker->local, cached->taker->this);
         afr_lock(cached->taker, cached->taker->this);
+    }
     afr_resume_all(&cached->waiters);
     cached->owner->local = NULL;
     STACK_DESTROY(cached->owner->root);
@@ -95,7 +97,8 @@ afr_cached_leave(afr_cached_lock_t *cached)
         valid = cached->valid;
         cached->valid = 0;
         releases = cached->state == AFR_HELD && cached->must_go &&
-                   !cached->deferred && list_empty(&cached->users);
+                   !cached->deferred && !cached->remover &&
+                   list_empty(&cached->users);
     }
     if (releases) {
         cached->state = AFR_RELEASING;
@@ -410,6 +413,7 @@ afr_cached_unlock(afr_local_t *local, xlator_t *this)
 
     if (!cached)
         return;
+    afr_folder_unreserve(local, this);
 
     /* After a failure, only the marks say that the copies may differ. */
     pthread_mutex_lock(&afr_cached_mutex);

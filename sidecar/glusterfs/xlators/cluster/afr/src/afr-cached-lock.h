@@ -39,6 +39,7 @@ typedef struct afr_cached {
 
     /* Of a folder. */
     call_frame_t *taker;
+    afr_local_t *remover; /* the rmdir for which it stays */
     uint64_t asked;
     int8_t promise; /* the least of the children's GF_CACHES_LOCK */
     struct afr_names *names;
@@ -94,6 +95,8 @@ afr_cached_contended(xlator_t *this, uuid_t gfid, gf_boolean_t is_folder);
 
 gf_boolean_t
 afr_folder_lock(call_frame_t *frame);
+void
+afr_folder_unreserve(afr_local_t *local, xlator_t *this);
 afr_cached_lock_t *
 __afr_folder_searched(call_frame_t *frame, afr_inode_ctx_t *ctx,
                       inode_t *folder);

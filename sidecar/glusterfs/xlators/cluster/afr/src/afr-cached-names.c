@@ -46,9 +46,11 @@ __afr_names_add_user(afr_names_t *names, afr_local_t *user)
 {
     int i = 0;
 
-    for (i = 0; names && i < user->internal_lock.lockee_count; i++)
-        afr_names_add(names,
-                      gf_name_hash(user->internal_lock.lockee[i].basename));
+    for (i = 0; names && i < user->internal_lock.lockee_count; i++) {
+        if (user->internal_lock.lockee[i].basename)
+            afr_names_add(names,
+                          gf_name_hash(user->internal_lock.lockee[i].basename));
+    }
 }
 
 void
