@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.integration.sharing.pools import LAYOUTS, counting_volume, requests, start
+from tests.integration.sharing.pools import CLIENTS, LAYOUTS, counting_volume, requests, start, traffic
+from tests.tries import assert_repeatable, new_names
 
 __all__ = ["start"]
 
@@ -58,3 +59,21 @@ def test_a_rename_within_a_set_locks_its_folder_once(pool, start):
     steps = [("call", "rename", f".{name}.abcdef", name) for name in names]
     asked = requests(pool, lambda: a.each(steps))
     assert round(asked["INODELK"] / asked["RENAME"]) == 2 * len(("lock", "unlock"))
+
+
+def test_the_lock_of_a_removal_says_that_the_file_has_not_moved(pool, start):
+    """Each of two copies gets the lock, the unlink and the unlock. A stat would be the seventh request."""
+    a, b = start(0), start(1)
+
+    def sent():
+        return sum(traffic(pool, CLIENTS[0], "msgs_sent", brick) for brick in range(len(NODES)))
+
+    def needs_no_stat():
+        names = new_names(4 * TIMES)
+        a.each([("call", "mknod", name) for name in names])
+        before = sent()
+        a.each([("call", "unlink", name) for name in names])
+        return sent() - before < 7 * len(names)
+
+    assert_repeatable("the requests are few", needs_no_stat)
+    assert b.call("listdir") == []

@@ -35,6 +35,13 @@
 #define GF_OWN_SETGID (1ULL << 50)
 #define GF_OWN_STICKY (1ULL << 51)
 
+/* -- the lock against a move */
+
+/* In an inodelk, with the attribute that marks a moving file as the value. The
+ * reply has the key if, under the lock, all copies are the file itself and lack
+ * that mark. */
+#define GF_UNMOVED "glusterfs.unmoved"
+
 /* -- batches of small files */
 
 /* A getxattr of this name runs one step. Only a rebalance may send it. Its

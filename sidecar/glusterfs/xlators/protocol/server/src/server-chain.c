@@ -7,10 +7,12 @@
   cases as published by the Free Software Foundation.
 */
 
-/* An fxattrop that also takes or releases the file's lock. Each step goes
- * through the graph as if it had been a request of its own. */
+/* An fxattrop that also takes or releases the file's lock, and a lock that also
+ * looks for a move. Each step goes through the graph as if it had been a
+ * request of its own. */
 
 #include <glusterfs/cached-locks.h>
+#include <glusterfs/moves.h>
 #include <glusterfs/sharing.h>
 
 #include "server.h"
@@ -136,5 +138,57 @@ server_chain_fxattrop(call_frame_t *frame)
         server_chain_mark(frame, NULL);
     else
         return _gf_false;
+    return _gf_true;
+}
+
+/* -- the lock against a move. It stays, whatever the second step finds. */
+
+static int
+server_chain_inspected(call_frame_t *frame, void *mark, xlator_t *this,
+                       int32_t op_ret, int32_t op_errno, struct iatt *attr,
+                       dict_t *xattrs)
+{
+    dict_t *xdata = NULL;
+
+    if (op_ret >= 0 && xattrs && !dict_get(xattrs, mark) &&
+        !IS_DHT_LINKFILE_MODE(attr) && (xdata = dict_new()) &&
+        dict_set_int8(xdata, GF_UNMOVED, 1))
+        gf_msg_debug(this->name, ENOMEM, "the client will look for the file");
+    server4_inodelk_cbk(frame, NULL, this, 0, 0, xdata);
+    if (xdata)
+        dict_unref(xdata);
+    return 0;
+}
+
+static int
+server_chain_held(call_frame_t *frame, void *mark, xlator_t *this,
+                  int32_t op_ret, int32_t op_errno, dict_t *xdata)
+{
+    server_state_t *state = CALL_STATE(frame);
+    xlator_t *top = frame->root->client->bound_xl;
+
+    if (op_ret < 0 || !(state->params = dict_new()) ||
+        dict_set_uint32(state->params, mark, 0))
+        return server4_inodelk_cbk(frame, NULL, this, op_ret, op_errno, xdata);
+    STACK_WIND_COOKIE(frame, server_chain_inspected, mark, top, top->fops->stat,
+                      &state->loc, state->params);
+    return 0;
+}
+
+/* Returns whether it has taken the request over. */
+gf_boolean_t
+server_chain_inodelk(call_frame_t *frame)
+{
+    server_state_t *state = CALL_STATE(frame);
+    xlator_t *top = frame->root->client->bound_xl;
+    data_t *mark = state->xdata ? dict_get_sizen(state->xdata, GF_UNMOVED)
+                                : NULL;
+
+    if (!mark || !mark->len || mark->data[mark->len - 1] ||
+        state->flock.l_type != F_WRLCK)
+        return _gf_false;
+    STACK_WIND_COOKIE(frame, server_chain_held, mark->data, top,
+                      top->fops->inodelk, state->volume, &state->loc,
+                      state->cmd, &state->flock, state->xdata);
     return _gf_true;
 }
