@@ -3,7 +3,7 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
-                    [round-trips] [large-tree] [removal] [usage] [neighbours]
+                    [round-trips] [large-tree] [removal] [usage] [neighbours] [refill]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -41,6 +41,7 @@ from bench import (
     pool,
     profiles,
     recovery,
+    refill,
     removal,
     repairs,
     search,
@@ -132,6 +133,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "moves": lambda: moves.report(say),
     "handover": lambda: handover.report(say),
     "recovery": lambda: recovery.report(say),
+    "refill": lambda: refill.report(say),
     "preview": preview,
     "deploy": lambda: deploy.report(say),
     "profiles": each_profile,
