@@ -32,8 +32,13 @@ def bulk_file(name):
     return head + name + xattrs + b"data"
 
 
-def refill(name, xattrs):
-    record = pack(">16s6I", NEW.bytes, 0o644, 1, 1, 4, len(name), len(xattrs)) + name + xattrs + b"data"
+def refill_record(gfid, name, xattrs, contents=b"data"):
+    head = pack(">16s6I", gfid.bytes, 0o644, 1, 1, len(contents), len(name), len(xattrs))
+    return head + name + xattrs + contents
+
+
+def refill(name, xattrs, contents=b"data"):
+    record = refill_record(NEW, name, xattrs, contents)
     return message({"glusterfs.refill": record, "glusterfs.refill-whole": 1})
 
 
@@ -107,6 +112,11 @@ SEEDS = {
     "posix": {
         "bulk": message({"glusterfs.bulk-create": bulk_file(b"new\0")}),
         "refill": refill(b"new\0", serialized(b"trusted.gfid\0", NEW.bytes)),
+        "subfolder": refill(
+            b"new/\0",
+            serialized(b"trusted.gfid\0", NEW.bytes),
+            refill_record(UUID(int=8), b"inner\0", serialized(b"trusted.gfid\0", UUID(int=8).bytes)),
+        ),
         "read": move(0, FILE, move_record(b"file")),
         "fill": move(
             1, LINK, move_record(b"link", serialized(b"trusted.gfid2path.1\0", f"{ROOT}/a".encode()))

@@ -22,7 +22,7 @@ REACHED = {
     "fuse": "__fuse_news_note fuse_name_reported fuse_meter_parse fuse_bulk_journal fuse_bulk_append_xattr"
     " fuse_bulk_create_on",
     "posix": "posix_bulk_set_xattrs posix_set_one_xattr posix_write_record posix_move_describe"
-    " posix_move_set_xattr posix_name_departs",
+    " posix_move_set_xattr posix_name_departs posix_publish_folder posix_write_folder",
     "server": "__server_list_losses __server_journal_read __server_record server_is_foreign __server_pursue",
     "state": "fuse_node_inherit fuse_handle_inherit fuse_retake_locks fuse_listing_add fuse_lock_resume"
     " fuse_add_pin",

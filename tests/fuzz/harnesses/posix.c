@@ -56,11 +56,15 @@ create_file(const char *name, int number, mode_t mode)
     close(fd);
 }
 
-/* Removes the files, their handles, and the folders made for those. */
+/* Removes the files and subfolders, their handles, and the folders made for
+ * those. */
 static int
 remove_file(const char *path, const struct stat *attr, int kind, struct FTW *at)
 {
-    if (at->level == 1 || at->level == 4 ? kind == FTW_F : at->level == 3)
+    gf_boolean_t is_handle = at->level == 4 && kind != FTW_DP &&
+                             strcmp(path + at->base, uuid_utoa(GFID(1)));
+
+    if (!strstr(path, BRICK "/.glusterfs/") || at->level == 3 || is_handle)
         remove(path);
     return 0;
 }

@@ -14,15 +14,22 @@
  *
  * A batch is a sequence of records. A getxattr of GF_REFILL has one in xdata
  * under that key, and returns those files of it that can be copied as they are.
- * A setxattr creates the files. Only the heal daemon may send either. */
+ * A setxattr creates the files. Only the heal daemon may send either.
+ *
+ * A name that ends with a slash is a subfolder that has only such files. Its
+ * contents are their records. Without contents, its size is the sum of their
+ * sizes and their number. A brick of release 0.3.0 stops at such a name. */
 
 #include <stdint.h>
 
 #define GF_REFILL "glusterfs.refill"
 /* In that xdata: return attributes and contents, too. */
 #define GF_REFILL_WHOLE "glusterfs.refill-whole"
+/* In a reply: the end of the request, for which it had no room. */
+#define GF_REFILL_REST "glusterfs.refill-rest"
 
-#define GF_REFILL_MOST_FILES 128
+#define GF_REFILL_MOST_FILES 128 /* in a batch, and in each of its subfolders \
+                                  */
 #define GF_REFILL_FILE_BYTES (128 * 1024)
 #define GF_REFILL_BATCH_BYTES (1024 * 1024) /* the limit of a dict's value */
 

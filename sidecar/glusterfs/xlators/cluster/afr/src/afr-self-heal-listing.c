@@ -21,6 +21,8 @@ struct afr_listed {
     uuid_t gfid;
     uint32_t links; /* one less if the file lacks its handle */
     int copies;     /* that have it so */
+    /* Only a lookup shows whether a folder's handle leads to it. */
+    gf_boolean_t needs_lookup;
 };
 
 static int
@@ -60,18 +62,18 @@ afr_listing_add(afr_listing_t *listing, gf_dirent_t *entry)
     gf_uuid_copy(file->gfid, entry->d_stat.ia_gfid);
     file->links = entry->d_stat.ia_nlink;
     file->copies = 1;
+    file->needs_lookup = IA_ISDIR(entry->d_stat.ia_type);
     listing->count++;
     return 0;
 }
 
-/* Not a folder: only a lookup shows whether its handle leads to it. */
 static int
 afr_listing_see(afr_listing_t *listing, gf_dirent_t *entry)
 {
     struct iatt *attr = &entry->d_stat;
     struct afr_listed *file = NULL;
 
-    if (IA_ISDIR(attr->ia_type) || gf_uuid_is_null(attr->ia_gfid) ||
+    if (inode_dir_or_parentdir(entry) || gf_uuid_is_null(attr->ia_gfid) ||
         !attr->ia_nlink)
         return 0;
     if (!listing->copies)
@@ -130,7 +132,25 @@ afr_listing_compare(xlator_t *this, fd_t *fd, unsigned char *sinks,
     }
 }
 
-/* Whether the first copy has a file of that name. */
+/* Reads the copies again. A folder that is new on the first has just got its
+ * handle. */
+void
+afr_listing_update(xlator_t *this, fd_t *fd, unsigned char *sinks,
+                   afr_listing_t *listing)
+{
+    afr_listing_t before = *listing;
+    size_t i = 0;
+
+    *listing = (afr_listing_t){0};
+    afr_listing_compare(this, fd, sinks, listing);
+    for (i = 0; before.copies && i < listing->count; i++) {
+        if (!afr_listing_has(&before, listing->files[i].name))
+            listing->files[i].needs_lookup = _gf_false;
+    }
+    afr_listing_wipe(&before);
+}
+
+/* Whether the first copy has that name. */
 gf_boolean_t
 afr_listing_has(afr_listing_t *listing, char *name)
 {
@@ -142,7 +162,7 @@ afr_listing_is_equal(afr_listing_t *listing, char *name)
 {
     struct afr_listed *file = afr_listing_find(listing, name);
 
-    return file && file->copies == listing->copies;
+    return file && !file->needs_lookup && file->copies == listing->copies;
 }
 
 void

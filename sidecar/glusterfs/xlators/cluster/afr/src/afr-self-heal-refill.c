@@ -14,22 +14,34 @@
  * and the sink gets each of them whole or not at all. A change that comes in
  * between cannot lock the file on the sink, and so blames it as usual. The
  * folder's lock keeps the names in place. What is left out is healed
- * by name. */
+ * by name.
+ *
+ * The same holds for a subfolder that has nothing but such files: the sink gets
+ * it whole, and a change of its names cannot lock it there before that. */
 
 #include <glusterfs/refill.h>
 
 #include "afr.h"
 #include "afr-self-heal.h"
 
+/* Applications wait for the folder's lock while these are copied. */
+#define MOST_FOLDERS 16
+
+typedef struct {
+    int count;
+    size_t bytes; /* of the files' contents */
+    size_t length;
+    char records[GF_REFILL_MOST_FILES * (sizeof(gf_refill_t) + NAME_MAX + 1)];
+} afr_batch_t;
+
 typedef struct {
     call_frame_t *frame;
     loc_t loc;
     int source;
     int sink;
-    int files;
-    size_t bytes; /* of their contents */
-    size_t length;
-    char batch[GF_REFILL_MOST_FILES * (sizeof(gf_refill_t) + NAME_MAX + 1)];
+    gf_boolean_t has_sent;
+    afr_batch_t files;
+    afr_batch_t folders;
 } afr_refill_t;
 
 /* Replaces the batch with what that child returns for it, or with NULL. */
@@ -50,17 +62,34 @@ afr_refill_filter(xlator_t *child, loc_t *loc, dict_t **batch,
         dict_unref(asked);
 }
 
+/* Takes what the source had no room for out of its reply. Returns the request
+ * for that, or NULL. */
+static dict_t *
+afr_refill_rest(dict_t *reply)
+{
+    data_t *rest = dict_get_sizen(reply, GF_REFILL_REST);
+    dict_t *request = rest ? dict_new() : NULL;
+
+    if (request && dict_set_sizen(request, GF_REFILL, rest)) {
+        dict_unref(request);
+        request = NULL;
+    }
+    dict_del_sizen(reply, GF_REFILL_REST);
+    return request;
+}
+
 static int
-afr_refill_copy(xlator_t *this, afr_refill_t *refill)
+afr_refill_copy(xlator_t *this, afr_refill_t *refill, afr_batch_t *names)
 {
     afr_private_t *priv = this->private;
     dict_t *batch = dict_new();
+    dict_t *rest = NULL;
     int ret = 0;
     int i = 0;
 
     if (!batch)
         return -ENOMEM;
-    if (dict_set_static_bin(batch, GF_REFILL, refill->batch, refill->length)) {
+    if (dict_set_static_bin(batch, GF_REFILL, names->records, names->length)) {
         dict_unref(batch);
         return -ENOMEM;
     }
@@ -72,13 +101,20 @@ afr_refill_copy(xlator_t *this, afr_refill_t *refill)
             afr_refill_filter(priv->children[i], &refill->loc, &batch,
                               _gf_false);
     }
-    afr_refill_filter(priv->children[refill->source], &refill->loc, &batch,
-                      _gf_true);
-    if (batch) {
+    while (batch && !ret) {
+        afr_refill_filter(priv->children[refill->source], &refill->loc, &batch,
+                          _gf_true);
+        if (!batch)
+            break;
+        rest = afr_refill_rest(batch);
+        refill->has_sent = _gf_true;
         ret = syncop_setxattr(priv->children[refill->sink], &refill->loc, batch,
                               0, NULL, NULL);
         dict_unref(batch);
+        batch = rest;
     }
+    if (batch)
+        dict_unref(batch);
     return ret;
 }
 
@@ -103,7 +139,7 @@ afr_refill_is_due(xlator_t *this, afr_refill_t *refill, unsigned char *locked)
 }
 
 static int
-afr_refill_flush(xlator_t *this, afr_refill_t *refill)
+afr_refill_flush(xlator_t *this, afr_refill_t *refill, afr_batch_t *batch)
 {
     afr_private_t *priv = this->private;
     unsigned char *locked = alloca0(priv->child_count);
@@ -114,37 +150,64 @@ afr_refill_flush(xlator_t *this, afr_refill_t *refill)
     if (afr_selfheal_entrylk(frame, this, folder, this->name, NULL, locked) ==
             priv->child_count &&
         afr_refill_is_due(this, refill, locked))
-        ret = afr_refill_copy(this, refill);
+        ret = afr_refill_copy(this, refill, batch);
     afr_selfheal_unentrylk(frame, this, folder, this->name, NULL, locked, NULL);
 
-    refill->files = refill->bytes = refill->length = 0;
+    batch->count = batch->bytes = batch->length = 0;
     AFR_STACK_RESET(frame);
     return frame->local ? ret : -ENOTCONN;
 }
 
-/* Returns whether the batch is full. Half of it is for attributes, and for the
- * last file. */
-static gf_boolean_t
-afr_refill_add(afr_refill_t *refill, char *name, size_t size)
+static void
+afr_batch_add(afr_batch_t *batch, const char *name, const char *suffix)
 {
-    size_t length = strlen(name) + 1;
+    char *record = batch->records + batch->length;
+    size_t length = 1 +
+                    sprintf(record + sizeof(gf_refill_t), "%s%s", name, suffix);
     gf_refill_t head = {.name_length = htobe32(length)};
 
-    memcpy(refill->batch + refill->length, &head, sizeof(head));
-    memcpy(refill->batch + refill->length + sizeof(head), name, length);
-    refill->length += sizeof(head) + length;
-    refill->bytes += size;
-    return ++refill->files == GF_REFILL_MOST_FILES ||
-           refill->bytes >= GF_REFILL_BATCH_BYTES / 2;
+    memcpy(record, &head, sizeof(head));
+    batch->length += sizeof(head) + length;
+    batch->count++;
 }
 
-/* Returns whether the folder had such files. */
-static gf_boolean_t
+/* Adds a name that may be copied in a batch. Returns its batch if that is full
+ * now. Half of it is for attributes, and for the last file. */
+static afr_batch_t *
+afr_refill_add(xlator_t *this, afr_refill_t *refill, gf_dirent_t *entry)
+{
+    struct iatt *attr = &entry->d_stat;
+    afr_batch_t *files = &refill->files;
+    size_t length = strlen(entry->d_name);
+
+    if (IA_ISREG(attr->ia_type) && attr->ia_size <= GF_REFILL_FILE_BYTES &&
+        length <= NAME_MAX) {
+        afr_batch_add(files, entry->d_name, "");
+        files->bytes += attr->ia_size;
+        if (files->count == GF_REFILL_MOST_FILES ||
+            files->bytes >= GF_REFILL_BATCH_BYTES / 2)
+            return files;
+    }
+    /* A folder with more links has subfolders. */
+    if (IA_ISDIR(attr->ia_type) && attr->ia_nlink <= 2 && length < NAME_MAX &&
+        !inode_dir_or_parentdir(entry) &&
+        !(__is_root_gfid(refill->loc.gfid) &&
+          afr_is_private_directory(this->private, entry->d_name,
+                                   GF_CLIENT_PID_SELF_HEALD))) {
+        afr_batch_add(&refill->folders, entry->d_name, "/");
+        if (refill->folders.count == MOST_FOLDERS)
+            return &refill->folders;
+    }
+    return NULL;
+}
+
+/* Returns 0 or a negative error. */
+static int
 afr_refill_all(xlator_t *this, afr_refill_t *refill, fd_t *fd,
                afr_listing_t *of_sink)
 {
     afr_private_t *priv = this->private;
-    gf_boolean_t any = _gf_false;
+    afr_batch_t *full = NULL;
     gf_dirent_t entries;
     gf_dirent_t *entry = NULL;
     off_t offset = 0;
@@ -156,20 +219,17 @@ afr_refill_all(xlator_t *this, afr_refill_t *refill, fd_t *fd,
         list_for_each_entry(entry, &entries.list, list)
         {
             offset = entry->d_off;
-            if (error || !IA_ISREG(entry->d_stat.ia_type) ||
-                entry->d_stat.ia_size > GF_REFILL_FILE_BYTES ||
-                strlen(entry->d_name) > NAME_MAX ||
-                afr_listing_has(of_sink, entry->d_name))
-                continue;
-            any = _gf_true;
-            if (afr_refill_add(refill, entry->d_name, entry->d_stat.ia_size))
-                error = afr_refill_flush(this, refill);
+            if (!error && !afr_listing_has(of_sink, entry->d_name) &&
+                (full = afr_refill_add(this, refill, entry)))
+                error = afr_refill_flush(this, refill, full);
         }
         gf_dirent_free(&entries);
     }
-    if (!error && refill->files)
-        afr_refill_flush(this, refill);
-    return any;
+    if (!error && refill->files.count)
+        error = afr_refill_flush(this, refill, &refill->files);
+    if (!error && refill->folders.count)
+        error = afr_refill_flush(this, refill, &refill->folders);
+    return error;
 }
 
 /* Call it after the sink has lost its stale names. Brings the listing, whose
@@ -197,10 +257,11 @@ afr_selfheal_refill(call_frame_t *frame, xlator_t *this, fd_t *fd, int source,
     refill->loc.inode = fd->inode;
     gf_uuid_copy(refill->loc.gfid, fd->inode->gfid);
     refill->frame = afr_copy_frame(frame);
-    if (refill->frame && afr_refill_all(this, refill, fd, listing)) {
+    /* After an error, the sink may have died between a name and its handle. */
+    if (refill->frame && afr_refill_all(this, refill, fd, listing))
         afr_listing_wipe(listing);
-        afr_listing_compare(this, fd, sinks, listing);
-    }
+    if (refill->has_sent || !listing->copies)
+        afr_listing_update(this, fd, sinks, listing);
     if (refill->frame)
         AFR_STACK_DESTROY(refill->frame);
     GF_FREE(refill);

@@ -26,6 +26,7 @@ typedef struct {
     char *name;
     char *xattrs;
     char *contents;
+    gf_boolean_t is_folder;
 } record_t;
 
 /* Returns false at the end of the batch, or where it makes no sense. */
@@ -48,8 +49,9 @@ posix_next_record(data_t *batch, size_t *at, record_t *record)
     record->name = (char *)(head + 1);
     record->xattrs = record->name + name;
     record->contents = record->xattrs + xattrs;
+    record->is_folder = name > 2 && record->name[name - 2] == '/';
     return strnlen(record->name, name) == name - 1 &&
-           !strchr(record->name, '/');
+           strcspn(record->name, "/") == name - 1 - record->is_folder;
 }
 
 /* Returns -1 unless the path still leads to that folder. */
@@ -81,9 +83,16 @@ posix_is_plain_xattr(const char *key)
            HAS_PREFIX(key, GFID2PATH_XATTR_KEY_PREFIX);
 }
 
-/* Returns false if the file has a mark, or needs a heal of its own. */
-gf_boolean_t
-posix_read_xattrs(int fd, dict_t *xattrs)
+static gf_boolean_t
+posix_is_folder_xattr(const char *key)
+{
+    return posix_is_plain_xattr(key) || !strcmp(key, "trusted.glusterfs.dht") ||
+           !strcmp(key, "trusted.glusterfs.dht.mds");
+}
+
+static gf_boolean_t
+posix_read_known_xattrs(int fd, dict_t *xattrs,
+                        gf_boolean_t (*is_known)(const char *))
 {
     char keys[MOST_XATTR_BYTES];
     char value[MOST_XATTR_BYTES];
@@ -100,8 +109,7 @@ posix_read_xattrs(int fd, dict_t *xattrs)
         if (size > 0 && HAS_PREFIX(key, "trusted.afr.") &&
             !mem_0filled(value, size))
             continue;
-        if (size <= 0 || !posix_is_plain_xattr(key) ||
-            !(copy = gf_memdup(value, size)))
+        if (size <= 0 || !is_known(key) || !(copy = gf_memdup(value, size)))
             return _gf_false;
         if (dict_set_bin(xattrs, key, copy, size)) {
             GF_FREE(copy);
@@ -109,6 +117,13 @@ posix_read_xattrs(int fd, dict_t *xattrs)
         }
     }
     return length > 0;
+}
+
+/* Returns false if the file has a mark, or needs a heal of its own. */
+gf_boolean_t
+posix_read_xattrs(int fd, dict_t *xattrs)
+{
+    return posix_read_known_xattrs(fd, xattrs, posix_is_plain_xattr);
 }
 
 /* It has one name and its handle, and is neither a link file nor moving. */
@@ -119,24 +134,18 @@ posix_is_plain_file(struct stat *seen)
            seen->st_nlink == 2 && seen->st_size <= GF_REFILL_FILE_BYTES;
 }
 
-/* Returns the length of the record, or 0 to leave the file out. */
+/* Writes a record up to its contents. Returns that length, or 0 to leave the
+ * file out. */
 static size_t
-posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
-                   char *out)
+posix_write_head(record_t *asked, struct stat *seen, dict_t *xattrs,
+                 gf_boolean_t whole, char *out)
 {
     gf_refill_t *head = (gf_refill_t *)out;
+    data_t *gfid = dict_get_sizen(xattrs, GFID_XATTR_KEY);
     size_t name = strlen(asked->name) + 1;
-    char *rest = out + sizeof(*head) + name;
     char *packed = NULL;
-    data_t *gfid = NULL;
     u_int length = 0;
-    struct stat seen;
 
-    if (!posix_read_xattrs(fd, xattrs) || sys_fstat(fd, &seen) ||
-        !posix_is_plain_file(&seen) ||
-        seen.st_size < be32toh(asked->head->size))
-        return 0;
-    gfid = dict_get_sizen(xattrs, GFID_XATTR_KEY);
     if (!gfid || gfid->len != sizeof(uuid_t) ||
         (!gf_uuid_is_null(asked->head->gfid) &&
          memcmp(gfid->data, asked->head->gfid, gfid->len)))
@@ -146,22 +155,41 @@ posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
         if (dict_allocate_and_serialize(xattrs, &packed, &length))
             return 0;
         if (length <= MOST_XATTR_BYTES)
-            memcpy(rest, packed, length);
+            memcpy(out + sizeof(*head) + name, packed, length);
         GF_FREE(packed);
-        if (length > MOST_XATTR_BYTES ||
-            sys_pread(fd, rest + length, seen.st_size, 0) != seen.st_size)
+        if (length > MOST_XATTR_BYTES)
             return 0;
     }
 
     memcpy(head->gfid, gfid->data, gfid->len);
-    head->mode = htobe32(seen.st_mode & ~S_IFMT);
-    head->uid = htobe32(seen.st_uid);
-    head->gid = htobe32(seen.st_gid);
-    head->size = htobe32(seen.st_size);
+    head->mode = htobe32(seen->st_mode & ~S_IFMT);
+    head->uid = htobe32(seen->st_uid);
+    head->gid = htobe32(seen->st_gid);
+    head->size = htobe32(seen->st_size);
     head->name_length = htobe32(name);
     head->xattrs_length = htobe32(length);
     memcpy(head + 1, asked->name, name);
-    return rest - out + (whole ? length + seen.st_size : 0);
+    return sizeof(*head) + name + length;
+}
+
+/* Returns the length of the record, or 0 to leave the file out. */
+static size_t
+posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
+                   char *out)
+{
+    size_t length = 0;
+    struct stat seen;
+
+    if (!posix_read_xattrs(fd, xattrs) || sys_fstat(fd, &seen) ||
+        !posix_is_plain_file(&seen) ||
+        seen.st_size < be32toh(asked->head->size))
+        return 0;
+    length = posix_write_head(asked, &seen, xattrs, whole, out);
+    if (!length || !whole)
+        return length;
+    return sys_pread(fd, out + length, seen.st_size, 0) == seen.st_size
+               ? length + seen.st_size
+               : 0;
 }
 
 static size_t
@@ -187,6 +215,96 @@ posix_describe(int folder, record_t *asked, gf_boolean_t whole, char *out)
     return length;
 }
 
+/* Returns how many names the folder has; -1 if too many, or on an error. */
+static int
+posix_list_few(DIR *folder, char names[][NAME_MAX + 1])
+{
+    struct dirent scratch[2];
+    struct dirent *entry = NULL;
+    int count = 0;
+
+    for (errno = 0; (entry = sys_readdir(folder, scratch)); errno = 0) {
+        if (gf_irrelevant_entry(entry))
+            continue;
+        if (count == GF_REFILL_MOST_FILES ||
+            (entry->d_type != DT_REG && entry->d_type != DT_UNKNOWN))
+            return -1;
+        snprintf(names[count++], NAME_MAX + 1, "%s", entry->d_name);
+    }
+    return errno ? -1 : count;
+}
+
+/* Like posix_write_record(), and returns -1 if it lacks the room. A folder is
+ * left out with any of its files. */
+static ssize_t
+posix_write_folder(DIR *folder, record_t *asked, dict_t *xattrs,
+                   gf_boolean_t whole, char *out, size_t room)
+{
+    char names[GF_REFILL_MOST_FILES][NAME_MAX + 1];
+    gf_refill_t any = {0};
+    record_t file = {.head = &any};
+    int count = posix_list_few(folder, names);
+    size_t start = 0;
+    size_t length = 0;
+    size_t size = 0;
+    struct stat seen;
+
+    /* Without that attribute, only a heal by name gives it its times. */
+    if (count < 0 || sys_fstat(dirfd(folder), &seen) ||
+        !posix_read_known_xattrs(dirfd(folder), xattrs,
+                                 posix_is_folder_xattr) ||
+        !dict_get_sizen(xattrs, GF_XATTR_MDATA_KEY) ||
+        !(length = start = posix_write_head(asked, &seen, xattrs, whole, out)))
+        return 0;
+
+    while (count--) {
+        size_t added = 0;
+
+        if (length + MOST_RECORD_BYTES > room)
+            return -1;
+        file.name = names[count];
+        if (!(added = posix_describe(dirfd(folder), &file, whole,
+                                     out + length)))
+            return 0;
+        size += 1 + be32toh(((gf_refill_t *)(out + length))->size);
+        length += whole ? added : 0;
+    }
+    if (size < be32toh(asked->head->size) || size > GF_REFILL_BATCH_BYTES)
+        return 0;
+    ((gf_refill_t *)out)->size = htobe32(whole ? length - start : size);
+    return length;
+}
+
+/* Copies a subfolder's name without its slash, which would follow a link. */
+static char *
+posix_folder_name(record_t *record, char name[NAME_MAX + 1])
+{
+    snprintf(name, strlen(record->name), "%s", record->name);
+    return name;
+}
+
+static ssize_t
+posix_describe_folder(int parent, record_t *asked, gf_boolean_t whole,
+                      char *out, size_t room)
+{
+    char name[NAME_MAX + 1];
+    int fd = sys_openat(parent, posix_folder_name(asked, name),
+                        O_RDONLY | O_NOFOLLOW | O_DIRECTORY, 0);
+    DIR *folder = fd < 0 ? NULL : fdopendir(fd);
+    dict_t *xattrs = folder ? dict_new() : NULL;
+    ssize_t length = 0;
+
+    if (xattrs) {
+        length = posix_write_folder(folder, asked, xattrs, whole, out, room);
+        dict_unref(xattrs);
+    }
+    if (folder)
+        sys_closedir(folder);
+    else if (fd >= 0)
+        sys_close(fd);
+    return length;
+}
+
 /* Returns 0 or an error; ENODATA if no file is left. */
 int
 posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
@@ -195,6 +313,7 @@ posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
     gf_boolean_t whole = batch && dict_get_sizen(xdata, GF_REFILL_WHOLE);
     int folder = batch ? posix_open_folder(path, gfid) : -1;
     char *out = NULL;
+    char *rest = NULL;
     record_t asked;
     size_t length = 0;
     size_t at = 0;
@@ -202,9 +321,24 @@ posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
     if (folder < 0)
         return ENODATA;
     out = GF_MALLOC(GF_REFILL_BATCH_BYTES, gf_posix_mt_char);
-    while (out && length + MOST_RECORD_BYTES <= GF_REFILL_BATCH_BYTES &&
-           posix_next_record(batch, &at, &asked))
-        length += posix_describe(folder, &asked, whole, out + length);
+    while (out && posix_next_record(batch, &at, &asked)) {
+        size_t room = GF_REFILL_BATCH_BYTES - length;
+        size_t left = batch->data + batch->len - (char *)asked.head;
+        ssize_t added = -1;
+
+        if (room >= MOST_RECORD_BYTES && asked.is_folder)
+            added = posix_describe_folder(folder, &asked, whole, out + length,
+                                          room);
+        else if (room >= MOST_RECORD_BYTES)
+            added = posix_describe(folder, &asked, whole, out + length);
+        if (added < 0 && length) {
+            rest = gf_memdup(asked.head, left);
+            if (rest && dict_set_bin(reply, GF_REFILL_REST, rest, left))
+                GF_FREE(rest);
+            break;
+        }
+        length += max(added, 0);
+    }
     sys_close(folder);
 
     if (length && !dict_set_bin(reply, GF_REFILL, out, length))
@@ -245,31 +379,53 @@ posix_set_one_xattr(dict_t *xattrs, char *key, data_t *value, void *fd)
     return sys_fsetxattr(*(int *)fd, key, value->data, value->len, 0);
 }
 
-/* Returns the whole file without a name, or -1. It is not made in its folder,
- * whose default ACL it would get. A change of owner would clear the rest. */
+/* Returns 0 or -1. A change of owner would clear the rest. */
 static int
-posix_draft(xlator_t *this, record_t *record)
+posix_set_attributes(int fd, record_t *record)
 {
-    struct posix_private *priv = this->private;
     gf_refill_t *head = record->head;
-    ssize_t size = be32toh(head->size);
     dict_t *xattrs = dict_new();
-    int fd = openat(priv->dirfd, ".", O_TMPFILE | O_WRONLY, 0600);
+    gf_boolean_t failed = !xattrs || !head->xattrs_length ||
+                          posix_unserialize_xattrs(record->xattrs,
+                                                   be32toh(head->xattrs_length),
+                                                   &xattrs) ||
+                          sys_fchown(fd, be32toh(head->uid),
+                                     be32toh(head->gid)) ||
+                          dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
+                          sys_fchmod(fd, be32toh(head->mode));
 
-    if (fd >= 0 &&
-        (!xattrs || !head->xattrs_length ||
-         posix_unserialize_xattrs(record->xattrs, be32toh(head->xattrs_length),
-                                  &xattrs) ||
-         sys_pwrite(fd, record->contents, size, 0) != size ||
-         sys_fchown(fd, be32toh(head->uid), be32toh(head->gid)) ||
-         dict_foreach(xattrs, posix_set_one_xattr, &fd) < 0 ||
-         sys_fchmod(fd, be32toh(head->mode)))) {
+    if (xattrs)
+        dict_unref(xattrs);
+    return failed ? -1 : 0;
+}
+
+/* Returns the whole file, or -1. */
+static int
+posix_draft(int folder, const char *name, int flags, record_t *record)
+{
+    ssize_t size = be32toh(record->head->size);
+    int fd = record->head->xattrs_length
+                 ? openat(folder, name, flags | O_WRONLY, 0600)
+                 : -1;
+
+    if (fd >= 0 && (sys_pwrite(fd, record->contents, size, 0) != size ||
+                    posix_set_attributes(fd, record))) {
         sys_close(fd);
         fd = -1;
     }
-    if (xattrs)
-        dict_unref(xattrs);
     return fd;
+}
+
+static gf_boolean_t
+posix_lacks_handle(xlator_t *this, uuid_t gfid)
+{
+    char *handle = NULL;
+    struct stat seen;
+    int handles = -1;
+
+    MAKE_HANDLE_ABSPATH_FD(handle, this, gfid, handles);
+    return sys_fstatat(handles, handle, &seen, AT_SYMLINK_NOFOLLOW) &&
+           errno == ENOENT;
 }
 
 /* In the order of a create: the name, then the handle. Returns 0 or -1. */
@@ -277,13 +433,9 @@ int
 posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd)
 {
     char path[NAME_MAX + 32];
-    char *handle = NULL;
     struct stat seen;
-    int handles = -1;
 
-    MAKE_HANDLE_ABSPATH_FD(handle, this, gfid, handles);
-    if (!sys_fstatat(handles, handle, &seen, AT_SYMLINK_NOFOLLOW) ||
-        errno != ENOENT || sys_fstat(fd, &seen))
+    if (!posix_lacks_handle(this, gfid) || sys_fstat(fd, &seen))
         return -1;
 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
@@ -296,15 +448,106 @@ posix_publish(xlator_t *this, int folder, const char *name, uuid_t gfid, int fd)
     return -1;
 }
 
+/* A brick empties that folder when it starts. A handle that is left then has no
+ * name, and so counts as deleted. */
+static char *
+posix_draft_path(xlator_t *this, record_t *record, char path[PATH_MAX])
+{
+    struct posix_private *priv = this->private;
+
+    snprintf(path, PATH_MAX, "%s/" GF_UNLINK_PATH "/refill-%s", priv->base_path,
+             uuid_utoa(record->head->gfid));
+    return path;
+}
+
+static data_t
+posix_files_of(record_t *folder)
+{
+    gf_refill_t *head = folder->head;
+
+    return (data_t){.data = folder->contents,
+                    .len = head->xattrs_length ? be32toh(head->size) : 0};
+}
+
+/* Returns the whole folder with its files, or -1. */
+static int
+posix_draft_folder(xlator_t *this, record_t *record)
+{
+    data_t files = posix_files_of(record);
+    char path[PATH_MAX];
+    record_t file;
+    size_t at = 0;
+    int folder = -1;
+    int fd = -1;
+
+    if (sys_mkdir(posix_draft_path(this, record, path), 0700))
+        return -1;
+    if ((folder = sys_open(path, O_RDONLY | O_DIRECTORY, 0)) < 0)
+        goto discard;
+    while (at < files.len) {
+        if (!posix_next_record(&files, &at, &file) || file.is_folder ||
+            !posix_lacks_handle(this, file.head->gfid) ||
+            (fd = posix_draft(folder, file.name, O_CREAT | O_EXCL, &file)) < 0)
+            goto discard;
+        sys_close(fd);
+    }
+    /* Last, or the files would get its default ACL. */
+    if (!posix_set_attributes(folder, record))
+        return folder;
+discard:
+    if (folder >= 0)
+        sys_close(folder);
+    recursive_rmdir(path);
+    return -1;
+}
+
+/* No mark says that the folder needs a heal, so its files have their handles
+ * before it has a name. The heal of the parent repairs its own handle. Returns
+ * 0 or -1. */
+static int
+posix_publish_folder(xlator_t *this, int parent, uuid_t parent_gfid,
+                     record_t *record, int draft)
+{
+    data_t files = posix_files_of(record);
+    char name[NAME_MAX + 1];
+    char path[PATH_MAX];
+    loc_t loc = {.name = posix_folder_name(record, name)};
+    struct stat seen;
+    record_t file;
+    size_t at = 0;
+
+    if (!posix_lacks_handle(this, record->head->gfid))
+        return -1;
+    while (posix_next_record(&files, &at, &file)) {
+        posix_record(this, file.head->gfid);
+        snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", draft, file.name);
+        if (sys_lstat(path, &seen) ||
+            posix_handle_hard(this, path, file.head->gfid, &seen))
+            return -1;
+    }
+
+    gf_uuid_copy(loc.pargfid, parent_gfid);
+    if (renameat2(AT_FDCWD, posix_draft_path(this, record, path), parent, name,
+                  RENAME_NOREPLACE))
+        return -1;
+    if (!posix_handle_soft(this, NULL, &loc, record->head->gfid, NULL))
+        return 0;
+    renameat(parent, name, AT_FDCWD, path);
+    return -1;
+}
+
 /* Returns 0 or an error, and leaves out the files that it cannot create. No
  * mark says that a file is incomplete, so it is on the disk before it has a
- * name. */
+ * name. It is not made in its folder, whose default ACL it would get. */
 int
 posix_refill_set(xlator_t *this, const char *path, uuid_t gfid, data_t *batch)
 {
+    struct posix_private *priv = this->private;
     record_t records[GF_REFILL_MOST_FILES];
     int drafts[GF_REFILL_MOST_FILES];
     int folder = posix_open_folder(path, gfid);
+    char draft_path[PATH_MAX];
+    record_t *record = records;
     size_t at = 0;
     int count = 0;
     int error = 0;
@@ -314,16 +557,22 @@ posix_refill_set(xlator_t *this, const char *path, uuid_t gfid, data_t *batch)
         return ESTALE;
 
     while (count < GF_REFILL_MOST_FILES &&
-           posix_next_record(batch, &at, &records[count])) {
-        drafts[count] = posix_draft(this, &records[count]);
+           posix_next_record(batch, &at, record = &records[count])) {
+        drafts[count] = record->is_folder
+                            ? posix_draft_folder(this, record)
+                            : posix_draft(priv->dirfd, ".", O_TMPFILE, record);
         count += drafts[count] >= 0;
     }
     error = syncfs(folder) ? errno : 0;
-    for (i = 0; i < count; i++) {
-        posix_record(this, records[i].head->gfid);
-        if (!error)
-            posix_publish(this, folder, records[i].name, records[i].head->gfid,
+    for (i = 0, record = records; i < count; i++, record++) {
+        posix_record(this, record->head->gfid);
+        if (!record->is_folder && !error)
+            posix_publish(this, folder, record->name, record->head->gfid,
                           drafts[i]);
+        if (record->is_folder &&
+            (error ||
+             posix_publish_folder(this, folder, gfid, record, drafts[i])))
+            recursive_rmdir(posix_draft_path(this, record, draft_path));
         sys_close(drafts[i]);
     }
     sys_close(folder);
