@@ -28,8 +28,8 @@
 /* In a reply: the end of the request, for which it had no room. */
 #define GF_REFILL_REST "glusterfs.refill-rest"
 
-#define GF_REFILL_MOST_FILES 128 /* in a batch, and in each of its subfolders \
-                                  */
+/* In a batch, and in each of its subfolders. */
+#define GF_REFILL_MOST_FILES 128
 #define GF_REFILL_FILE_BYTES (128 * 1024)
 #define GF_REFILL_BATCH_BYTES (1024 * 1024) /* the limit of a dict's value */
 
