@@ -69,6 +69,8 @@ class LiveClaim:
     """Set only for a borrower."""
     is_shared: bool = False
     """Whether it is a borrower, or has one."""
+    request: str = ""
+    """What the PVC asks for. A borrower's volume is as large as its owner's."""
 
     @property
     def title(self) -> str:
@@ -219,6 +221,7 @@ class Cluster:
             changed_by=annotations.get(CHANGED_BY_ANNOTATION, ""),
             owner_id=owner_id,
             is_read_only=READ_ONLY_ATTRIBUTE in attributes and bool(owner_id),
+            request=((item["spec"].get("resources") or {}).get("requests") or {}).get("storage", ""),
         )
 
 

@@ -231,9 +231,9 @@ class Run:
             return claim.description
         folder = self.volume.hidden / claim.owner_id
         back = f"`kubectl gluster claims restore {claim.owner_id} --as NAMESPACE/NAME`"
-        # A recovery marks the borrower too.
-        if (mark := folder_notes.mark(folder)) and not mark.startswith("recovery"):
-            raise Failed(f"its deleted owner was half changed ({mark}): bring that back with {back}")
+        if mark := folder_notes.mark(folder):
+            state = "damaged" if mark.startswith("recovery") else "half changed"
+            raise Failed(f"its deleted owner was {state} ({mark}): bring that back with {back}")
         with contextlib.suppress(records.Damaged):  # its files matter more than its size
             if owner := records.read(folder):
                 return replace(claim.description, size=str(owner.size))

@@ -29,7 +29,9 @@ def keepers(claims: Sequence[LiveClaim], rank: Callable[[LiveClaim], int]) -> li
 
 
 def _describing(keeper: LiveClaim, others: Sequence[LiveClaim]) -> LiveClaim:
-    described = tuple(other.description for other in others)
+    described = tuple(
+        replace(other.description, size=other.request or other.description.size) for other in others
+    )
     return replace(keeper, description=replace(keeper.description, borrowers=described))
 
 

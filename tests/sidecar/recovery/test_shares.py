@@ -1,11 +1,17 @@
 """The recovery of PVCs that share files."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
+from gluster_sidecar.backup import marks, run
 from gluster_sidecar.backup.catalog import Description
-from gluster_sidecar.claims import lending
+from gluster_sidecar.backup.cluster import LiveClaim
+from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.claims import folder_notes, lending
 from gluster_sidecar.claims.records import Record
+from gluster_sidecar.claims.volume import Volume
+from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.claims import State
 from gluster_sidecar.csi.controller.service import attributes
 
@@ -68,3 +74,47 @@ def test_a_deleted_owners_files_come_from_its_heirs_backup_and_not_from_a_namesa
     shared.back_up("db", "cccc")
     shared.recover("--yes")
     assert restored(shared) == ["bbbb=shop/writer"]
+
+
+def test_no_borrower_backs_up_the_remains_of_an_owner_that_was_not_restored(shared):
+    shared.publish()
+    shared.recover("--yes", "--no-restore")
+    assert shared.mark("db").startswith("recovery")
+    assert not shared.mark("writer") and not shared.mark("reader")
+    assert folder_notes.mark(shared.store.folder("pvc-db")).startswith("recovery")
+    delete_owner(shared)
+    heir = LiveClaim(
+        Description("shop/writer"), "u", ".gluster-claims/pvc-db/data", owner_id="pvc-db", is_shared=True
+    )
+    marks.require_unmarked(heir, [heir])
+    with pytest.raises(Failed, match="recovery"):
+        run.Run(Mock(), Volume(shared.root), Mock(), Mock(), now)._described(heir)
+
+
+@pytest.mark.parametrize("name", ["db", "back"])
+def test_an_owner_that_was_brought_back_gets_the_backup_of_its_borrower(shared, name):
+    shared.back_up("writer", "bbbb")
+    volume = shared.objects["persistentvolumes"]["pvc-db"]
+    volume["metadata"]["creationTimestamp"] = now().isoformat()
+    volume["spec"]["claimRef"]["name"] = name
+    shared.add("persistentvolumeclaims", name)
+    shared.publish()
+    shared.recover("--yes")
+    assert restored(shared) == [f"bbbb=shop/{name}"]
+
+
+def test_the_class_of_a_borrower_does_not_make_a_recovered_owner_skip_the_trash(shared):
+    shared.add("storageclasses", "scratch").update(
+        provisioner=driver_name("default"), parameters={"onDelete": "remove"}
+    )
+    for name in ("reader", "writer"):
+        shared.objects["persistentvolumes"][f"pvc-{name}"]["spec"]["storageClassName"] = "scratch"
+    delete_owner(shared)
+    shared.publish()
+    shared.lose_records()
+    shared.recover("--yes")
+    shared.publish()
+    for name in ("reader", "writer"):
+        shared.provisioner.delete(f"pvc-{name}", is_snapshot=False)
+    lending.settle(shared.provisioner, (), ())
+    assert shared.store.refresh("pvc-db").state is State.TRASHED

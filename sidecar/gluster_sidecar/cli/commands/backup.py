@@ -209,6 +209,10 @@ def select_all_backups(
     """Returns the backups by title, and the PVCs without one. Leaves out those that were deleted."""
     current = {one.backup.claim.title: one.backup for one in listed if one.is_current}
     found = {title: backup for title, backup in current.items() if backup.fits(until)}
+    for backup in [*found.values()]:  # a PVC that has become a borrower since has no files of its own
+        for borrower in backup.claim.borrowers:
+            if borrower.title in found and found[borrower.title].at < backup.at:
+                del found[borrower.title]
     if not found:
         raise Unavailable(f"the repository has no complete backup{' from that time' if until else ''}")
     return found, tuple(sorted(current.keys() - found.keys() - _borrowers(found)))

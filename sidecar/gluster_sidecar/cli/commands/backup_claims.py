@@ -82,6 +82,21 @@ class Targets:
                     self.tell(f"{borrower.title}: will be created, and borrow from {owner}")
                 else:
                     self._create_borrower(borrower, owner)
+        volumes = self.source.get(VOLUMES, {})["items"]
+        bound = [volume for volume in volumes if volume["status"].get("phase") == "Bound"]
+        folders = {claim.title: claim.folder for claim in claims(bound, self.source.namespace)}
+        apart = sorted(
+            borrower.title
+            for owner, backup in backups.items()
+            for borrower in backup.claim.borrowers
+            if borrower.title in folders.keys() - backups.keys()
+            and folders[borrower.title] != folders.get(owner)
+        )
+        if apart and not dry_run:
+            raise Unavailable(
+                f"not restored, because they no longer show their owner's files: {', '.join(apart)}. See"
+                " docs/how-to/share.md#stop-sharing, or delete them and repeat the command"
+            )
 
     def _create_borrower(self, claim: Description, owner: str) -> None:
         (namespace, name), classes = claim.title.split("/"), self.classes()

@@ -91,6 +91,7 @@ def affected_claims(source: Source, backups: Mapping[str, Backup]) -> Iterator[A
     for identity, others in borrowers.items():
         size = max(other.declared.size for other in others)
         owner = replace(others[0].declared, id=identity, size=size, modes=("ReadWriteMany",))
+        owner = replace(owner, parameters=Parameters())  # a borrower's class must not skip the trash
         yield _affected(owner, None, others, backups)
 
 
@@ -100,23 +101,28 @@ def _affected(
     """If the owner's PVC is deleted, a borrower stands in for it, with the newest backup that names one."""
     declared = replace(declared, borrowers=tuple(borrower.declared for borrower in borrowers))
     heirs = [borrower for borrower in borrowers if borrower.is_bound] or borrowers
+    by_title = {heir.declared.title: heir for heir in heirs}
+    naming = (
+        (by_title[claim.title], backup)
+        for backup in (backups.values() if heirs else ())
+        for claim in (backup.claim, *backup.claim.borrowers)
+        if claim.title in by_title
+    )
+    heir, shared = max(
+        naming, key=lambda pair: (pair[1].at >= pair[0].created, pair[1].at), default=(None, None)
+    )
     if own and (own.is_bound or not heirs):
-        keeper, backup = own, backups.get(declared.title)
+        keeper, backup, since = own, backups.get(declared.title), own.created
+        # An owner that was brought back has had its backups under a borrower's name.
+        if heir and shared and shared.at >= heir.created and not (backup and backup.at >= since):
+            backup, since = shared, heir.created
     else:
-        by_title = {heir.declared.title: heir for heir in heirs}
-        naming = (
-            (by_title[claim.title], backup)
-            for backup in backups.values()
-            for claim in (backup.claim, *backup.claim.borrowers)
-            if claim.title in by_title
-        )
-        keeper, backup = max(
-            naming, key=lambda pair: (pair[1].at >= pair[0].created, pair[1].at), default=(heirs[0], None)
-        )
+        keeper, backup = heir or heirs[0], shared
+        since = keeper.created
     declared = replace(
         declared, title=keeper.declared.title, backed_up=_shown_instant(backup) if backup else 0.0
     )
-    return AffectedClaim(declared, backup, bool(backup and declared.id and backup.at < keeper.created))
+    return AffectedClaim(declared, backup, bool(backup and declared.id and backup.at < since))
 
 
 def _each_volume(source: Source) -> Iterator[_Volume]:
