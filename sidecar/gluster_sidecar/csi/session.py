@@ -25,6 +25,7 @@ _VERSION: Final = 1
 _HEADER: Final = struct.Struct("=II")
 _PHASE: Final = struct.Struct("=20xI")
 _OFFERED: Final = 2
+_LEFT: Final = 4
 _SERVER: Final = struct.Struct("=160xI")
 _FUTEX_TID_MASK: Final = 0x3FFFFFFF
 _REQUESTS_START: Final = 4096
@@ -88,10 +89,10 @@ def has_server(record: int) -> bool:
     return bool(futex & _FUTEX_TID_MASK)
 
 
-def is_handing_over(record: int) -> bool:
-    """Whether a client has paused for its successor, and that one does not serve yet."""
+def hand_over_steps(record: int) -> int:
+    """How far a hand-over has come: 0 unless a client has paused for a successor that does not serve yet."""
     (phase,) = _PHASE.unpack(os.pread(record, _PHASE.size, 0).ljust(_PHASE.size, b"\0"))
-    return bool(phase >= _OFFERED)
+    return max(0, min(int(phase), _LEFT) - _OFFERED + 1)
 
 
 def offer_at(socket: Path) -> Offer:

@@ -99,7 +99,7 @@ def prepare_successor():
 def finish_replacement(is_late=False):
     os.pwrite(client.mount.record, b"\\1", 20)
     if is_late:  # the time for the start ends during the offer
-        while not session.is_handing_over(client.mount.record):
+        while not session.hand_over_steps(client.mount.record):
             time.sleep(0.01)
         looks, late = [], fuse_client.START_SECONDS
         fuse_client.time = types.SimpleNamespace(monotonic=lambda: looks.append(1) or time.monotonic() + late)

@@ -28,7 +28,7 @@ log = logging.getLogger(__name__)
 START_SECONDS: Final = 60
 """The kubelet gives a publish two minutes."""
 HAND_OVER_SECONDS: Final = 60
-"""More time for a hand-over that has begun. The old client may be releasing its locks, so to kill the new one
+"""More time for each step of a hand-over. The old client may be releasing its locks, so to kill the new one
 would lose them."""
 STOP_SECONDS: Final = 10
 KILL_SECONDS: Final = 5
@@ -183,11 +183,12 @@ class Client:
                 pass_fds=descriptors,
                 process_group=0,  # init's stop signal reaches only the holder, which then stops the clients
             )
+        steps = 0
         while not reports.serves:
             if reports.read(POLL_SECONDS):
                 continue
-            grace = HAND_OVER_SECONDS if session.is_handing_over(mount.record) else 0
-            if (lives := _lives(process)) and time.monotonic() < end + grace:
+            steps = max(steps, session.hand_over_steps(mount.record))  # it is 0 again just before the report
+            if (lives := _lives(process)) and time.monotonic() < end + steps * HAND_OVER_SECONDS:
                 continue
             _killed(process)
             reports.close()
