@@ -150,13 +150,18 @@ fuse_exceeds_lock_limit(fuse_state_t *state)
     size_t *tally = NULL;
     gf_file_lock_t range;
 
-    if (state->finh->opcode == FUSE_GETLK || state->lk_lock.l_type == F_UNLCK)
+    if (state->finh->opcode == FUSE_GETLK)
         return _gf_false;
     fuse_range_of(state, &range);
     pthread_mutex_lock(&mutex);
     tally = __fuse_tally_of(range.file);
     lock = gf_lock_table_find(&locks, &range);
-    if (!lock || lock->start < range.start || lock->end > range.end)
+    /* Few programs expect an unlock to fail, so one that splits a range has
+     * twice the limit. */
+    if (state->lk_lock.l_type == F_UNLCK)
+        exceeds = lock && lock->start < range.start && lock->end > range.end &&
+                  tally && *tally >= 2 * MOST_CLAIM_LOCKS;
+    else if (!lock || lock->start < range.start || lock->end > range.end)
         exceeds = !tally || *tally >= MOST_CLAIM_LOCKS;
     pthread_mutex_unlock(&mutex);
     return exceeds;

@@ -179,6 +179,7 @@ fuse_limit_write_behind(fuse_state_t *state)
 {
     fuse_turns_t *turns = state->turn.of;
     uint64_t behind = fuse_claim_unanswered(state);
+    gf_boolean_t waits = behind > MOST_BEHIND;
 
     if (turns) {
         pthread_mutex_lock(&mutex);
@@ -188,10 +189,11 @@ fuse_limit_write_behind(fuse_state_t *state)
         if (turns->window && behind > turns->window * TURN_BYTES) {
             turns->filled_at = gf_now_ns();
             state->io_flags |= O_DSYNC;
+            waits = _gf_true;
         }
         pthread_mutex_unlock(&mutex);
     }
-    if (behind > MOST_BEHIND && (state->xdata || (state->xdata = dict_new())) &&
+    if (waits && (state->xdata || (state->xdata = dict_new())) &&
         dict_set_int8(state->xdata, GF_WRITE_THROUGH, 1))
         gf_log(state->this->name, GF_LOG_DEBUG, "a write stays behind");
 }
