@@ -14,7 +14,7 @@ from typing import Final
 FOLDERS: Final = 256
 """On each of the two levels."""
 MOST_FOLDERS: Final = 2048
-"""Typically gives a count within 2 %. It is rougher for a few files among the folders of many deleted ones."""
+"""Typically gives a count within 2 %. It is rougher for a few files on a brick that once had many."""
 MOST_HANDLES: Final = 16_384
 """A sample of this size is within about 1 %."""
 MOST_SECONDS: Final = 1.0

@@ -80,7 +80,7 @@ def test_no_borrower_backs_up_the_remains_of_an_owner_that_was_not_restored(shar
     shared.publish()
     shared.recover("--yes", "--no-restore")
     assert shared.mark("db").startswith("recovery")
-    assert not shared.mark("writer") and not shared.mark("reader")
+    assert not any(map(shared.mark, BORROWERS))
     assert folder_notes.mark(shared.store.folder("pvc-db")).startswith("recovery")
     delete_owner(shared)
     heir = LiveClaim(
