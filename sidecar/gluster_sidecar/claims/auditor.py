@@ -92,7 +92,9 @@ class _Watched:
     @property
     def names(self) -> int:
         """About how many a count will find."""
-        return self.audit.names if self.audit.counted_at else self.used // NAME_BYTES
+        changed = (self.counters.turnover - self.audit.turnover) % 2**64
+        most = self.used // NAME_BYTES
+        return min(most, self.audit.names + changed // NAME_BYTES) if self.audit.counted_at else most
 
     def correction(self, usage: int, used: int, during: Counters, limit: int) -> int:
         """A client adds the limit to both counters when it renames a folder, which a count can miss or see
@@ -143,6 +145,8 @@ class Auditor:
                     self._apply(meter, watched, watched.count, record.size)
                 if self.has_unmetered_clients and not watched.audit.doubts:
                     watched.audit = doubts.doubted(meter, watched.audit, "a client of 0.1.0 may write to it")
+                if not watched.audit.doubts and meter.is_blank():
+                    watched.audit = doubts.doubted(meter, watched.audit, "its meter has lost its terms")
                 self.names[record.id] = watched.audit.names
                 watched.is_due = self._is_due(watched, least_rest)
             except (OSError, SidecarError) as error:
@@ -180,8 +184,7 @@ class Auditor:
         if counters != watched.counters:
             watched.changed_at = now
         watched.audit, watched.counters = audit, counters
-        if not audit.counted_at:
-            watched.used = meter.used()
+        watched.used = meter.used()
         return watched
 
     def _is_due(self, watched: _Watched, least_rest: float) -> bool:
@@ -235,7 +238,9 @@ class Auditor:
                 names=count.names,
                 turnover=count.before.turnover,
             )
+        unconfirmed, watched.unconfirmed = watched.unconfirmed, 0  # a repetition must not confirm itself
         meter.set_audit(audit)
+        watched.unconfirmed = unconfirmed
         watched.audit, watched.is_due, watched.count = audit, False, None
 
 

@@ -223,3 +223,36 @@ def test_the_count_of_a_claim_ends_when_it_is_deleted(claim):
     claim.signal(alarms=1)
     assert claim.rounds(2) == [0, 0]
     assert (claim.walks.call_count, auditor.has_meter(claim.provisioner.store.all()[0])) == (1, False)
+
+
+def test_a_count_whose_audit_was_not_stored_does_not_confirm_itself(claim):
+    used = claim.lose_charge()
+    claim.charge(used, 0)
+    claim.signal(alarms=1)
+    claim.now += 60
+    counter = claim.counter.auditor
+    counter.watch()
+    with patch.object(tree, "usage", return_value=0):  # it misses a folder that is renamed
+        assert counter.count()
+    claim.charge(MIB, MIB)
+    claim.now += 10
+    with patch.object(Meter, "set_audit", side_effect=OSError(errno.ENOTCONN, "a set is down")):
+        counter.watch()
+    claim.now += 10
+    counter.watch()
+    assert claim.meter.used() == used
+
+
+def test_a_claim_that_has_grown_since_its_count_is_not_taken_for_small(claim):
+    claim.charge(20_000 * NAME_BYTES, 0)
+    claim.signal(alarms=1)
+    claim.now += 60
+    claim.counter.auditor.watch()
+    assert not claim.counter.auditor.count(only_small=True)
+    assert claim.counter.auditor.count()
+
+
+def test_a_meter_that_has_lost_its_terms_is_counted(claim):
+    claim.meter.set(base=(used := claim.lose_charge()))
+    os.removexattr(claim.meter.folder / "meter", "user.claim.terms")
+    assert claim.rounds(5 * MINUTE)[-1] == claim.meter.used() == used
