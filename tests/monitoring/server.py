@@ -27,11 +27,10 @@ sys.stdout.buffer.write(connection.getresponse().read())
 @dataclass(frozen=True)
 class Server:
     address: str
-    inside: tuple[str, ...]
 
     def get(self, path, **query):
         fetch = (sys.executable, "-c", FETCH, self.address, f"/api/v1/{path}?{urlencode(query)}")
-        return json.loads(subprocess.check_output([*self.inside, *fetch]))["data"]
+        return json.loads(subprocess.check_output(fetch))["data"]
 
     def query(self, expression, *labels):
         """Returns the values by those labels."""
@@ -55,8 +54,8 @@ class Server:
 
 
 @contextmanager
-def running(folder, scrape_configs, inside=()):
-    """`inside` enters a network namespace. Alerts fire after a second: promtool tests their real delays."""
+def running(folder, scrape_configs):
+    """Alerts fire after a second: promtool tests their real delays."""
     rules = yaml.safe_load((ROOT / "monitoring/alerts.yaml").read_text())
     for rule in rules["groups"][0]["rules"]:
         rule["for"] = "1s"
@@ -72,7 +71,7 @@ def running(folder, scrape_configs, inside=()):
         *("--config.file=prometheus.yaml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0"),
     )
     log = folder / "prometheus.log"
-    with log.open("w") as output, subprocess.Popen([*inside, *command], cwd=folder, stderr=output) as process:
+    with log.open("w") as output, subprocess.Popen(command, cwd=folder, stderr=output) as process:
 
         def is_ready():
             assert process.poll() is None, log.read_text()
@@ -80,6 +79,6 @@ def running(folder, scrape_configs, inside=()):
 
         try:
             wait_for("Prometheus is ready", is_ready)
-            yield Server(re.search(r'Listening on".* address=(\S+)', log.read_text())[1], tuple(inside))
+            yield Server(re.search(r'Listening on".* address=(\S+)', log.read_text())[1])
         finally:
             process.kill()
