@@ -13,6 +13,8 @@ import os, sys
 folder, count = sys.argv[1], int(sys.argv[2])
 steps = int(sys.argv[3])
 os.chdir(folder)
+for number in range(count):  # beforehand: under load, each would wait for all before it
+    os.makedirs(f"d{number}", exist_ok=True)
 for number in range(count):
     if not os.fork():
         break
@@ -22,7 +24,6 @@ else:
 """
 WORK = {
     "small writers": """
-os.makedirs(f"d{number}", exist_ok=True)
 while True:
     for name in range(20):
         with open(f"d{number}/{name}", "wb") as file:

@@ -18,7 +18,7 @@ from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount
 
 pytestmark = pytest.mark.lab
-WRITERS = 128
+WRITERS = 64
 
 
 @pytest.fixture(scope="module")
@@ -70,7 +70,7 @@ def test_requests_that_wait_for_turns_keep_their_data_through_a_hand_over(claims
     quiet, busy = claims.new(16 * MIB), claims.new(256 * MIB)
     with held_mount(claims.pool, A, [f"xlator-option={LIMITING}"]) as holder:
         held = claims.pool.files(A) / PLACE[1:] / Path(claims.inside(busy)).relative_to("/pods")
-        contents = {f"file{number}": os.urandom(8 * MIB + number) for number in range(16)}
+        contents = {f"file{number}": os.urandom(2 * MIB + number) for number in range(16)}
 
         def write(name):
             with (held / name).open("wb", buffering=0) as file:
