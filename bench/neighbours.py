@@ -36,7 +36,7 @@ def measure(
 ) -> None:
     with (
         tempfile.TemporaryDirectory(prefix="gluster-bench-") as folder,
-        harness.claims_on(Path(folder), "1x3", rootfs=image) as claims,
+        harness.claims_on(Path(folder), "1x3", rootfs=image, disk_size="8G") as claims,
     ):
         quiet, busy = claims.new(GIB // 16), claims.new(6 * GIB)
         for kind, count in chosen:
