@@ -98,11 +98,11 @@ class Claims:
     def snapshot(self, record, **fields):
         return self.new(record.size, is_snapshot=True, source=record.id, **fields)
 
-    def inside(self, record):
-        return f"/pods/{claims.directory(record.shown)}"
+    def inside(self, record, place="/pods"):
+        return f"{place}/{claims.directory(record.shown)}"
 
-    def path(self, record, client=A):
-        return self.pool.files(client) / self.inside(record)[1:]
+    def path(self, record, client=A, place="/pods"):
+        return self.pool.files(client) / self.inside(record, place)[1:]
 
     def used(self, record, client=A):
         """What `df` shows."""

@@ -5,7 +5,7 @@ import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
+from functools import partial
 
 import pytest
 from gluster_sidecar.csi.holder.targets import LIMITING
@@ -28,8 +28,7 @@ def claims(tmp_path_factory):
 def client_with(claims, *options):
     """Yields its holder, and a function that returns a claim's folder."""
     with held_mount(claims.pool, A, [f"xlator-option={option}" for option in (LIMITING, *options)]) as holder:
-        top = claims.pool.files(A) / PLACE[1:]
-        yield holder, lambda claim: top / Path(claims.inside(claim)).relative_to("/pods")
+        yield holder, partial(claims.path, place=PLACE)
 
 
 def error_of(action):

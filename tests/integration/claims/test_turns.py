@@ -6,7 +6,6 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import count
-from pathlib import Path
 from statistics import median
 
 import pytest
@@ -69,7 +68,7 @@ def test_a_quiet_claim_does_not_queue_behind_a_busy_one(claims, machine):
 def test_requests_that_wait_for_turns_keep_their_data_through_a_hand_over(claims):
     quiet, busy = claims.new(16 * MIB), claims.new(256 * MIB)
     with held_mount(claims.pool, A, [f"xlator-option={LIMITING}"]) as holder:
-        held = claims.pool.files(A) / PLACE[1:] / Path(claims.inside(busy)).relative_to("/pods")
+        held = claims.path(busy, place=PLACE)
         contents = {f"file{number}": os.urandom(2 * MIB + number) for number in range(16)}
 
         def write(name):
