@@ -13,8 +13,7 @@
  * processors. None of these knows claims, so the requests wait here instead. A
  * claim's window is the number that may run at once. It is halved while the
  * rounds of news take longer than usual, and grows again while they do not,
- * like TCP's. So it costs little: it shrinks only if requests would wait
- * anyway.
+ * like TCP's. The busy claim pays for that: see docs/performance.md.
  *
  * A claim has no window while no other one is active, on any machine. The news
  * say that, too. Claims with one scope share their turns.
