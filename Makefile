@@ -94,7 +94,8 @@ series: venv ## Writes those commits back into sidecar/patches
 MINUTES ?= 10
 SEED ?=
 chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (docs/chaos.md)
-	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates)
+	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates) \
+		$(if $(RESTING),--resting='$(RESTING)')
 
 browser: venv ## The status page in Debian's chromium, or in what CHROMIUM names
 	$(PYTHON) -m pytest -m browser tests/sidecar

@@ -27,7 +27,12 @@ def main() -> int:
     parser.add_argument("--folder", type=Path, default=Path("build/chaos"), help="for the report")
     parser.add_argument("--updates", action="store_true", help="also interrupt shrinks, growths and rolls")
     parser.add_argument("--faults", default="", help="only the random faults that begin with these words")
+    parser.add_argument("--resting", default="0", help="how many files rest beside the writers' (0)")
     arguments = parser.parse_args()
+    resting = arguments.resting.strip().replace(",", "").replace("_", "")
+    if not resting.isdecimal():
+        say(f"chaos: RESTING={arguments.resting} is not a number of files: give one such as 100000")
+        return 2
     try:
         only = selected(arguments.faults)
     except ValueError as error:
@@ -38,7 +43,14 @@ def main() -> int:
         lab = Lab.from_environment()
         say(f"seed {seed}, on the lab in {lab.record and lab.paths.state}")
         report = run(
-            lab, CHECKOUT, 60 * arguments.minutes, seed, say, with_updates=arguments.updates, only=only
+            lab,
+            CHECKOUT,
+            60 * arguments.minutes,
+            seed,
+            say,
+            with_updates=arguments.updates,
+            only=only,
+            resting_files=int(resting),
         )
     except LabError as error:
         say(f"chaos: {error}")

@@ -79,6 +79,10 @@ class Report:
     """The log of each client, by its name."""
     lock_tenures: list[tuple[float, float]] = field(default_factory=list)
     """See `locker.tenures`."""
+    resting_files: int = 0
+    """How many were compared."""
+    damaged: tuple[str, ...] = ()
+    """How they differ from what was written."""
 
     @property
     def unfinished(self) -> tuple[str, ...]:
@@ -97,6 +101,7 @@ class Report:
             ),
             *(f"not linearizable: {line}" for line in self.shared.broken),
             *(f"/{name} is {TWICE}" for name in self.doubled),
+            *self.damaged,
             *(f"{at - self.began:.0f} s: two machines hold the lock" for at in overlaps(self.lock_tenures)),
         )
 
@@ -115,11 +120,12 @@ class Report:
             else "not healthy after"
         )
         copies = "copies differ" if self.differences else "no copies were seen to differ"
+        resting = f"; {self.resting_files} resting files compared" if self.resting_files else ""
         return (
             f"{injected} faults, {count} acknowledged operations, {self.shared.rounds} rounds of"
             f" contenders, {len(self.broken)} broken promises; {copies}; {healed} the last fault;"
             f" seed {self.seed}, durability {self.durability}; {len(self.pending)} steps in the preview;"
-            f" {len(self.lock_tenures)} grants of the lock"
+            f" {len(self.lock_tenures)} grants of the lock{resting}"
         )
 
 

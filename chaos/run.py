@@ -50,6 +50,7 @@ def run(
     *,
     with_updates: bool = False,
     only: Collection[str] = ALL,
+    resting_files: int = 0,
 ) -> Report:
     """Runs random faults for `seconds`, and then cuts all power. `project` is the stack's folder.
 
@@ -65,7 +66,7 @@ def run(
         return [*happened, *whole_cluster.run(storage, whole_cluster.blackout(storage), happened, say)]
 
     with updating(lab, project) as updates:
-        return replace(under_writers(lab, faults, seed, say), pending=updates.pending())
+        return replace(under_writers(lab, faults, seed, say, resting_files), pending=updates.pending())
 
 
 def random_faults(
@@ -83,7 +84,9 @@ def random_faults(
         end_all(scene.storage.lab)
 
 
-def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed: str, say: Say) -> Report:
+def under_writers(
+    lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed: str, say: Say, resting_files: int = 0
+) -> Report:
     """As `run`, with anything in place of the random faults. `disturb` returns the faults that it caused."""
     storage = Storage(lab)
     storage.wait_until_healthy()
@@ -93,7 +96,9 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
     if not machines:
         raise LabError("every machine has a brick: the writers need one without (LAB_NODES, nodeCount)")
     folder = f"chaos-{seed}-{time.monotonic_ns()}"
-    with workload.at_work(lab, machines, folder) as clients, ExitStack() as sampling:
+    if resting_files:
+        say(f"writing {resting_files:,} resting files")
+    with workload.at_work(lab, machines, folder, resting_files) as clients, ExitStack() as sampling:
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
         samples = sampling.enter_context(storage.sampled())
@@ -146,6 +151,8 @@ def under_writers(lab: Lab, disturb: Callable[[Scene], Sequence[Happened]], seed
         doubled=found.doubled,
         lock_tenures=locker.tenures(client.log() for client in clients.lockers),
         logs=logs,
+        resting_files=0 if hung else resting_files,
+        damaged=found.damaged,
     )
 
 

@@ -5,6 +5,7 @@ One machine has the cleanup client, which deletes the contenders' old files."""
 from __future__ import annotations
 
 import json
+import os
 import shutil
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -15,7 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from chaos import journal
+from chaos import journal, resting
 from chaos.scan import Tree, parse
 from chaos.storage import holds
 from lab.cluster import Lab
@@ -32,6 +33,7 @@ PROGRAM = (
     "contents",
     "files",
     "locker",
+    "resting",
     "scan",
     "sequences",
     "writer",
@@ -46,6 +48,8 @@ HOME = "var/lib/chaos"
 """The folder on each machine that holds the program and the logs."""
 TAIL = 100_000
 """The number of bytes at the end of a log that are searched for the last answer."""
+RESTING_AT_ONCE = 10_000
+"""The number of resting files that one command handles, so that it ends within kubectl's timeout."""
 
 
 def install(home: Path) -> None:
@@ -134,6 +138,8 @@ class Found:
     doubled: tuple[str, ...] = ()
     """The names that the top folder lists twice. The sample app opens its file there with O_CREAT, which no
     writer does with a file that exists."""
+    damaged: tuple[str, ...] = ()
+    """How the resting files differ from what was written."""
 
 
 @dataclass(frozen=True)
@@ -143,6 +149,7 @@ class Workload:
     contenders: tuple[Client, ...]
     cleanup: Client
     lockers: tuple[Client, ...] = ()
+    resting_files: int = 0
 
     @property
     def all(self) -> tuple[Client, ...]:
@@ -182,10 +189,25 @@ class Workload:
         folders = [client.folder for client in (*self.writers, self.contenders[0])]
         with self._reader(CLAIM) as run:
             scans = [run("python3", "-B", "-m", "chaos.scan", folder) for folder in folders]
+            damaged = self._on_resting_files(run, "compare")
         with self._reader(WHOLE_VOLUME) as run:
             top = Counter(run("ls", "-A", VOLUME).splitlines())
         *writers, shared = (parse(json.loads(scan)) for scan in scans)
-        return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1))
+        return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1), damaged)
+
+    def create_resting_files(self) -> None:
+        with self._reader(CLAIM) as run:
+            self._on_resting_files(run, "create")
+        os.sync()  # the machines share our kernel, so no power cut may undo these files
+
+    def _on_resting_files(self, run: Callable[..., str], action: str) -> tuple[str, ...]:
+        """Returns the lines that `chaos.resting` prints."""
+        lines = list[str]()
+        for first in range(0, self.resting_files, RESTING_AT_ONCE):
+            folder = f"{VOLUME}/{self.cleanup.run}/resting-{first}"
+            count = min(RESTING_AT_ONCE, self.resting_files - first)
+            lines += run("python3", "-B", "-m", "chaos.resting", action, folder, str(count)).splitlines()
+        return tuple(lines)
 
     @contextmanager
     def _reader(self, claim: str) -> Iterator[Callable[..., str]]:
@@ -199,11 +221,11 @@ class Workload:
             self.lab.kubectl("delete", "pod", name, "--grace-period=1", "--timeout=120s")
 
 
-def _provision(lab: Lab) -> None:
+def _provision(lab: Lab, size: int) -> None:
     spec = {
         "storageClassName": CLASS,
         "accessModes": ["ReadWriteMany"],
-        "resources": {"requests": {"storage": "1Gi"}},
+        "resources": {"requests": {"storage": str(size)}},
     }
     claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": CLAIM}, "spec": spec}
     lab.kubectl("apply", "-f", "-", stdin=json.dumps(claim))
@@ -211,7 +233,7 @@ def _provision(lab: Lab) -> None:
 
 
 @contextmanager
-def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
+def at_work(lab: Lab, machines: Sequence[int], run: str, resting_files: int = 0) -> Iterator[Workload]:
     """Runs the clients. Their machines are cordoned meanwhile, so that no copy moves there.
 
     Their claim ends in the trash, because it would block a destroy.
@@ -221,14 +243,21 @@ def at_work(lab: Lab, machines: Sequence[int], run: str) -> Iterator[Workload]:
         return tuple(Client(lab, machine, run, kind) for machine in machines)
 
     workload = Workload(
-        lab, clients(Kind.WRITER), clients(Kind.CONTENDER), clients(Kind.CLEANUP)[0], clients(Kind.LOCKER)
+        lab,
+        clients(Kind.WRITER),
+        clients(Kind.CONTENDER),
+        clients(Kind.CLEANUP)[0],
+        clients(Kind.LOCKER),
+        resting_files,
     )
     names = [f"kn{machine}" for machine in machines]
     lab.kubectl("cordon", *names)
     try:
-        _provision(lab)
+        _provision(lab, (1 << 30) + 2 * resting.LARGEST_BYTES * resting_files)
         for machine in machines:
             install(lab.paths.node(machine) / HOME)
+        if resting_files:
+            workload.create_resting_files()
         for client in (*workload.all, workload.cleanup, *workload.lockers):
             client.start(f"{run}-{client.machine}")
         wait_for("all clients are at work", lambda: all(client.answered() for client in workload.all), 120)
