@@ -57,9 +57,10 @@ class Use:
     older holder refuses a Use with an unknown field."""
     no_exec: bool = False
     no_symlinks: bool = False
-    read_only_client: bool = False
+    read_only_client: bool = field(default=False, compare=False)
     """Whether the file system itself must be read-only. From runc 1.2 on, a container whose pod does not ask
-    for `readOnly` can write through a bind mount that is read-only."""
+    for `readOnly` can write through a bind mount that is read-only. It is not compared, because a target that
+    an older holder has published keeps its client."""
 
     def words(self) -> str:
         """Returns a description for logs and error messages."""

@@ -13,14 +13,16 @@ from typing import Any
 
 import grpc
 import pytest
+from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import grpc_server, rpc
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.csi.plugin.node_server import Node
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 from gluster_sidecar.csi.proto import pluginregistration_pb2 as registration
 
-from tests.sidecar.csi.kubelet import MODE, TARGET, Driver, capability, refused
+from tests.sidecar.csi.kubelet import MODE, TARGET, Driver, capability, publish_request, refused
 
 pytestmark = pytest.mark.linux
 
@@ -243,6 +245,22 @@ def test_a_holder_that_hangs_is_not_waited_for_by_a_probe(
             return rpc.call(tmp_path / rpc.SOCKET, method, **words)
 
         assert not Node("kn1", "data", ask).is_ready()
+
+
+def test_beside_an_old_holder_a_snapshot_is_mounted_and_a_read_only_borrower_is_not() -> None:
+    published = []
+
+    def old_holder(method: str, target: str, use: dict[str, Any]) -> None:
+        if "read_only_client" in use:
+            raise Refusal(Code.FAILED_PRECONDITION, "too old for read_only_client: delete it")
+        published.append(Use.from_json(use))
+
+    publish, view = Node("kn1", "data", old_holder).node_publish_volume, {claims.READ_ONLY_ATTRIBUTE: "true"}
+    publish(publish_request(volume_context=view))
+    with pytest.raises(Refusal, match="too old"):
+        publish(publish_request(volume_context=view | {claims.OWNER_ATTRIBUTE: "pvc-owner"}))
+    # Equal, so that the next holder accepts a repeated publish.
+    assert published == [Use("v", "data", read_only=True, read_only_client=True)]
 
 
 # --- unpublish and stats

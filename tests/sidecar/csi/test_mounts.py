@@ -88,20 +88,46 @@ def test_a_read_only_pod_cannot_write(pods: Any, machine: Machine) -> None:
     assert "Read-only file system" in container.shell("echo x > /mnt/volume/x").stderr
 
 
-def test_a_runtime_cannot_make_a_read_only_borrower_writable(pods: Any, machine: Machine) -> None:
-    """From 1.2 on, runc remounts so for each container whose pod does not say `readOnly`."""
+READ_ONLY = {
+    "borrower": ({claims.OWNER_ATTRIBUTE: "pvc-owner", claims.READ_ONLY_ATTRIBUTE: "true"}, capability()),
+    "snapshot": ({claims.READ_ONLY_ATTRIBUTE: "true"}, capability()),
+    "mode": ({}, capability(MODE.MULTI_NODE_READER_ONLY)),
+    "option": ({}, capability(mount_flags=["ro"])),
+}
+MAKE_WRITABLE = "mount -o remount,bind,rw /mnt/volume"
+"""From 1.2 on, runc does this for each container whose pod does not say `readOnly`."""
+
+
+def test_a_runtime_cannot_make_a_read_only_pvc_writable(pods: Any, machine: Machine) -> None:
     folder = {"directory": "owner", "makeDirectory": "true"}
+    readers = {  # first, so that a reader has to create the folder
+        kind: pods().publish(volume_context=folder | marks, volume_capability=access).container()
+        for kind, (marks, access) in READ_ONLY.items()
+    }
     owner = pods().publish(volume_id="pvc-owner", volume_context=folder)
-    marks = {claims.OWNER_ATTRIBUTE: "pvc-owner", claims.READ_ONLY_ATTRIBUTE: "true"}
-    reader = pods().publish(volume_context=folder | marks)
     machine.shell(f"echo shared > {owner.target}/file")
-    container, script = reader.container(), "mount -o remount,bind,rw /mnt/volume && cat /mnt/volume/file"
-    for _ in ("at first", "after a new mount"):
-        wait_for("it reads", lambda: container.shell(script).stdout == "shared\n")
-        assert "Read-only file system" in container.shell("rm -f /mnt/volume/file").stderr
-        machine.break_mounts()
-    wait_for("they are mounted again", lambda: owner.answers() and reader.answers())
+
+    def reads(container: Container) -> bool:
+        return container.shell(f"{MAKE_WRITABLE} && cat /mnt/volume/file").stdout == "shared\n"
+
+    for disturb in (lambda: None, machine.break_mounts):
+        disturb()
+        for kind, container in readers.items():
+            wait_for("it reads", partial(reads, container))
+            assert "Read-only file system" in container.shell("rm -f /mnt/volume/file").stderr, kind
+    wait_for("the owner is mounted again", owner.answers)
     machine.shell(f"rm {owner.target}/file")
+
+
+def test_the_folder_beneath_a_lost_mount_is_not_published(pods: Any, machine: Machine) -> None:
+    """A client's mount can go after the holder has checked it, and before its child opens it."""
+    pod, place = pods(), "/run/unmounted"
+    use = {"volume_id": "v", "volume": "data", "directory": "new", "make_directory": True}
+    request = json.dumps({"place": place, "uses": {pod.target: use}, "without_floor": [pod.target]})
+    answer = machine.shell(f"mkdir {place}; python3 -m gluster_sidecar.csi.holder.bind_mount '{request}'")
+    assert pod.layers() == []
+    assert "has lost its mount" in answer
+    machine.shell(f"rmdir {place}")
 
 
 def test_set_uid_programs_and_device_nodes_do_nothing(pods: Any, machine: Machine) -> None:

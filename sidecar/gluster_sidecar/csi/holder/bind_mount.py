@@ -7,6 +7,7 @@ later.
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import sys
@@ -18,7 +19,7 @@ from typing import Any, Final
 
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.system import filesystem, processes
+from gluster_sidecar.system import filesystem, nofollow, processes
 
 from . import fs_group, mounts
 
@@ -105,13 +106,19 @@ def _show(place: Path, target: str, use: Use, *, floor: bool) -> str:
 
 def _open(place: Path, use: Use) -> int:
     try:
-        return mounts.open_directory(str(place), use.directory, make=use.make_directory)
-    except (FileNotFoundError, NotADirectoryError) as error:
-        raise Refusal(
-            Code.NOT_FOUND,
-            f'volume {use.volume} has no folder {use.directory}: make it, or set makeDirectory to "true"',
-        ) from error
+        with nofollow.open_directory(place, (), os.O_PATH) as top:
+            # Otherwise the pod would get the folder beneath, and write to the holder's own disk.
+            if os.fstat(top).st_dev == place.parent.stat().st_dev:
+                raise Refusal(Code.UNAVAILABLE, f"the client of volume {use.volume} has lost its mount")
+            return mounts.open_directory(f"/proc/self/fd/{top}/.", use.directory, make=use.make_directory)
     except OSError as error:
+        if error.errno in (errno.ENOENT, errno.ENOTDIR) or (
+            use.read_only_client and error.errno == errno.EROFS
+        ):
+            raise Refusal(
+                Code.NOT_FOUND,
+                f'volume {use.volume} has no folder {use.directory}: make it, or set makeDirectory to "true"',
+            ) from error
         raise Refusal(
             Code.UNAVAILABLE, f"folder {use.directory or '/'} of volume {use.volume}: {error.strerror}"
         ) from error

@@ -193,6 +193,21 @@ class Holder:
     def _show(self, target: str, use: Use, *, is_new: bool) -> None:
         self._targets.gate.require_open(use)
         client = self._clients.of(use)
+        try:
+            self._show_from(client, target, use, is_new=is_new)
+        except Refusal as refusal:
+            if not (
+                refusal.code == Code.NOT_FOUND and is_new and use.make_directory and use.read_only_client
+            ):
+                raise
+            # Only a writable client can create the folder. No container has the target yet.
+            writable = self._clients.of(replace(use, read_only_client=False))
+            self._show_from(writable, target, use, is_new=True)
+            self._targets.clear(target)
+            self._clients.release(writable)
+            self._show_from(client, target, use, is_new=True)
+
+    def _show_from(self, client: Client, target: str, use: Use, *, is_new: bool) -> None:
         self._answers_again(client)
         with (
             self._patience.timeout(PUBLISH_SECONDS, hangs=client.is_silent()) as seconds,

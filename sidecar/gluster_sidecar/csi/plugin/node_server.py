@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from gluster_sidecar.contract import claims, volume_attributes
@@ -85,7 +85,7 @@ class Node:
                 if is_unshared and use.group is not None and not use.read_only:
                     with contextlib.suppress(rpc.UnknownMethod):  # an older holder changes only the top
                         self.ask("regroup", target=asked.target_path, use=use.to_json())
-                self.ask("publish", target=asked.target_path, use=use.to_json())
+                self._publish(asked, use)
         except Refusal as refusal:
             if pod and refusal.code in _FINAL:
                 raise Refusal(Code.UNAVAILABLE, str(refusal)) from refusal
@@ -94,6 +94,21 @@ class Node:
             with contextlib.suppress(Refusal):  # an older holder refuses: the pod just gets no Events
                 self.ask("name", target=asked.target_path, pod=pod)
         return csi.NodePublishVolumeResponse()
+
+    def _publish(self, asked: csi.NodePublishVolumeRequest, use: volume_attributes.Use) -> None:
+        """The runtime keeps a mount read-only if the pod asks for that. Otherwise the client has to."""
+        if use.read_only and not (asked.readonly or use.read_only_client):
+            try:
+                self.ask(
+                    "publish", target=asked.target_path, use=replace(use, read_only_client=True).to_json()
+                )
+            except Refusal as refusal:
+                # Such a pod has always started beside an older holder, and that may run for weeks.
+                if "read_only_client" not in str(refusal):
+                    raise
+            else:
+                return
+        self.ask("publish", target=asked.target_path, use=use.to_json())
 
     def node_unpublish_volume(self, asked: csi.NodeUnpublishVolumeRequest) -> csi.NodeUnpublishVolumeResponse:
         given(volume_id=asked.volume_id, target_path=asked.target_path)
