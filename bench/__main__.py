@@ -3,7 +3,7 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
-                    [round-trips] [large-tree] [removal] [usage] [neighbours] [refill]
+                    [round-trips] [large-tree] [removal] [usage] [neighbours] [refill] [budgets]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -23,6 +23,7 @@ from gluster_sidecar.contract.volume_options import COMMON, LATENCY
 
 from bench import (
     backup,
+    budgets,
     claim,
     copies,
     deploy,
@@ -146,6 +147,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "claim": lambda: claim.report(DRIVER_ROUNDS, say),
     "limits": lambda: limits.limits(DRIVER_ROUNDS, say),
     "neighbours": lambda: neighbours.report(say),
+    "budgets": lambda: budgets.report(say),
     "snapshots": lambda: copies.report(say),
     "removal": lambda: removal.report(say),
     "usage": lambda: usage.report(say),

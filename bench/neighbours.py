@@ -40,7 +40,7 @@ def measure(
     ):
         quiet, busy = claims.new(GIB // 16), claims.new(6 * GIB)
         for kind, count in chosen:
-            rest = _quiet_seconds(claims.path(quiet), seconds / 2)
+            rest = quiet_seconds(claims.path(quiet), seconds / 2)
             with loads.running(kind, count, claims.path(busy)) as steps:
                 time.sleep(SETTLE_SECONDS)
                 before = steps()
@@ -49,13 +49,13 @@ def measure(
                 row = f"| {count} {kind} | {alone:.0f} | {1000 * rest:.0f} |"
                 for machine in (harness.A, harness.B):
                     before, began = steps(), time.monotonic()
-                    beside = _quiet_seconds(claims.path(quiet, machine), seconds)
+                    beside = quiet_seconds(claims.path(quiet, machine), seconds)
                     rate = (steps() - before) / (time.monotonic() - began)
                     row += f" {beside / rest:.1f} | {rate / alone:.2f} |"
             say(row)
 
 
-def _quiet_seconds(folder: Path, seconds: float) -> float:
+def quiet_seconds(folder: Path, seconds: float) -> float:
     times: list[float] = []
     end = time.monotonic() + seconds
     while (began := time.monotonic()) < end:

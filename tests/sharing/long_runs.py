@@ -1,5 +1,6 @@
 """Applications that never stop. `Remote` runs this text before `programs`."""
 
+import errno
 import fcntl
 import itertools
 import mmap
@@ -130,6 +131,27 @@ def open_many(count, is_locked=True):
             fcntl.flock(fd, fcntl.LOCK_EX)
         os.write(fd, b"before")
     return fds
+
+
+def lock_bytes(fds, offsets):
+    for fd in fds:
+        for offset in offsets:
+            fcntl.lockf(fd, fcntl.LOCK_EX, 1, offset)
+
+
+def keep_listings(folder, names):
+    """Lists the folder again and again without closing it. Returns how often that has worked."""
+    keep_listings.kept = kept = []
+    try:
+        while True:
+            listing = os.scandir(folder)
+            for _ in range(names):
+                next(listing)
+            kept.append(listing)
+    except OSError as error:
+        if error.errno != errno.ENOMEM:
+            raise
+    return len(kept)
 
 
 def use_many(fds):
