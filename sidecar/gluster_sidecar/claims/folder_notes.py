@@ -25,6 +25,13 @@ def mark(folder: Path) -> str:
     return _read(folder, _MARK)
 
 
+def pass_mark(borrower: Path, owner: Path, text: str) -> None:
+    """Lets a deleted owner's mark follow that of a borrower, before `set_mark` gives that one the `text`.
+    A mark that the owner has for another reason stays."""
+    if (current := mark(owner)) != text and current in ("", mark(borrower)):
+        set_mark(owner, text)
+
+
 def note_undeleted(folder: Path, deleted: datetime) -> None:
     """Keeps a recovery from believing a report that still shows this deletion."""
     with suppress(OSError):  # a full disk must keep nobody from their files

@@ -5,17 +5,19 @@ from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.backup import marks, run
-from gluster_sidecar.backup.catalog import Description
+from gluster_sidecar.backup.catalog import Backup, Description
 from gluster_sidecar.backup.cluster import LiveClaim
 from gluster_sidecar.backup.restic import Failed
 from gluster_sidecar.claims import folder_notes, lending
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.volume import Volume
+from gluster_sidecar.cli.commands.backup_claims import Targets
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.claims import State
+from gluster_sidecar.csi.controller.leader import Leader
 from gluster_sidecar.csi.controller.service import attributes
 
-from tests.sidecar.recovery.site import GIB, now
+from tests.sidecar.recovery.site import GIB, Kubernetes, now
 
 pytestmark = pytest.mark.linux
 BORROWERS = {"reader": "ReadOnlyMany", "writer": "ReadWriteMany"}
@@ -40,6 +42,21 @@ def shared(site):
 def delete_owner(site):
     site.provisioner.delete("pvc-db", is_snapshot=False)
     del site.objects["persistentvolumes"]["pvc-db"], site.objects["persistentvolumeclaims"]["db"]
+
+
+def note_marks(site, **by_name):
+    site.store.load()
+    leader = Mock(provisioner=site.provisioner, _noted_marks={})
+    leader._cluster.marks_by_handle.return_value = {f"pvc-{name}": mark for name, mark in by_name.items()}
+    Leader._note_marks(leader)
+
+
+def begin_backup(site, borrower):
+    heir = LiveClaim(
+        Description(f"shop/{borrower}"), "u", ".gluster-claims/pvc-db/data", owner_id="pvc-db", is_shared=True
+    )
+    marks.require_unmarked(heir, [heir])
+    return run.Run(Mock(), Volume(site.root), Mock(), Mock(), now)._described(heir)
 
 
 def restored(site):
@@ -83,12 +100,36 @@ def test_no_borrower_backs_up_the_remains_of_an_owner_that_was_not_restored(shar
     assert not any(map(shared.mark, BORROWERS))
     assert folder_notes.mark(shared.store.folder("pvc-db")).startswith("recovery")
     delete_owner(shared)
-    heir = LiveClaim(
-        Description("shop/writer"), "u", ".gluster-claims/pvc-db/data", owner_id="pvc-db", is_shared=True
-    )
-    marks.require_unmarked(heir, [heir])
-    with pytest.raises(Failed, match="recovery"):
-        run.Run(Mock(), Volume(shared.root), Mock(), Mock(), now)._described(heir)
+    for mark in ("", "a restore of one file", ""):
+        note_marks(shared, writer=mark)
+        with pytest.raises(Failed, match="recovery"):
+            begin_backup(shared, "writer")
+
+
+def test_the_mark_of_a_deleted_owners_files_outlives_the_borrower_that_had_it(shared):
+    delete_owner(shared)
+    note_marks(shared, writer="bbbb", reader="")
+    shared.provisioner.delete("pvc-writer", is_snapshot=False)
+    note_marks(shared, reader="")
+    with pytest.raises(Failed, match="half changed"):
+        begin_backup(shared, "reader")
+
+
+def test_backups_go_on_once_a_borrower_has_repaired_a_deleted_owners_files(shared):
+    delete_owner(shared)
+    shared.back_up("writer", "bbbb")
+    shared.publish()
+    assert "backup restore shop/writer" in shared.recover("--yes", "--no-restore")
+    for mark in (shared.mark("writer"), "bbbb", ""):
+        note_marks(shared, writer=mark, reader="")
+    assert begin_backup(shared, "writer").title == "shop/writer"
+
+
+def test_a_retained_owner_that_was_bound_again_gets_the_newest_backup(shared):
+    shared.back_up("writer", "bbbb")
+    shared.publish()
+    shared.recover("--yes")
+    assert restored(shared) == ["bbbb=shop/db"]
 
 
 @pytest.mark.parametrize("name", ["db", "back"])
@@ -118,3 +159,17 @@ def test_the_class_of_a_borrower_does_not_make_a_recovered_owner_skip_the_trash(
         shared.provisioner.delete(f"pvc-{name}", is_snapshot=False)
     lending.settle(shared.provisioner, (), ())
     assert shared.store.refresh("pvc-db").state is State.TRASHED
+
+
+def test_a_restored_borrower_belongs_to_the_newest_backup_that_names_it(site):
+    reader, writer = Description("shop/reader"), Description("shop/writer")
+    backups = {
+        "shop/db": Backup("aaaa", now(), Description("shop/db", borrowers=(reader, writer)), True),
+        "shop/writer": Backup("bbbb", now(), replace(writer, borrowers=(reader,)), True),
+    }
+    site.declare("db")
+    site.declare("writer")
+    site.declare("reader", {"directory": ".gluster-claims/pvc-writer/data"})
+    lines = []
+    Targets(Kubernetes(site), lines.append).ensure_borrowers(backups)
+    assert lines == ["shop/writer: has its own backup, which replaces its share of shop/db"]

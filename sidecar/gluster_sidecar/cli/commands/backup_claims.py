@@ -74,9 +74,13 @@ class Targets:
 
     def ensure_borrowers(self, backups: Mapping[str, Backup], *, dry_run: bool = False) -> None:
         """Creates the missing PVCs that have borrowed these files. Call it when the files are back."""
+        owners = dict[str, str]()
         for owner, backup in sorted(backups.items(), key=lambda pair: pair[1].at, reverse=True):
             for borrower in backup.claim.borrowers:
-                if borrower.title in backups or self._claim(borrower.title):
+                if borrower.title in backups:
+                    self.tell(f"{borrower.title}: has its own backup, which replaces its share of {owner}")
+                    continue
+                if owners.setdefault(borrower.title, owner) != owner or self._claim(borrower.title):
                     continue
                 if dry_run:
                     self.tell(f"{borrower.title}: will be created, and borrow from {owner}")
@@ -86,11 +90,7 @@ class Targets:
         bound = [volume for volume in volumes if volume["status"].get("phase") == "Bound"]
         folders = {claim.title: claim.folder for claim in claims(bound, self.source.namespace)}
         apart = sorted(
-            borrower.title
-            for owner, backup in backups.items()
-            for borrower in backup.claim.borrowers
-            if borrower.title in folders.keys() - backups.keys()
-            and folders[borrower.title] != folders.get(owner)
+            title for title in owners.keys() & folders if folders[title] != folders.get(owners[title])
         )
         if apart and not dry_run:
             raise Unavailable(

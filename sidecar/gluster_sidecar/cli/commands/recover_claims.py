@@ -114,10 +114,17 @@ def _affected(
     if own and (own.is_bound or not heirs):
         keeper, backup, since = own, backups.get(declared.title), own.created
         # An owner that was brought back has had its backups under a borrower's name.
-        if heir and shared and shared.at >= heir.created and not (backup and backup.at >= since):
+        if (
+            heir
+            and shared
+            and shared.at >= heir.created
+            and not (backup and backup.at >= max(since, shared.at))
+        ):
             backup, since = shared, heir.created
     else:
-        keeper, backup = heir or heirs[0], shared
+        # Only through a writer can the files be restored later.
+        writers = (other for other in heirs if "ReadWriteMany" in other.declared.modes)
+        keeper, backup = heir or next(writers, heirs[0]), shared
         since = keeper.created
     declared = replace(
         declared, title=keeper.declared.title, backed_up=_shown_instant(backup) if backup else 0.0

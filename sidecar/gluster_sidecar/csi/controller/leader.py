@@ -188,11 +188,14 @@ class Leader:
         """Copies each PVC's mark to its folder, from which it returns after a time in the trash."""
         marks, store = self._cluster.marks_by_handle(), self.provisioner.store
         earlier, self._noted_marks = self._noted_marks, {}
-        for identity in marks.keys() & {record.id for record in store.all()}:
-            key, mark = (self._term, identity), marks[identity][: report.MARK_LENGTH]
+        for record in (record for record in store.all() if record.id in marks):
+            key, mark = (self._term, record.id), marks[record.id][: report.MARK_LENGTH]
+            is_heir = record.lender and record.lender not in marks and not record.is_read_only
             with suppress(OSError):  # the next round tries again, as on a full disk
+                if is_heir and (mark or earlier.get(key) != mark):  # the files outlive this borrower
+                    folder_notes.pass_mark(store.folder(record.id), store.folder(record.lender), mark)
                 if earlier.get(key) != mark:
-                    folder_notes.set_mark(store.folder(identity), mark)
+                    folder_notes.set_mark(store.folder(record.id), mark)
                 self._noted_marks[key] = mark
 
     def _offer_snapshots(self) -> None:
