@@ -103,7 +103,7 @@ config:
     default: {}
     description: >-
       Options of the GlusterFS volume; they win over those of the profile. Set one by `pulumi config set --path 'volumeOptions["network.ping-timeout"]' 10`.
-      cluster.nufa, cluster.switch and storage.gfid2path keep their defaults, which the image's patches rely on; other values are ignored with a warning
+      cluster.nufa, cluster.switch, cluster.use-anonymous-inode and storage.gfid2path keep their defaults, which the image's patches rely on; other values are ignored with a warning
   durability:
     type: string
     default: synced

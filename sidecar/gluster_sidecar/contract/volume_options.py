@@ -110,6 +110,7 @@ UNSUPPORTED: Final[Mapping[str, tuple[bool, str]]] = MappingProxyType(
     {
         "cluster.nufa": (True, _OTHER_DISTRIBUTION),
         "cluster.switch": (True, _OTHER_DISTRIBUTION),
+        "cluster.use-anonymous-inode": (False, "a heal would delete a renamed folder's files from one copy"),
         "storage.gfid2path": (False, "a rebalance needs it to find all hard links of a file"),
     }
 )

@@ -35,6 +35,7 @@ def test_the_namespace_default_gets_a_warning() -> None:
         ("cluster.nufa", True),
         ("cluster.switch", "Enable"),
         ("cluster.switch", "*.jpg:a"),
+        ("cluster.use-anonymous-inode", "no"),
         ("storage.gfid2path", "off"),
     ],
 )
