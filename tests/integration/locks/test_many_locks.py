@@ -50,6 +50,17 @@ def test_a_hand_over_keeps_what_overlapping_calls_have_left(claims, holder):
         assert holder.reported() == []
 
 
+def test_one_call_replaces_thousands_of_ranges(claims, holder):
+    record = claims.new(MIB)
+    with held(claims, record) as start, applications([claims.pool.enter(B)], claims.inside(record)) as remote:
+        application, other = start(0), remote(0)
+        for how in ("LOCK_UN", "LOCK_EX", "LOCK_SH"):
+            [fd] = application.hold_ranges(how, 1, 4_000)
+            application.lock_range(fd, how, 0, 0)
+            assert other.locks_by_byte(f"{how}-0", 4) == [how] * 4
+        assert holder.reported() == []
+
+
 def test_a_claim_gets_no_lock_past_its_limit(claims, holder):
     with held(claims, claims.new(100 * MIB)) as start, held(claims, claims.new(MIB)) as neighbours:
         crowd, neighbour = [start(0) for _ in range(8)], neighbours(0)
