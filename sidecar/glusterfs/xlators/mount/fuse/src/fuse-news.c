@@ -25,7 +25,7 @@
 #define WATCH_TERM (GF_RECALL_MS * MILLISECOND - SLACK / 2)
 /* A brick has a queue if two answers in a row take this much longer than its
  * fastest. That one is slowly forgotten, since the network can change. */
-#define QUEUE_DELAY MILLISECOND
+#define QUEUE_DELAY (MILLISECOND / 2)
 #define DRIFT (MILLISECOND / 100)
 #define PLACES 65536
 /* A place has a time in units of about a quarter of a second. */
