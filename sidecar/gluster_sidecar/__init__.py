@@ -4,7 +4,7 @@ import sys
 
 from .moved import Forwarder
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 """The version of the whole project. A test keeps the Dockerfile's default equal to it."""
 
 sys.meta_path.insert(0, Forwarder())
