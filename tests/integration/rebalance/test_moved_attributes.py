@@ -159,6 +159,30 @@ def test_a_moving_file_shows_its_setgid_bit(pool, name):
         assert (with_acls(pool, CLIENT) / name / folder.file).stat().st_mode & 0o7777 == MODE
 
 
+def list_folder(file, descriptor):
+    os.listdir(file.parent)
+
+
+def check_by_gfid(file, descriptor):
+    file.unlink()  # its other name is not known to this client
+    fcntl.flock(descriptor, fcntl.LOCK_SH)
+
+
+@pytest.mark.parametrize("refresh", [list_folder, check_by_gfid])
+def test_no_answer_shows_the_mode_that_marks_a_move(pool, name, refresh):
+    folder = misplaced(pool, name, "echo data > $F && chmod 644 $F")
+    pool.shell(CLIENT, f"cd /m/{name} && ln {folder.file} twin")
+    file = with_acls(pool, CLIENT) / name / folder.file
+    with file.open() as opened:
+        for node in SOURCE:
+            (folder.on(node) / folder.file).chmod(0o3644)
+        refresh(file, opened)
+        mode = os.fstat(opened.fileno()).st_mode
+    for node in SOURCE:
+        (folder.on(node) / "twin").chmod(0o644)
+    assert mode & 0o7777 == 0o644
+
+
 @pytest.mark.parametrize("create", ["truncate -s 1M $F", "mkfifo $F"], ids=["file", "fifo"])
 def test_a_move_neither_drops_nor_adds_attributes(pool, name, create):
     folder = misplaced(pool, name, f"{create} && setfattr -n security.a -v a $F && touch -d @5 $F")

@@ -1,0 +1,37 @@
+"""A heal undoes no change of times that is made while it runs."""
+
+import os
+
+import pytest
+
+from tests.integration.bare import bricks_away, heal, slow_disk
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, shared_volume
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+NODES, CLIENT, SINK = (1, 2, 3), CLIENTS[0], 1
+TIMES = "trusted.glusterfs.mdata"
+SLOW_HEALS = slow_disk("read,readlink", 1) | {"cluster.data-self-heal-algorithm": "full"}
+KINDS = {
+    "file": ("touch $P", "head -c 6M /dev/urandom >> $P", lambda copy: copy.read_bytes().strip(b"\0")),
+    "folder": ("mkdir $P", "ln -s a b c d e f $P/", os.listdir),
+}
+"""How to create and fill it, and how to see what a copy has."""
+
+
+@pytest.mark.parametrize(("create", "fill", "contents"), KINDS.values(), ids=KINDS)
+def test_times_that_are_set_during_a_heal_stay(tmp_path, create, fill, contents):
+    with shared_volume(tmp_path, "1x3", SLOW_HEALS) as pool:
+        copies = {node: pool.files(node) / "data/brick/entry" for node in NODES}
+        pool.shell(CLIENT, f"P=/m/entry; {create}")
+        with bricks_away(pool, CLIENT, (SINK,), "brick"):
+            pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
+            pool.shell(CLIENT, f"P=/m/entry; {fill}")
+        pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
+        wait_for("the heal has begun", lambda: bool(contents(copies[SINK])))
+        os.utime(pool.files(CLIENT) / "m/entry", (1000, 2000))
+        expected = os.getxattr(copies[2], TIMES)
+        assert len(contents(copies[SINK])) < len(contents(copies[2])), "the heal has ended too early"
+        heal(pool, *NODES)
+        assert [os.getxattr(copy, TIMES) for copy in copies.values()] == [expected] * 3
+        assert (pool.files(CLIENTS[1]) / "m/entry").stat().st_mtime == 2000
