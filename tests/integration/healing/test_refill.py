@@ -121,7 +121,9 @@ def test_the_files_arrive_as_they_are_and_without_a_request_each(pool, start):
     pool.gluster(1, "volume", "profile", "data", "start")
     asked = requests(pool, lambda: refill(pool))
     # Their folder counts too, and so does the one in which the heal daemon parks files.
-    total = len({file.stat().st_ino for file in good.rglob("*")}) + 2
+    entries = [*good.rglob("*"), good, *good.parent.glob(".glusterfs-anonymous-inode-*")]
+    gfids = {os.getxattr(entry, "trusted.gfid") for entry in entries}
+    total = sum(not gfid.startswith(bytes(2)) for gfid in gfids)  # the sample leaves these out
     assert [count_files(str(copy.parent), seconds=60) for copy in (good, new)] == [total] * 2
     arrived, wanted = described(new), described(good)
     assert essence(arrived) == essence(wanted)
