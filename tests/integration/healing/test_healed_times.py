@@ -35,3 +35,18 @@ def test_times_that_are_set_during_a_heal_stay(tmp_path, create, fill, contents)
         heal(pool, *NODES)
         assert [os.getxattr(copy, TIMES) for copy in copies.values()] == [expected] * 3
         assert (pool.files(CLIENTS[1]) / "m/entry").stat().st_mtime == 2000
+
+
+def test_a_folder_keeps_the_time_of_a_file_that_it_gets_while_its_mode_is_healed(tmp_path):
+    with shared_volume(tmp_path, "1x3", slow_disk("removexattr", 4)) as pool:
+        sink, source = (pool.files(node) / "data/brick/folder" for node in (SINK, 2))
+        pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
+        (folder := pool.files(CLIENT) / "m/folder").mkdir()
+        with bricks_away(pool, CLIENT, (SINK,), "brick"):
+            folder.chmod(0o700)
+        pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
+        wait_for("the heal has begun", lambda: sink.stat().st_mode & 0o777 == 0o700)
+        (folder / "new").touch()
+        expected = os.getxattr(source, TIMES)
+        heal(pool, *NODES)
+        assert os.getxattr(sink, TIMES) == expected

@@ -188,7 +188,9 @@ class Leader:
         """Copies each PVC's mark to its folder, from which it returns after a time in the trash."""
         marks, store = self._cluster.marks_by_handle(), self.provisioner.store
         earlier, self._noted_marks = self._noted_marks, {}
-        for record in (record for record in store.all() if record.id in marks):
+        known = (record for record in store.all() if record.id in marks)
+        # The unmarked first, so that a borrower's mark follows at once on one that another has cleared.
+        for record in sorted(known, key=lambda record: marks[record.id]):
             key, mark = (self._term, record.id), marks[record.id][: report.MARK_LENGTH]
             is_heir = record.lender and record.lender not in marks and not record.is_read_only
             with suppress(OSError):  # the next round tries again, as on a full disk
