@@ -47,8 +47,20 @@ class Unsynced:
                 both.allow("deleted file")
                 for slot in slots:
                     both.drop(slot)
+                if self.ranges.keys() & slots:
+                    self._drop_on_other_machine(inode)
             elif is_file(both.state[path]):
                 self._recover_file(path, slots)
+
+    def _drop_on_other_machine(self, inode):
+        """The unsynced writes of a deleted file may be lost, and there is no name to repeat them by."""
+        both = self.both
+        both.machine = 1 - both.machine
+        both.observe()
+        for slot in [slot for slot in both.slots[both.machine] if both.state[str(slot)]["ino"] == inode]:
+            both.drop(slot)
+        both.machine = 1 - both.machine
+        both.observe()
 
     def _recover_file(self, path, slots):
         both = self.both
