@@ -99,6 +99,16 @@ def test_a_file_without_a_name_leaves_no_mark(pool: Pool) -> None:
     assert not (pool.files(LEAVES) / handle[1:]).exists()
 
 
+def test_new_entries_of_each_kind_are_healed_after_a_change_of_their_owner(pool: Pool) -> None:
+    """As tar and rsync create them: afr-marked-symlinks.patch. Without it the heal never ends."""
+    create = "ln -s file link && ln link twin && mkfifo pipe && echo text > file && mkdir inner"
+    with unhealed(pool, f"mkdir unpacked && cd unpacked && {create} && chown -h 1000 *"):
+        pass
+    source, sink = (pool.shell(node, "stat -c '%N %F %u %h' /data/brick/unpacked/*") for node in COPIES)
+    assert source.count("'file' symbolic link 1000") == 2
+    assert sink == source
+
+
 def test_two_removed_links_of_a_file_stay_removed(pool: Pool) -> None:
     """The heal moves such names away under the file's GFID, and a rename between two links of one file does
     nothing: afr-removed-links.patch."""
