@@ -93,6 +93,15 @@ def test_a_change_of_the_owner_minds_the_pods_of_writers_in_all_namespaces(teams
     assert writers(teams, owner) == {OWNER: "pod ci/app"}
 
 
+def test_a_volume_is_read_only_by_its_mode_and_not_by_a_field_that_the_kubelet_ignores(teams):
+    teams.run_pod(OWNER)
+    spec = teams.volumes[teams.pvcs[OWNER]["spec"]["volumeName"]]["spec"]
+    spec["csi"]["readOnly"] = True
+    assert writers(teams, [claim for claim in bound_claims(teams) if claim.title == OWNER])
+    spec["accessModes"] = ["ReadOnlyMany"]
+    assert not writers(teams, [claim for claim in bound_claims(teams) if claim.title == OWNER])
+
+
 @pytest.mark.parametrize("borrower", [WRITER, READER])
 def test_no_revert_import_or_undo_goes_through_a_borrower(teams, claims, borrower):
     namespace, name = borrower.split("/")

@@ -53,7 +53,9 @@ def writers(storage: Source, targets: Sequence[Claim]) -> dict[str, str]:
 def _is_read_only(volume: Object) -> bool:
     spec, csi = volume["spec"], volume["spec"].get("csi") or {}
     borrows_to_read = {OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE} <= {*(csi.get("volumeAttributes") or ())}
-    return borrows_to_read or bool(csi.get("readOnly")) or "ro" in (spec.get("mountOptions") or ())
+    # The kubelet mounts with the first mode, and does not tell a driver of the field `csi.readOnly`.
+    has_mode = spec.get("accessModes", [])[:1] == ["ReadOnlyMany"]
+    return borrows_to_read or has_mode or "ro" in (spec.get("mountOptions") or ())
 
 
 def _is_sample_app(pod: Object) -> bool:
