@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 _MARK: Final = "user.recovery.mark"
+_AND: Final = ", and also "
 _UNDELETED: Final = "user.recovery.undeleted"
 
 
@@ -27,9 +28,12 @@ def mark(folder: Path) -> str:
 
 def pass_mark(borrower: Path, owner: Path, text: str) -> None:
     """Lets a deleted owner's mark follow that of a borrower, before `set_mark` gives that one the `text`.
-    A mark that the owner has for another reason stays."""
-    if (current := mark(owner)) != text and current in ("", mark(borrower)):
-        set_mark(owner, text)
+    A mark that the owner has for another reason stays. With two reasons, no borrower can clear it."""
+    if (current := mark(owner)) in ("", mark(borrower)):
+        if current != text:
+            set_mark(owner, text)
+    elif text not in current and _AND not in current:
+        set_mark(owner, current + _AND + text)
 
 
 def note_undeleted(folder: Path, deleted: datetime) -> None:

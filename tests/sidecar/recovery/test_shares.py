@@ -115,6 +115,19 @@ def test_the_mark_of_a_deleted_owners_files_outlives_the_borrower_that_had_it(sh
         begin_backup(shared, "reader")
 
 
+def test_a_repair_through_one_borrower_does_not_clear_the_mark_of_another(shared):
+    modes = (BORROWERS["writer"],)
+    second = Record("pvc-second", GIB, now(), "shop/second", modes=modes, source="pvc-db", is_view=True)
+    shared.provisioner.create(second, 0)
+    delete_owner(shared)
+    note_marks(shared, writer="aaaa", second="")
+    note_marks(shared, writer="aaaa", second="bbbb")
+    shared.provisioner.delete("pvc-second", is_snapshot=False)
+    note_marks(shared, writer="")
+    with pytest.raises(Failed, match="bbbb"):
+        begin_backup(shared, "writer")
+
+
 def test_backups_go_on_once_a_borrower_has_repaired_a_deleted_owners_files(shared):
     delete_owner(shared)
     shared.back_up("writer", "bbbb")
