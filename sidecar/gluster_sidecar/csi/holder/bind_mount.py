@@ -115,9 +115,9 @@ def _open(place: Path, use: Use) -> int:
         if error.errno in (errno.ENOENT, errno.ENOTDIR) or (
             use.read_only_client and error.errno == errno.EROFS
         ):
+            remedy = "recreate the pod" if use.make_directory else 'set makeDirectory to "true"'
             raise Refusal(
-                Code.NOT_FOUND,
-                f'volume {use.volume} has no folder {use.directory}: make it, or set makeDirectory to "true"',
+                Code.NOT_FOUND, f"volume {use.volume} has no folder {use.directory}: make it, or {remedy}"
             ) from error
         raise Refusal(
             Code.UNAVAILABLE, f"folder {use.directory or '/'} of volume {use.volume}: {error.strerror}"
