@@ -122,6 +122,12 @@ class Attributes:
         member.write("f", "new")
         assert (a.read("f"), stat.S_IMODE(a.stat("f")["mode"])) == ("new", 0o775)
 
+    def test_a_reader_may_ask_for_appends(self, start):
+        member = start(1)
+        start(0).each([("write", "f", text := "x" * 200_000), ("call", "chmod", "f", 0o444)])
+        member.become(MEMBER, GROUP)
+        assert member.pread(member.call("open", "f", os.O_RDONLY | os.O_APPEND)) == text
+
     def test_an_open_has_the_right_that_another_machine_has_just_granted(self, start):
         """The kernel ignores new attributes that an invalidation overtakes, which can cost one try.
         A cache that kept the old mode would refuse both."""

@@ -9,13 +9,15 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from uuid import UUID
 
 import pytest
 from gluster_sidecar.daemon.blame import COUNTERS, DOUBT
 from gluster_sidecar.gluster.gfid import handle_of
 
-from tests.integration.bare import await_bricks, bare, become_peers, heal, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, heal, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.observations import blame
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
@@ -24,6 +26,7 @@ pytestmark = [pytest.mark.lab]
 
 STAYS, LEAVES, CLIENT = 1, 2, 3
 COPIES = (STAYS, LEAVES)
+TIMES = "trusted.glusterfs.mdata"
 
 
 @pytest.fixture(scope="module")
@@ -109,15 +112,88 @@ def test_new_entries_of_each_kind_are_healed_after_a_change_of_their_owner(pool:
     assert sink == source
 
 
+@pytest.mark.thorough
 def test_two_removed_links_of_a_file_stay_removed(pool: Pool) -> None:
     """The heal moves such names away under the file's GFID, and a rename between two links of one file does
-    nothing: afr-removed-links.patch."""
+    nothing: afr-link-counts.patch."""
     pool.shell(CLIENT, "cd /m && echo linked > one && ln one two && ln one three")
     with unhealed(pool, "rm two three"):
         pass
     one, other = names(pool)
     assert "two" not in one
     assert one == other
+
+
+@contextmanager
+def reading_from(pool: Pool, node: int) -> Iterator[str]:
+    """Yields a new mount that prefers that copy, as one on its node does."""
+    options = f"*.choose-local=off,xlator-option=*.read-subvolume-index={COPIES.index(node)}"
+    pool.shell(
+        CLIENT, f"mkdir -p /own && mount -t glusterfs -o 'xlator-option={options}' {host(STAYS)}:/data /own"
+    )
+    try:
+        state = "cat /own/.meta/graphs/active/*-client-*/private"
+        wait_for("it has both", lambda: pool.shell(CLIENT, state).count("connected = 1") == 2)
+        yield "/own"
+    finally:
+        pool.shell(CLIENT, "umount /own")
+
+
+def test_link_counts_are_right_before_and_after_a_heal(pool: Pool) -> None:
+    """Only folders are marked, and the heal hides old names: afr-link-counts.patch."""
+    create = "touch a/gains a/loses a/renamed a/down b/up && ln a/loses b/lost"
+    pool.shell(CLIENT, f"mkdir -p /m/links/a /m/links/b && cd /m/links && {create}")
+    change = "ln a/gains b/gained && rm b/lost && mv a/renamed a/new && mv a/down b && mv b/up a"
+    counts, expected = "stat -c %h a/gains a/loses a/new b/down a/up", ["2", "1", "1", "1", "1"]
+    with unhealed(pool, f"cd links && {change}"), reading_from(pool, LEAVES) as own:
+        assert pool.shell(CLIENT, f"cd {own}/links && {counts}").split() == expected
+    on_bricks = [pool.shell(node, f"cd /data/brick/links && {counts}") for node in COPIES]
+    assert on_bricks[0] == on_bricks[1]
+    with reading_from(pool, LEAVES) as own:
+        assert pool.shell(CLIENT, f"cd {own}/links && {counts}").split() == expected
+
+
+@pytest.mark.parametrize(
+    ("change", "text"),
+    [("echo new >> open", b"old\nnew\n"), pytest.param("true", b"old\n", marks=pytest.mark.thorough)],
+    ids=["changed", "unchanged"],
+)
+def test_an_open_file_is_not_read_from_a_copy_that_has_missed_its_deletion(pool: Pool, change, text) -> None:
+    """Only that copy still finds it by its GFID: afr-deleted-files.patch."""
+    pool.shell(CLIENT, "echo old > /m/open")
+    with (pool.files(CLIENT) / "m/open").open("rb", buffering=0) as file:
+        with unhealed(pool, f"{change} && rm open"):
+            os.fchmod(file.fileno(), 0o600)
+            status = os.fstat(file.fileno())
+            assert (status.st_mode & 0o777, status.st_nlink, status.st_size) == (0o600, 0, len(text))
+            assert file.read() == text
+        assert os.pread(file.fileno(), 100, 0) == text
+
+
+@pytest.mark.thorough
+def test_an_open_file_is_not_taken_for_deleted_by_a_copy_that_has_missed_its_link(pool: Pool) -> None:
+    pool.shell(CLIENT, "mkdir /m/from /m/to && echo text > /m/from/file")
+    with unhealed(pool, "ln from/file to/file"), (pool.files(CLIENT) / "m/from/file").open("rb") as file:
+        pool.shell(CLIENT, "rm /m/from/file")
+        assert Path(f"/proc/self/fd/{file.fileno()}").read_text() == "text\n"  # a lookup by its GFID
+        assert os.fstat(file.fileno()).st_nlink == 1
+        os.fchmod(file.fileno(), 0o600)
+        assert pool.shell(CLIENT, "stat -c %a /m/to/file") == "600\n"
+
+
+@pytest.mark.thorough
+def test_a_copy_without_times_gives_no_file_the_time_of_its_heal(pool: Pool) -> None:
+    """A new copy is so if a lookup reaches it just before the end of its heal: afr-link-counts.patch."""
+    pool.shell(CLIENT, "touch -d @1000 /m/dated")
+    source, sink = (pool.files(node) / "data/brick/dated" for node in COPIES)
+    times = os.getxattr(source, TIMES)
+    with no_heals(pool):
+        with bricks_away(pool, CLIENT, (LEAVES,), "brick"):  # which keeps the times in memory, too
+            os.removexattr(sink, TIMES)
+            os.utime(sink)
+        with reading_from(pool, LEAVES) as own:
+            pool.shell(CLIENT, f"test -e {own}/dated")
+        assert os.getxattr(source, TIMES) == times
 
 
 def test_the_times_of_a_folder_are_no_split_brain(pool: Pool) -> None:
