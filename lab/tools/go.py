@@ -27,6 +27,9 @@ UNOPTIMISED: Final = "-gcflags=all=-N -l -dwarf=false"
 QUICK_COMPILE: Final = (UNOPTIMISED, "-gcflags=std=-dwarf=false")
 """Takes two thirds of the time. The standard library stays optimised: programs spend their time there."""
 
+NICENESS: Final = 19
+"""Go can fill any idle core, and much of the image's build can use only one. So that build goes first."""
+
 _COMPILER: Final = threading.Lock()
 """Two builds at once would each compile the packages that they share."""
 
@@ -125,6 +128,7 @@ def build(program: Program, draft: Path, say: Say) -> None:
             detail=lambda lines: f"{len(lines)} of at most {total} packages",
             cwd=program.source,
             env=environment(),
+            niceness=NICENESS,
         )
     progress.done(f"{program.name} {program.version}: built in {progress.elapsed:.0f} s")
 

@@ -71,6 +71,7 @@ def watch(
     detail: Callable[[list[str]], str] = nothing,
     cwd: Path | None = None,
     env: Mapping[str, str] | None = None,
+    niceness: int = 5,
 ) -> list[str]:
     """Runs a program to completion and returns its output lines, including standard error.
 
@@ -81,7 +82,7 @@ def watch(
     with path.open("wb") as output:
         try:
             process = subprocess.Popen(
-                [*DIES_WITH_US, "nice", "-n", "5", *argv],
+                [*DIES_WITH_US, "nice", "-n", str(niceness), *argv],
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
