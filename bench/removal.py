@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 import time
@@ -20,6 +21,8 @@ from tests.integration.claims import provisioned as harness
 COUNTS: Final = (20_000, 200_000)
 PAUSE_SECONDS: Final = 0.2
 """The controller's, between two rounds."""
+RELEASED_SECONDS: Final = 180
+"""The last release removes file after file, so a longer run tells no more."""
 RELEASED: Final = """
 import sys, time
 from pathlib import Path
@@ -37,15 +40,26 @@ def report(say: Callable[[str], None], counts: Sequence[int] = COUNTS, layout: s
     options = dict(DURABILITY["acknowledged"])
     with scratch() as folder, harness.claims_on(folder, layout, options, disk_size="16G") as claims:
         for count in counts:
-            command = [sys.executable, "-c", RELEASED, str(claims.provisioner.store.root)]
-            checkout = releases.source(releases.NEWEST) / "sidecar"
-            old = float(subprocess.check_output([*command, _deleted(claims, count).id], cwd=checkout))
-            claims.provisioner.store.load()
-            new = _seconds(claims, _deleted(claims, count))
+            old = _released_rate(claims, count)
+            new = count / _seconds(claims, _deleted(claims, count))
             say(
-                f"{count:,} files, ten in a folder, {layout}: removed in {new:.1f} s, and in {old:.1f} s by"
-                f" the last release; {count / new:,.0f} and {count / old:,.0f} a second, {old / new:.1f} to 1"
+                f"{count:,} files, ten in a folder, {layout}: {new:,.0f} removed a second, and {old:,.0f} by"
+                f" the last release; {new / old:.1f} to 1"
             )
+
+
+def _released_rate(claims: harness.Claims, count: int) -> float:
+    store, claim = claims.provisioner.store, _deleted(claims, count)
+    command = [sys.executable, "-c", RELEASED, str(store.root), claim.id]
+    checkout = releases.source(releases.NEWEST) / "sidecar"
+    try:
+        rate = count / float(subprocess.check_output(command, cwd=checkout, timeout=RELEASED_SECONDS))
+    except subprocess.TimeoutExpired:
+        left = sum(len(files) for _, _, files in os.walk(store.folder(claim.id) / DATA))
+        rate = (count - left) / RELEASED_SECONDS
+    store.load()
+    _seconds(claims, claim)  # for what is left
+    return rate
 
 
 def _deleted(claims: harness.Claims, count: int) -> Any:
