@@ -3,6 +3,7 @@
 import os
 
 import pytest
+from gluster_sidecar.gluster.file_times import XATTR as TIMES
 
 from tests.integration.bare import bricks_away, heal, slow_disk
 from tests.integration.commands import wait_for
@@ -10,7 +11,6 @@ from tests.integration.sharing.pools import CLIENTS, shared_volume
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 NODES, CLIENT, SINK = (1, 2, 3), CLIENTS[0], 1
-TIMES = "trusted.glusterfs.mdata"
 SLOW_HEALS = slow_disk("read,readlink", 1) | {"cluster.data-self-heal-algorithm": "full"}
 KINDS = {
     "file": ("touch $P", "head -c 6M /dev/urandom >> $P", lambda copy: copy.read_bytes().strip(b"\0")),

@@ -14,10 +14,11 @@ from uuid import UUID
 
 import pytest
 from gluster_sidecar.daemon.blame import COUNTERS, DOUBT
+from gluster_sidecar.gluster.file_times import XATTR as TIMES
 from gluster_sidecar.gluster.gfid import handle_of
 
 from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, heal, start_volume
-from tests.integration.commands import wait_for
+from tests.integration.claims.provisioned import await_bricks_at
 from tests.integration.observations import blame
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
@@ -26,7 +27,6 @@ pytestmark = [pytest.mark.lab]
 
 STAYS, LEAVES, CLIENT = 1, 2, 3
 COPIES = (STAYS, LEAVES)
-TIMES = "trusted.glusterfs.mdata"
 
 
 @pytest.fixture(scope="module")
@@ -112,7 +112,6 @@ def test_new_entries_of_each_kind_are_healed_after_a_change_of_their_owner(pool:
     assert sink == source
 
 
-@pytest.mark.thorough
 def test_two_removed_links_of_a_file_stay_removed(pool: Pool) -> None:
     """The heal moves such names away under the file's GFID, and a rename between two links of one file does
     nothing: afr-link-counts.patch."""
@@ -132,8 +131,7 @@ def reading_from(pool: Pool, node: int) -> Iterator[str]:
         CLIENT, f"mkdir -p /own && mount -t glusterfs -o 'xlator-option={options}' {host(STAYS)}:/data /own"
     )
     try:
-        state = "cat /own/.meta/graphs/active/*-client-*/private"
-        wait_for("it has both", lambda: pool.shell(CLIENT, state).count("connected = 1") == 2)
+        await_bricks_at(pool, CLIENT, "/own", 2)
         yield "/own"
     finally:
         pool.shell(CLIENT, "umount /own")
