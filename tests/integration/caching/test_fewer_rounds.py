@@ -55,7 +55,8 @@ def test_a_rename_within_a_set_locks_its_folder_once(pool, start):
     """DHT hashes rsync's temporary name as the final one. The file and the folder make two locks."""
     a = start(0)
     names = [f"f{number}" for number in range(TIMES)]
-    a.each([("write", f".{name}.abcdef", "") for name in names])
+    # A file from `open` comes with its lock, which saves some of the renames a request.
+    a.each([("call", "mknod", f".{name}.abcdef") for name in names])
     steps = [("call", "rename", f".{name}.abcdef", name) for name in names]
     asked = requests(pool, lambda: a.each(steps))
     assert round(asked["INODELK"] / asked["RENAME"]) == 2 * len(("lock", "unlock"))
