@@ -13,6 +13,7 @@ from gluster_sidecar.contract import (
     STATUS_NAME,
     SettledKey,
     StatusKey,
+    controller_name,
     first_release,
     settled_mark,
 )
@@ -83,6 +84,7 @@ def status(objects: Objects) -> View:
         way_out=way_out(seen.cluster),
         had_volume=bool(seen.cluster.notes.balanced),
         has_blank_disks=any(member.lost for member in seen.cluster.members.values()),
+        stopped_pods=tuple(_stopped_pods(seen)),
     )
     verdict = judge(facts)
     return View(
@@ -114,6 +116,16 @@ def _unfiltered(objects: Objects) -> Iterator[str]:
     if recent:
         others = f" (and {len(recent) - 1} more)" if len(recent) > 1 else ""
         yield f"{min(recent)}{others}; see docs/security.md"
+
+
+def _stopped_pods(seen: ClusterSnapshot) -> Iterator[str]:
+    if all(host.silent for host in seen.hosts.values()):
+        for node, host in sorted(seen.hosts.items()):
+            what = f"pod {host.pod}" if host.pod else f"rc {controller_name(node)}"
+            yield (
+                f"Storage node {node} does not run, because {host.silent.rstrip('.')}. See `kubectl describe"
+                f" -n {seen.cluster.namespace} {what}`"
+            )
 
 
 def _where(advice: tuple[str, ...], objects: Objects, seen: ClusterSnapshot) -> Iterator[str]:

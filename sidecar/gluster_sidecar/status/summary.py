@@ -45,6 +45,8 @@ class Facts:
     way_out: str = ""
     had_volume: bool = False
     has_blank_disks: bool = False
+    stopped_pods: tuple[str, ...] = ()
+    """Why no storage pod can lead, a line for each. Empty if one of them runs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,8 +72,7 @@ def judge(facts: Facts) -> Verdict:
     if facts.unknown:
         return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
     if stale:
-        advice = "See why the sidecars elect no leader: kubectl logs POD -c sidecar"
-        return Verdict(Level.UNKNOWN, f"{stale} The last known state: {data}", (advice,))
+        return Verdict(Level.UNKNOWN, f"{stale} The last known state: {data}", _why_no_leader(facts))
     if any(not one.in_sync for one in facts.sets):
         return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
     if not all(one.is_in_sync for one in facts.sets):
@@ -97,11 +98,11 @@ def _without_volume(facts: Facts) -> Verdict:
         return Verdict(Level.UNKNOWN, summary, advice)
     if facts.troubles:
         return Verdict(Level.OPERATOR, "No volume has been reported.", facts.troubles)
-    if facts.unknown or (stale := _stale(facts.leader)):
-        said = "Whether there is a volume is not known."
-        return Verdict(
-            Level.UNKNOWN, said if facts.unknown else f"{said} {stale}", tuple(_why_unknown(facts))
-        )
+    if facts.unknown:
+        return Verdict(Level.UNKNOWN, "Whether there is a volume is not known.", tuple(_why_unknown(facts)))
+    if stale := _stale(facts.leader):
+        summary = f"Whether there is a volume is not known. {stale}"
+        return Verdict(Level.UNKNOWN, summary, _why_no_leader(facts))
     if facts.had_volume:
         return Verdict(Level.UNKNOWN, "The leader's glusterd does not report the volume.")
     return Verdict(Level.WORKING, "The volume has not been created yet, so it cannot be mounted.", ())
@@ -114,6 +115,10 @@ def _stale(leader: Leader | None) -> str:
     if leader.renewed_seconds > STALE_SECONDS:
         return f"There has been no leader for {duration(leader.renewed_seconds)}."
     return ""
+
+
+def _why_no_leader(facts: Facts) -> tuple[str, ...]:
+    return facts.stopped_pods[:3] or ("See why the sidecars elect no leader: kubectl logs POD -c sidecar",)
 
 
 def _data(facts: Facts) -> Iterator[str]:

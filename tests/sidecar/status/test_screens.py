@@ -23,6 +23,8 @@ from tests.sidecar.planner.worlds import run_until
 from tests.sidecar.status.states import (
     STATES,
     cluster,
+    forming,
+    healthy,
     shrink,
     view,
 )
@@ -86,3 +88,17 @@ def test_a_volume_with_no_record_of_a_spread_is_not_working_for_good():
     written = cluster()
     written.changes[STATUS_NAME] = {StatusKey.BALANCED: "", StatusKey.REBALANCE_BRICKS: ""}
     assert status(written.objects()).level is Level.HEALTHY
+
+
+@pytest.mark.parametrize("state", [forming, healthy])
+def test_without_a_leader_the_advice_names_the_pods_that_cannot_start(state):
+    objects = replace(state(), lease=None)
+    first, _, *others = objects.pods
+    for pod in (first, *others):
+        pod["status"]["containerStatuses"][0]["state"] = {"waiting": {"reason": "ImagePullBackOff"}}
+    assert "elect no leader" in status(objects).advice[0], "the second pod runs"
+
+    advice = status(replace(objects, pods=(first, *others))).advice
+    describe = f"`kubectl describe -n {objects.namespace}"
+    assert advice[0].endswith(f"ImagePullBackOff. See {describe} pod {first['metadata']['name']}`")
+    assert advice[1] == f"Storage node 2 does not run, because it has no pod. See {describe} rc gluster-2`"
