@@ -58,8 +58,8 @@ class Jobs(JobRunner):
     def _template(self) -> Object:
         if (found := find(self.source, self._path("cronjobs"), BACKUP)) is None:
             raise Unavailable(
-                f"no storage cluster in namespace {self.source.namespace} has backups: name the storage's"
-                " with -n, or give its stack the setting `backup` (docs/backup.md)"
+                f"no storage cluster in namespace {self.source.namespace} has backups: give its stack the"
+                " setting `backup` (docs/backup.md), or use -n if the storage is in another namespace"
             )
         return found
 
