@@ -21,16 +21,16 @@ FOLDER: Final = "var/lib/local-path"
 _NAMESPACE: Final = "kube-system"
 
 
-def commands(paths: Paths, programs: Path) -> dict[str, list[str]]:
-    """Returns the command of each provisioner. `programs` is the folder that has them."""
+def commands(paths: Paths, csi_provisioner: Path, local_path_provisioner: Path) -> dict[str, list[str]]:
+    """Returns the command of each provisioner."""
     access = f"--kubeconfig={paths.pki / 'hub.kubeconfig'}"
     return {
         "csi-provisioner": [
-            *(str(programs / "csi-provisioner"), access, f"--csi-address={paths.sockets / 'csi.sock'}"),
+            *(str(csi_provisioner), access, f"--csi-address={paths.sockets / 'csi.sock'}"),
             *("--extra-create-metadata", "--default-fstype=ext4", "--strict-topology"),
         ],
         "local-path-provisioner": [
-            *(str(programs / "local-path-provisioner"), "start", access),
+            *(str(local_path_provisioner), "start", access),
             *(f"--namespace={_NAMESPACE}", "--service-account-name=default"),
         ],
     }

@@ -74,7 +74,8 @@ class Lab:
 
     def offer_classes(self, say: Say = print) -> None:
         """Adds the StorageClasses of `lab.classes` to a running lab. Builds their provisioners once."""
-        commands = classes.commands(self.paths, programs.provisioners(say))
+        provisioners = programs.csi(say) / "csi-provisioner", programs.local_path_provisioner(say)
+        commands = classes.commands(self.paths, *provisioners)
         self.kubectl("apply", "--server-side", "-f", "-", stdin=classes.all_objects())
         for name, argv in commands.items():
             self.registry.ensure(name, argv, self.paths.hub, {}, say)

@@ -18,6 +18,7 @@ def main(lab_only: bool) -> int:
         rootfs.image()
         programs.sanity(say)
         programs.linearizable(say)
+        programs.local_path_provisioner(say)
         seaweedfs.weed()
         rest_server.ensure(say)
         releases.image_archive(releases.NEWEST, say)

@@ -45,22 +45,16 @@ CSI: Final = Program(
     ),
     ("-tags=osusergo,grpcnotrace", *QUICK),  # as for Pulumi, so that their common packages are compiled once
 )
+# With the sidecars' versions and flags, Go has compiled most of its packages already.
+LOCAL_PATH: Final = Program(
+    "local-path-provisioner", "v0.0.37", ("github.com/rancher/local-path-provisioner",), CSI.flags, "csi"
+)
 
 SANITY: Final = Program(
     "sanity",
     "(csi-sanity v5.6.0)",
     ("github.com/kubernetes-csi/csi-test/v5/cmd/csi-sanity",),
     QUICK,
-)
-
-CLASSES: Final = Program(
-    "classes",
-    "(external-provisioner v6.3.0, local-path-provisioner v0.0.37)",
-    (
-        "github.com/kubernetes-csi/external-provisioner/v6/cmd/csi-provisioner",
-        "github.com/rancher/local-path-provisioner",
-    ),
-    ("-gcflags=all=-dwarf=false", NO_DEBUG),
 )
 
 STORAGE_SUITE: Final = Program("storage", f"(Kubernetes' e2e tests {KUBERNETES})", (".", "./agnhost"), QUICK)
@@ -121,9 +115,9 @@ def helm(say: Say) -> Path:
     return cache.obtain(HELM.folder, lambda draft: go.build(HELM, draft, say)) / "helm"
 
 
-def provisioners(say: Say) -> Path:
-    """A folder with `csi-provisioner` and `local-path-provisioner`, for a lab with StorageClasses."""
-    return cache.obtain(CLASSES.folder, lambda draft: go.build(CLASSES, draft, say))
+def local_path_provisioner(say: Say) -> Path:
+    """Returns the provisioner of k3s and kind, for a lab with StorageClasses."""
+    return cache.obtain(LOCAL_PATH.folder, lambda draft: go.build(LOCAL_PATH, draft, say)) / LOCAL_PATH.name
 
 
 def yaml_host(say: Say) -> Path:

@@ -80,9 +80,9 @@ def test_a_policy_of_the_machine_stays(tmp_path: Path, monkeypatch: pytest.Monke
 
 
 @pytest.mark.parametrize(
-    ("answer", "known"), [("go1.26.8", (1, 26)), ("go1.27rc1", (1, 27)), ("devel", (0, 0))]
+    ("answer", "known"), [("go1.26.8", (1, 26, 8)), ("go1.27rc1", (1, 27)), ("devel", ())]
 )
-def test_the_version_of_a_toolchain(tmp_path: Path, answer: str, known: tuple[int, int]) -> None:
+def test_the_version_of_a_toolchain(tmp_path: Path, answer: str, known: tuple[int, ...]) -> None:
     assert go.version(script(tmp_path / "go", f"echo {answer}")) == known
 
 
@@ -101,10 +101,9 @@ def test_an_old_toolchain_is_left_alone(tmp_path: Path, monkeypatch: pytest.Monk
 
 
 def test_go_mod_files_ask_for_no_newer_toolchain_than_is_looked_for() -> None:
-    for program in (programs.KUBE, programs.CSI, programs.LINEARIZABLE, engine.PROGRAM):
-        asked = re.search(r"^go (\d+)\.(\d+)", (program.source / "go.mod").read_text(), re.MULTILINE)
-        assert asked is not None
-        assert (int(asked[1]), int(asked[2])) <= go.NEEDED
+    files = go.SOURCES.glob("*/go.mod")
+    asked = [re.search(r"^go (\d+)\.(\d+)\.(\d+)", file.read_text(), re.MULTILINE) for file in files]
+    assert max(tuple(map(int, line.groups())) for line in asked) <= go.NEEDED
 
 
 def test_reported_versions_match_the_go_modules() -> None:
@@ -113,6 +112,7 @@ def test_reported_versions_match_the_go_modules() -> None:
     csi = (programs.CSI.source / "go.mod").read_text()
     for name, version in re.findall(r"(external-\w+) (v[\d.]+)", programs.CSI.version):
         assert re.search(rf"kubernetes-csi/{name}/v\d+ {re.escape(version)}\b", csi)
+    assert f"{programs.LOCAL_PATH.name} {programs.LOCAL_PATH.version} " in csi
     judge = (programs.LINEARIZABLE.source / "go.mod").read_text()
     assert programs.LINEARIZABLE.version.strip("()") in judge.replace("github.com/anishathalye/", "")
     assert f"github.com/pulumi/pulumi/pkg/v3 v{engine.VERSION}\n" in (
