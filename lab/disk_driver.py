@@ -18,7 +18,6 @@ from lab.process import Registry
 from lab.settings import Settings
 from lab.standins.pd_csi.names import DISKS
 from lab.supply import Supply
-from lab.tools import stubs
 
 CONTROLLER = "pd-csi-controller"
 
@@ -51,7 +50,7 @@ class DiskDriver:
 
 
 def program_environment(paths: Paths) -> dict[str, str]:
-    return {"PYTHONPATH": f"{CHECKOUT}:{stubs.folder()}", DISKS: str(paths.disks)}
+    return {"PYTHONPATH": f"{CHECKOUT}:{CHECKOUT / 'sidecar'}", DISKS: str(paths.disks)}
 
 
 def node_service(paths: Paths, settings: Settings, node: int) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from lab.errors import LabError
-from lab.tools import apt, cache, engine, kubernetes, programs, stubs
+from lab.tools import apt, cache, engine, kubernetes, programs
 from lab.tools.progress import Say
 from lab.tools.together import begin
 
@@ -27,8 +27,6 @@ class Tools:
     """Kubernetes' own csi-attacher."""
     resizer: Path
     """Kubernetes' own csi-resizer."""
-    csi_stubs: Path
-    """Python modules of the CSI protocol, see `lab.tools.stubs`."""
     pulumi: Path
     pulumi_origin: engine.Origin
     language_exec: Path | None
@@ -50,7 +48,6 @@ def ensure(say: Say) -> Tools:
         pause=programs.pause(say),
         attacher=csi / "csi-attacher",
         resizer=csi / "csi-resizer",
-        csi_stubs=stubs.ensure(say),
         pulumi=pulumi.program,
         pulumi_origin=pulumi.origin,
         language_exec=pulumi.language_exec,

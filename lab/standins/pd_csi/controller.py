@@ -11,16 +11,17 @@ from pathlib import Path
 from typing import Any
 
 import grpc
+from gluster_sidecar.csi.proto import csi_pb2 as csi
 
 from lab.standins.pd_csi import loops
 from lab.standins.pd_csi.disks import Disk, Disks
 from lab.standins.pd_csi.errors import Refusal, invalid, not_found, precondition
 from lab.standins.pd_csi.identity import Identity
 from lab.standins.pd_csi.names import DISKS, MACHINES_PROJECT, ZONE_LABEL, Instance
-from lab.standins.pd_csi.protocol import answered, csi, csi_grpc, need, serve
+from lab.standins.pd_csi.protocol import answered, need, serve
 
 
-class Controller(csi_grpc.ControllerServicer):  # type: ignore[misc]
+class Controller:
     def __init__(self, disks: Disks) -> None:
         self._disks = disks
 
@@ -108,12 +109,7 @@ def main() -> None:
     parser.add_argument("--csi-address", type=Path, required=True)
     address = parser.parse_args().csi_address
     controller = Controller(Disks(Path(os.environ[DISKS])))
-
-    def register(server: grpc.Server) -> None:
-        csi_grpc.add_IdentityServicer_to_server(Identity(), server)
-        csi_grpc.add_ControllerServicer_to_server(controller, server)
-
-    serve((address, register))
+    serve({address: (Identity(), controller)})
 
 
 if __name__ == "__main__":

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from gluster_sidecar.csi.proto import csi_pb2 as csi
+
 from lab.standins.pd_csi.names import DRIVER, VERSION
-from lab.standins.pd_csi.protocol import answered, csi, csi_grpc
+from lab.standins.pd_csi.protocol import answered
 
 
-class Identity(csi_grpc.IdentityServicer):  # type: ignore[misc]
+class Identity:
     @answered
     def GetPluginInfo(self, request: Any, context: Any) -> Any:
         return csi.GetPluginInfoResponse(name=DRIVER, vendor_version=VERSION)

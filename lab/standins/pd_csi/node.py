@@ -7,7 +7,8 @@ import os
 from pathlib import Path
 from typing import Any
 
-import grpc
+from gluster_sidecar.csi.proto import csi_pb2 as csi
+from gluster_sidecar.csi.proto import pluginregistration_pb2 as registration
 
 from lab.standins.pd_csi import filesystem, loops, mounts
 from lab.standins.pd_csi.disks import Disks
@@ -22,19 +23,10 @@ from lab.standins.pd_csi.names import (
     ZONE_LABEL,
     Instance,
 )
-from lab.standins.pd_csi.protocol import (
-    answered,
-    csi,
-    csi_grpc,
-    log,
-    need,
-    registration,
-    registration_grpc,
-    serve,
-)
+from lab.standins.pd_csi.protocol import answered, log, need, serve
 
 
-class Node(csi_grpc.NodeServicer):  # type: ignore[misc]
+class Node:
     def __init__(self, disks: Disks, machine: Instance) -> None:
         self._disks, self._machine = disks, machine
 
@@ -142,7 +134,7 @@ def _file_system(capability: Any) -> str:
     return str(kind)
 
 
-class Registration(registration_grpc.RegistrationServicer):  # type: ignore[misc]
+class Registration:
     """Registers the driver with the kubelet, as node-driver-registrar does for other drivers."""
 
     def GetInfo(self, request: Any, context: Any) -> Any:
@@ -161,15 +153,8 @@ def main() -> None:
     parser.add_argument("--zone", required=True)
     words = parser.parse_args()
     node = Node(Disks(Path(os.environ[DISKS])), Instance(words.zone, words.node))
-
-    def driver(server: grpc.Server) -> None:
-        csi_grpc.add_IdentityServicer_to_server(Identity(), server)
-        csi_grpc.add_NodeServicer_to_server(node, server)
-
-    def registry(server: grpc.Server) -> None:
-        registration_grpc.add_RegistrationServicer_to_server(Registration(), server)
-
-    serve((Path(PLUGIN_FOLDER, "csi.sock"), driver), (Path(REGISTRY_FOLDER, f"{DRIVER}-reg.sock"), registry))
+    driver, registry = Path(PLUGIN_FOLDER, "csi.sock"), Path(REGISTRY_FOLDER, f"{DRIVER}-reg.sock")
+    serve({driver: (Identity(), node), registry: (Registration(),)})
 
 
 if __name__ == "__main__":

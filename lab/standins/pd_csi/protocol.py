@@ -1,30 +1,22 @@
-"""The protocol modules that `lab.tools.stubs` generates, and helpers for serving calls.
-
-The modules are untyped, so they are `Any` here; the tests catch wrong field names.
-"""
+"""Serves the calls of CSI and of the kubelet's plugin registration."""
 
 from __future__ import annotations
 
 import functools
 import logging
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from concurrent import futures
-from importlib import import_module
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import grpc
+from gluster_sidecar.csi.proto import csi_pb2, pluginregistration_pb2
 
 from lab.errors import LabError
 from lab.standins.pd_csi.errors import Refusal, invalid
 
 log = logging.getLogger("pd-csi")
-
-csi: Final[Any] = import_module("csi_pb2")
-csi_grpc: Final[Any] = import_module("csi_pb2_grpc")
-registration: Final[Any] = import_module("pluginregistration_pb2")
-registration_grpc: Final[Any] = import_module("pluginregistration_pb2_grpc")
 
 Call = Callable[[Any, Any, grpc.ServicerContext], Any]
 
@@ -56,18 +48,35 @@ def need(**fields: object) -> None:
             raise invalid(f"{name} is missing")
 
 
-def serve(*sockets: tuple[Path, Callable[[grpc.Server], None]]) -> None:
-    """Serves each socket until the process ends."""
+def _handler(servicer: object) -> grpc.GenericRpcHandler:
+    """Offers an object's methods as the service that has the name of its class."""
+    name = type(servicer).__name__
+    module = csi_pb2 if name in csi_pb2.DESCRIPTOR.services_by_name else pluginregistration_pb2
+    service = module.DESCRIPTOR.services_by_name[name]
+    handlers = {
+        method.name: grpc.unary_unary_rpc_method_handler(
+            getattr(servicer, method.name),
+            request_deserializer=getattr(module, method.input_type.name).FromString,
+            response_serializer=getattr(module, method.output_type.name).SerializeToString,
+        )
+        for method in service.methods
+        if hasattr(servicer, method.name)
+    }
+    return grpc.method_handlers_generic_handler(service.full_name, handlers)
+
+
+def serve(sockets: Mapping[Path, Sequence[object]]) -> None:
+    """Serves the objects of each socket until the process ends."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
     servers = []
-    for path, register in sockets:
+    for path, servicers in sockets.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.unlink(missing_ok=True)
         server = grpc.server(futures.ThreadPoolExecutor(8))
-        register(server)
+        server.add_generic_rpc_handlers([_handler(servicer) for servicer in servicers])
         server.add_insecure_port(f"unix:{path}")
         server.start()
         servers.append(server)
-    log.info("serves %s as %d", ", ".join(str(path) for path, _ in sockets), os.getpid())
+    log.info("serves %s as %d", ", ".join(map(str, sockets)), os.getpid())
     for server in servers:
         server.wait_for_termination()

@@ -9,8 +9,8 @@ from pathlib import Path
 from unittest.mock import MagicMock
 
 if __name__ == "__main__":  # not in pytest's search for doctests
-    # These need the packages of .venv, and serve only a cluster.
-    sys.modules["lab.csi_images"] = sys.modules["lab.tools.stubs"] = MagicMock()
+    # It needs the packages of .venv, and serves only a cluster.
+    sys.modules["lab.csi_images"] = MagicMock()
 
 from lab import cgroups, down, faults, images, machine, network
 from lab.node import Node
