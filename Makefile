@@ -8,7 +8,7 @@ SHELL := /bin/bash
 # The tests start our programs thousands of times, and each start would compile them.
 unexport PYTHONDONTWRITEBYTECODE
 # The long ones come first.
-REAL := tests/e2e tests/integration tests/engine tests/sidecar/csi tests/package tests/lab
+REAL := tests/e2e tests/integration tests/engine tests/sidecar/csi tests/lab
 UNIT := $(PYTHON) -m pytest -n auto --maxprocesses 8 --dist worksteal
 C_FILES = $(shell find sidecar/glusterfs lab tests -name '*.[ch]')
 SITE_TOOLS := build/site-tools
@@ -79,7 +79,7 @@ prepare: checked-host
 	@lab/bootstrap >&2
 	@PYTHONPATH=sidecar $(PYTHON) -m tests.prepare
 
-thorough: prepare ## All tests, for hours, or one part of them: PART=NAME
+thorough: prepare ## All tests on real parts, for hours, or one part of them: PART=NAME
 	@$(PYTHON) -m tests.parts '$(PART)'
 
 source: venv ## GlusterFS in build/glusterfs, with a commit for each patch (sidecar/patches/README.md)

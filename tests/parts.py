@@ -1,5 +1,5 @@
-"""`make thorough`: all tests, in parts of at most half an hour. CONTRIBUTING.md says which part a change
-needs.
+"""`make thorough`: all tests on real parts, in parts of at most half an hour. CONTRIBUTING.md says which part
+a change needs.
 
 python -m tests.parts [NAME...]     a name selects that part, or all whose names begin with `NAME-`
 """

@@ -28,7 +28,7 @@ from tests.e2e.harness import ROOT, STORAGE_CLASS, Stack, new_stack, prioritize,
 from tests.isolation import FAILED
 from tests.pulumi_costs import disable_logs
 
-LAST = ("life", "upgrade")
+LAST = {"life": 1, "upgrade": 2, "install": 3}
 
 
 class Shared:
@@ -137,11 +137,11 @@ def other_team(cluster):
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """`life` ends with a destroy and `upgrade` begins with one, so they follow the tests that share a
-    stack."""
+    """`life` ends with a destroy, and `upgrade` and `install` begin with one. So they follow the tests that
+    share a stack."""
     here = Path(__file__).parent
     places = [place for place, item in enumerate(items) if item.path.is_relative_to(here)]
-    ordered = sorted((items[place] for place in places), key=lambda item: item.path.parent.name in LAST)
+    ordered = sorted((items[place] for place in places), key=lambda item: LAST.get(item.path.parent.name, 0))
     for place, item in zip(places, ordered, strict=True):
         items[place] = item
 

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import io
 import subprocess
 import tomllib
 import zipfile
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.cli.commands import image_context
 
 from gluster_stack import __version__
 from lab.paths import CHECKOUT
@@ -31,6 +29,7 @@ def test_the_requirements_are_the_dependencies_and_no_path() -> None:
 
 
 @pytest.mark.lab
+@pytest.mark.thorough
 def test_the_wheel_is_complete(tmp_path: Path) -> None:
     wheel = installing.wheel(tmp_path)
     about = f"gluster_stack-{__version__}.dist-info"
@@ -41,8 +40,6 @@ def test_the_wheel_is_complete(tmp_path: Path) -> None:
     programs = installing.install(tmp_path, wheel)
     assert output(programs / "python", "-c", IMPORTS, cwd=tmp_path).startswith(bytes(tmp_path))
     assert __version__.encode() in output(programs / "kubectl-gluster", "--version", cwd=tmp_path)
-    image_context.write(of_checkout := io.BytesIO())
-    assert output(programs / "kubectl-gluster", "image-context", cwd=tmp_path) == of_checkout.getvalue()
 
 
 @pytest.mark.lab

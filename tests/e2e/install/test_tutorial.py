@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import io
 import os
 import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.cli.commands import image_context
 
 from lab import classes
 from lab.images import PRODUCT
 from tests.e2e.harness import ROOT, Stack
 from tests.package import installing
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 
 HEALTHY = "until kubectl gluster status; do sleep 2; done"
 ON_THE_LAB = {
@@ -42,7 +44,10 @@ def commands() -> str:
 def test_the_tutorial_works_as_written(stack: Stack, tmp_path: Path) -> None:
     stack.destroy()
     stack.lab.offer_classes()
-    installing.install(tmp_path, installing.wheel(tmp_path))  # step 1
+    programs = installing.install(tmp_path, installing.wheel(tmp_path))  # step 1
+    image_context.write(of_checkout := io.BytesIO())  # step 2: the lab has built its image from these files
+    of_wheel = subprocess.check_output([programs / "kubectl-gluster", "image-context"], cwd=tmp_path, env={})
+    assert of_wheel == of_checkout.getvalue()
     kubeconfig = shutil.copy(stack.lab.paths.kubeconfig, tmp_path)  # the tutorial changes it
     own = {"KUBECONFIG": str(kubeconfig), "PULUMI_SKIP_CONFIRMATIONS": "true"}
     done = subprocess.run(

@@ -11,7 +11,7 @@ from tests.e2e.applications import applications, check_settings, upgrade, with_s
 from tests.e2e.clients import clients, free_machines, on_machine, pod_on
 from tests.e2e.harness import wait_for
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 OPTION = 'volumeOptions["performance.read-ahead"]'
 
 
@@ -64,7 +64,6 @@ def test_an_option_and_new_clients(cluster, team):
     assert team.shell("holder", "echo goes on > /files/after; cat /files/after") == "goes on"
 
 
-@pytest.mark.thorough
 def test_status_says_why_the_old_clients_go_on(cluster, team):
     machine, other = free_machines(cluster)[:2]
     with applications(team, (machine, other)) as running:
@@ -82,7 +81,6 @@ def test_status_says_why_the_old_clients_go_on(cluster, team):
         wait_for("the new pods are gone", lambda: cluster.status()["clients"]["outdated"] == [])
 
 
-@pytest.mark.thorough
 def test_a_database_a_lock_and_a_listing_go_through_every_change(cluster, team):
     machines = free_machines(cluster)[:2]
     with applications(team, machines, "400Mi") as running:

@@ -204,8 +204,8 @@ def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[str, int, in
 @pytest.mark.parametrize(
     ("release", "nodes", "replication"),
     [
-        pytest.param(NEWEST, 2, 2),
-        *(pytest.param(release, 2, 2, marks=thorough) for release in RELEASES[1:-1]),
+        pytest.param(NEWEST, 3, 3),
+        *(pytest.param(release, 2, 2, marks=thorough) for release in RELEASES[1:]),
         pytest.param(FIRST, 4, 2, marks=thorough),
         pytest.param(FIRST, 3, 3, marks=thorough),
     ],

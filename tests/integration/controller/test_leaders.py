@@ -15,7 +15,7 @@ from tests.integration.observations import MOUNT, all_well, bricks, fill, replac
 from tests.integration.pool import Pool, running
 from tests.simulation.pool import host
 
-pytestmark = [pytest.mark.lab]
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 NODES = (1, 2, 3, 4)
 SLOW = """
@@ -51,7 +51,6 @@ def in_sync(pool: Pool, node: int) -> bool:
     return f"{host(node)}:" in pool.data("gluster-status")["whole"]
 
 
-@pytest.mark.thorough
 def test_a_slow_command_keeps_the_lease_and_one_that_outlives_its_leader_does_no_harm(
     pool: Pool, unharmed: None
 ) -> None:
