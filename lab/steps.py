@@ -35,9 +35,9 @@ def builds() -> Step:
     shares = (
         (60, not apt.missing()),
         (30, _is_cached("kubernetes")),
-        (150, programs.CSI.folder.is_dir()),
-        (150, _is_cached("pulumi") or shutil.which("pulumi")),
-        (270, _is_cached("images")),
+        (100, programs.CSI.folder.is_dir()),
+        (100, _is_cached("pulumi") or shutil.which("pulumi")),
+        (230, _is_cached("images")),
     )
     return Step("getting tools and images", 10 + sum(seconds for seconds, present in shares if not present))
 
