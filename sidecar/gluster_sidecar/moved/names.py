@@ -22,6 +22,10 @@ RENAMED: dict[str, dict[str, str]] = {
         **_now_in("gluster_sidecar.moved.copier", "Instant"),
         **_now_in("gluster_sidecar.claims.copy_engine.steps", "TICK_SECONDS"),
     },
+    "gluster_sidecar.claims.copy_engine.manifest": {
+        "Manifest.named": "Manifest.lookup",
+        "Manifest.above": "Manifest.ancestors",
+    },
     "gluster_sidecar.claims.housekeeping": {"tidy": "remove_expired"},
     "gluster_sidecar.claims.meter": {"Terms": "QuotaSettings"},
     "gluster_sidecar.claims.recount": {

@@ -35,7 +35,7 @@ class Folders:
 
     def _walk_to(self, folder: int) -> int:
         base, names = folder, list[str]()
-        for base, name in self._manifest.above(folder):
+        for base, name in self._manifest.ancestors(folder):
             names.insert(0, name)
             if base in self._handles:
                 break

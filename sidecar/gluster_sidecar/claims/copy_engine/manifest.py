@@ -78,7 +78,7 @@ class Manifest:
 
     # -- names
 
-    def named(self, folder: int, name: str) -> Inode | None:
+    def lookup(self, folder: int, name: str) -> Inode | None:
         query = "select inodes.* from names join inodes using (id) where folder = ? and name = ?"
         return next(map(Inode._make, self._db.run(query, folder, os.fsencode(name))), None)
 
@@ -86,14 +86,14 @@ class Manifest:
         rows = self._db.run("select folder, name from names where id = ? limit ?", identity, most)
         return [(folder, os.fsdecode(name)) for folder, name in rows]
 
-    def above(self, folder: int) -> Iterator[tuple[int, str]]:
+    def ancestors(self, folder: int) -> Iterator[tuple[int, str]]:
         """Yields each folder on the way up, with the name that leads down from it."""
         while names := self.names_of(folder):
             yield names[0]
             folder = names[0][0]
 
     def is_below(self, folder: int, top: int) -> bool:
-        return folder == top or any(parent == top for parent, _ in self.above(folder))
+        return folder == top or any(parent == top for parent, _ in self.ancestors(folder))
 
     def entries(self, folder: int) -> Iterator[tuple[str, Inode]]:
         query = "select name, inodes.* from names join inodes using (id) where folder = ?"
@@ -160,7 +160,7 @@ class Manifest:
             "insert or ignore into listed select folder, name, null from names where folder = ?", folder
         )
         for name, value in self._by_name("select name, value from listed where folder = ?", folder):
-            yield name, self.named(folder, name), value
+            yield name, self.lookup(folder, name), value
         self._db.run("delete from listed where folder = ?", folder)
 
     def _by_name(self, query: str, folder: int) -> Iterator[tuple[Any, ...]]:

@@ -147,7 +147,7 @@ class Steps:
     def _adapt(self, task: Task, file: File | None) -> bool:
         """Makes the name right with what the copy has. Returns False if it has yet to be created."""
         identity = key(file.found.st_ino) if file else None
-        present = self.manifest.named(task.id, task.name)
+        present = self.manifest.lookup(task.id, task.name)
         # A batch is faster than to correct a small file.
         if present and (present.id != identity or (present.is_suspect and file and file.is_complete)):
             self.target.remove_name(task.id, task.name, present)
