@@ -79,7 +79,7 @@ def declare_claims_guard(
             admission.ValidationArgs(
                 expression=f"{listed} == ''",
                 message_expression=f"'the storage still has the files of ' + {listed} + '{ways}'",
-                message="the storage still has provisioned claims",
+                message="the storage still has provisioned PVCs",
                 reason="Forbidden",
             )
         ],

@@ -64,11 +64,11 @@ def declare_guard(
 def _message(args: GlusterClusterArgs) -> str:
     """Returns the refusal message in CEL. The tool that requested the deletion shows it."""
     ways = (
-        " of the volume: to drain the node, lower nodeCount and run `pulumi up`; to end the whole cluster,"
-        " run `pulumi destroy`. If no sidecar lives to release it: " + abandon_command(args)
+        " of the volume: to drain the storage node, lower nodeCount and run `pulumi up`; to end the whole"
+        " cluster, run `pulumi destroy`. If no sidecar lives to release it: " + abandon_command(args)
     )
     if args.storage_class:
-        ways += f". If the disk is lost for good, annotate its claim first: {LOST_ANNOTATION}=yes"
+        ways += f". If the disk is lost for good, annotate its PVC first: {LOST_ANNOTATION}=yes"
     return f"'the disk of ' + oldObject.metadata.name + ' may hold data in ' + {_BRICKS} + '{ways}'"
 
 

@@ -17,7 +17,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, require, rule
 
 CONTROLLER: Final = "system:serviceaccount:kube-system:daemon-set-controller"
-KEPT: Final = "this client may still serve mounts, and stays until its machine is ready or removed"
+KEPT: Final = "this client may still serve mounts, and stays until its node is ready or removed"
 _IS_ONLY_MARKED: Final = (
     "oldObject.status.?containerStatuses.orValue([]).exists(container, container.ready)"
     " && oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status != 'True')"

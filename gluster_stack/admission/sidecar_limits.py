@@ -38,14 +38,16 @@ from gluster_stack.resources.admission_policy import (
 
 OWN: Final = "the sidecars change only objects of their own storage cluster"
 MAPS: Final = "the sidecars change only members and the reports of the leader"
-REPORT: Final = "a sidecar writes only the report of its own node"
+REPORT: Final = "a sidecar writes only the report of its own storage node"
 LEASE: Final = "a sidecar takes only the lease of the leader, and only for itself"
-NODES: Final = "the sidecars delete only the pods of nodes, plugins and filters, and pods that do not run"
+NODES: Final = (
+    "the sidecars delete only the pods of storage nodes, plugins and filters, and pods that do not run"
+)
 BINDINGS: Final = "the sidecars bind only the pods of clients"
-GUARDS: Final = "the sidecars change only the annotations of controllers and claims"
-RELEASED: Final = "the sidecars only free a released volume for the same claim"
+GUARDS: Final = "the sidecars change only the annotations of controllers and PVCs"
+RELEASED: Final = "the sidecars only free a released volume for the same PVC"
 JOBS: Final = "the sidecars only end the Jobs of backups and scrubs"
-IMPOSTOR: Final = "only a node's controller may give a pod the labels of that node"
+IMPOSTOR: Final = "only a storage node's controller may give a pod the labels of that storage node"
 CONTROLLERS: Final = [
     "system:serviceaccount:kube-system:replication-controller",
     "system:kube-controller-manager",

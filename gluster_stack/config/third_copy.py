@@ -45,7 +45,9 @@ def problems(before: Mapping[str, Any], after: Mapping[str, Any], args: GlusterC
         sets = len(parse_nodes(before[PlanKey.NODES])) // 2
         if args.node_count < 3 * sets:
             return [
-                Problem("node_count", args.node_count, f"must give all {sets} sets a third node", 3 * sets)
+                Problem(
+                    "node_count", args.node_count, f"must give all {sets} sets a third storage node", 3 * sets
+                )
             ]
     return []
 

@@ -98,7 +98,7 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
         )
         yield Problem("node_count", args.node_count, why, layout.next_full(args.node_count, args.replication))
     if not wrong & {"node_count", "spare_count"} and args.node_count + args.spare_count > MAX_NODES:
-        why = f"makes more than {MAX_NODES} nodes with nodeCount ({args.node_count})"
+        why = f"makes more than {MAX_NODES} storage nodes with nodeCount ({args.node_count})"
         yield Problem("spare_count", args.spare_count, why, max(0, MAX_NODES - args.node_count))
     if not wrong & {"arbiter", "replication"} and args.arbiter and args.replication != 3:
         why = f"needs replication 3, which is {args.replication}: it is the third of three copies"
@@ -110,7 +110,7 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
         layout.storage_class(args.namespace),
         args.storage_class,
     } - {""}:
-        yield Problem("claim_class", args.claim_class, "is the class of the nodes' own disks", "")
+        yield Problem("claim_class", args.claim_class, "is the class of the storage nodes' own disks", "")
     if "backup" not in wrong and args.backup and not backup_settings.has_repository(args.backup):
         missing = {"repository": backup_settings.EXAMPLE}
         yield Problem("backup", {"repository": ""}, "needs a repository", missing)

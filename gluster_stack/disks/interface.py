@@ -38,7 +38,7 @@ class Disk:
         def __getattr__(self, name):
             """In the first release, a node's disk was `resource` itself."""
             if name.startswith("_") or name == "resource" or not hasattr(self.resource, name):
-                raise AttributeError(f"a node's disk has no attribute {name!r}")
+                raise AttributeError(f"a storage node's disk has no attribute {name!r}")
             deprecated(f"disk.{name}", f"disk.resource.{name}")
             return getattr(self.resource, name)
 

@@ -78,7 +78,7 @@ NUMBERS: Final = (
 )
 """Current values, shown in one row."""
 
-NODE: Final = "node {{gluster_node}}"
+NODE: Final = "storage node {{gluster_node}}"
 CLAIM: Final = "{{claim_namespace}}/{{claim}}"
 CURVES: Final[Mapping[str, tuple[Panel, ...]]] = {
     "Copies": (

@@ -100,7 +100,7 @@ def _of_third_copies(now: Reported, args: GlusterClusterArgs) -> Cost:
         text = f"Each set gets a third copy: {size(sum(filter(None, held)))} in {files} will be copied."
     text += " No disk or pod is replaced. `up` waits until all are in sync, and there is no way back."
     if len(set(args.zone_names())) == 2:
-        text += " With two zones, a set stops from then on if the zone with two of its nodes fails."
+        text += " With two zones, a set stops from then on if the zone with two of its storage nodes fails."
     return Cost(text)
 
 
@@ -133,8 +133,8 @@ def _of_shrink(now: Reported, going: set[int]) -> Cost:
         )
     files = sum(now.files_of(now.sets[i]) for i in going)
     return Cost(
-        f"{size(found.needed)} will move off {nodes}: {_time(found.needed, files)}. The other nodes have"
-        f" room for {size(int(found.room))}. `up` waits for the move."
+        f"{size(found.needed)} will move off {nodes}: {_time(found.needed, files)}. The other storage nodes"
+        f" have room for {size(int(found.room))}. `up` waits for the move."
     )
 
 

@@ -33,7 +33,7 @@ KEEPS_MACHINE: Final = jobs.KEEPS_MACHINE
 STAYS_TO_THE_END: Final = {"cluster-autoscaler.kubernetes.io/enable-ds-eviction": "false"}
 """The autoscaler would evict the driver together with the pods that still write through it."""
 
-NOT_PREEMPTED: Final = "a node's pod is not preempted while the sidecars roll out another priority class"
+NOT_PREEMPTED: Final = "a storage pod is not preempted while a rolling restart changes its priority class"
 CLIENT_NOT_PREEMPTED: Final = "a client is not preempted by its successor of another priority class"
 
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"

@@ -39,7 +39,7 @@ from gluster_stack.resources.scheduling import fitting
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.cli.scheduled")
 LATE_SECONDS: Final = 3600
 """A run that cannot start within this time is skipped, so that it does not move into busy hours."""
-LISTS: Final = "the scrub only lists the bricks of nodes"
+LISTS: Final = "the scrub only lists the bricks of storage nodes"
 RECORDS: Final = "the scrub only records its result"
 
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (

@@ -18,7 +18,7 @@ from gluster_stack.args import GlusterClusterArgs
 
 _PORT_NAME = "glusterfs"
 
-IPV4_ONLY: Final = "GlusterFS nodes need IPv4, or dual stack with IPv4 first"
+IPV4_ONLY: Final = "storage nodes need IPv4, or dual stack with IPv4 first"
 
 
 def declare_client_entry(

@@ -75,7 +75,7 @@ def cluster_name(value: Any) -> str | None:
         return "must begin with a letter, because it is the name of a Service"
     if value == contract.PAGE:
         return "is the name of the status page's Service"
-    return "is what a node's own Service is called" if re.fullmatch(r"gluster-[0-9]+", value) else None
+    return "is the name of a storage node's Service" if re.fullmatch(r"gluster-[0-9]+", value) else None
 
 
 def brick_name(value: Any) -> str | None:

@@ -94,7 +94,7 @@ def main() -> int:
     if not mounted():
         # Never writes into a folder that is not the volume.
         print(
-            f"sample app: {MOUNT} is not a mount of the volume: does the pod name the claim?", file=sys.stderr
+            f"sample app: {MOUNT} is not a mount of the volume: does the pod name the PVC?", file=sys.stderr
         )
         return 1
     work(stop)

@@ -42,7 +42,7 @@ def _logging_errors(claim: Record) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        log.warning("cannot reserve space for claim %s: %s", claim.id, error)
+        log.warning("cannot reserve space for PVC %s: %s", claim.id, error)
 
 
 @dataclass(slots=True)

@@ -6,7 +6,7 @@ key is spelled twice. Nothing here does I/O; everything is a constant or a pure 
 The objects of one storage cluster, all in its namespace:
 
 ========================  =====================================================================
-ReplicationController     `gluster-<n>`: one pod of two containers on the network of its machine
+ReplicationController     `gluster-<n>`: one pod of two containers on the network of its Kubernetes node
 Service                   `gluster-<n>`: headless; its DNS name is the node's name in the pool
 ConfigMap (member)        `gluster-member-<n>`: node n exists. A finalizer holds it until the node is
                           drained, which also holds back the node's resources that Pulumi deletes after it
@@ -16,17 +16,17 @@ ConfigMap (settled)       `gluster-settled`: whether the cluster matches the pla
 ConfigMap (status)        `gluster-status`: the whole cluster in one document, for people
 ConfigMap (observed)      `gluster-observed`: what the leader observed and decided last, for people. It has
                           no `KIND_LABEL`, so no sidecar watches it
-ConfigMap (traffic)       `gluster-traffic`: the controller's report on the traffic of claims, rewritten
+ConfigMap (traffic)       `gluster-traffic`: the controller's report on the traffic of PVCs, rewritten
                           every ten seconds. Nobody watches it
-ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned claims. No sidecar
+ConfigMap (claims)        `gluster-claims`: the controller's report on provisioned PVCs. No sidecar
                           watches it
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
-CronJob                   `gluster-backup`, `gluster-rehearsal`: back the claims up, and rehearse a restore
+CronJob                   `gluster-backup`, `gluster-rehearsal`: back the PVCs up, and rehearse a restore
 PodTemplate + PVC         `gluster-maintenance`: for the Jobs of `claims revert`, `undo` and `discard`
 Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file; also Endpoints
 Secret                    `gluster-authority`, `gluster-client-certificate`: keys for encrypted connections
 Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster
-Deployment + Lease        `gluster-controller`: provisions claims, while it holds the Lease
+Deployment + Lease        `gluster-controller`: provisions PVCs, while it holds the Lease
 ========================  =====================================================================
 
 The stack owns the keys it declares (`MemberKey.NODE`, `PlanKey.NODES`, ...); the sidecars own the

@@ -24,12 +24,12 @@ def describe_offset(machine: str, seconds: int) -> str:
     """`seconds` is how far the clock is ahead, or 0 if it is within the tolerance.
 
     >>> describe_offset("kn3", -20)
-    'The clock of machine kn3 is 20 s behind that of the API server'
+    'The clock of node kn3 is 20 s behind that of the API server'
     """
     if not seconds:
-        return f"The clock of machine {machine} agrees with that of the API server again"
+        return f"The clock of node {machine} agrees with that of the API server again"
     direction = "ahead of" if seconds > 0 else "behind"
-    return f"The clock of machine {machine} is {abs(seconds)} s {direction} that of the API server"
+    return f"The clock of node {machine} is {abs(seconds)} s {direction} that of the API server"
 
 
 def parse_offset(message: str) -> int:

@@ -44,7 +44,7 @@ KNOCK_AT: Final = "--knock-at="
 These are arguments, because older images ignore those, and refuse variables that they do not know."""
 
 ZONE_LABEL: Final = "topology.kubernetes.io/zone"
-"""Kubernetes' label for a machine's zone."""
+"""Kubernetes' label for a node's zone."""
 MACHINE_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
 """Environment of the CSI plugin: the name of the Kubernetes node that it runs on."""
 

@@ -42,7 +42,7 @@ class MemberKey(StrEnum):
     """A few files that the last rebalance or brick removal left on this node, and why, one per line."""
     LOCK_WAITS = "lockWaits"
     """A few requests that have been waiting for a minute for an internal lock of the node's brick, one per
-    line: the path, the machine that waits, and the one that holds the lock."""
+    line: the path, the Kubernetes node that waits, and the one that holds the lock."""
     STRANDED = "stranded"
     """For a node that was replaced while it was unreachable: the number of entries on its old brick with
     writes that no other copy has, and the first few names (see `format_left`). Empty if there are none."""
@@ -59,8 +59,8 @@ class MemberKey(StrEnum):
     """The value of `StatusKey.WATCH` when the sidecar last confirmed that its brick had come in sync since
     the brick started. Empty while the brick is not known to be in sync."""
     UNCLEAN = "unclean"
-    """`LIFE SINCE LATEST`, set after the node's machine lost power. LIFE identifies this start. The brick may
-    lack changes made after SINCE (seconds since the epoch). LATEST is the time of its latest change
+    """`LIFE SINCE LATEST`, set after its Kubernetes node lost power. LIFE identifies this start. The brick
+    may lack changes made after SINCE (seconds since the epoch). LATEST is the time of its latest change
     (milliseconds, by the volume's clock). Empty once the other copies have answered, or the brick is in sync.
     The bricks that its disk blames follow the three words."""
     MARKED = "marked"
@@ -71,7 +71,7 @@ class MemberKey(StrEnum):
     DISK = "disk"
     """Why the node's disk accepts no writes; empty if it accepts them."""
     EXPOSED = "exposed"
-    """Why the node's ports are open to everyone instead of only to machines; empty if they are not."""
+    """Why the ports are open to everyone instead of only to Kubernetes nodes; empty if they are not."""
     ENCRYPTION = "encryption"
     """The stage in which the node opens and accepts connections, one of `Stage`. Empty if the options of
     GlusterFS decide."""
@@ -247,7 +247,7 @@ class StatusKey(StrEnum):
     PACE = "pace"
     """How fast copies heal and the volume fills (see `report.rates.text`); empty if unknown."""
     TOLD = "told"
-    """The state last announced in Events on the volume's claims: `well`, `degraded`, `full`, `read-only` or
+    """The state last announced in Events on the volume's PVCs: `well`, `degraded`, `full`, `read-only` or
     `unavailable`."""
 
 

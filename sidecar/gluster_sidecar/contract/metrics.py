@@ -22,10 +22,10 @@ Tally = Counter[tuple[str, ...]]
 class Reporter(StrEnum):
     """Who exposes a metric."""
 
-    NODE = "each node, about itself"
+    NODE = "each storage node, about itself"
     LEADER = "the leader, about the cluster"
-    CONTROLLER = "the controller, about provisioned claims"
-    TRAFFIC = "the controller, about the traffic of provisioned claims"
+    CONTROLLER = "the controller, about provisioned PVCs"
+    TRAFFIC = "the controller, about the traffic of provisioned PVCs"
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,18 +98,18 @@ METRICS: Final[Mapping[str, Metric]] = {
         "When the last complete scrub began that found no difference; absent if none did"
     ),
     "gluster_brick_entries_to_heal": _of_node(
-        "Entries on the node's brick that another copy needs to have healed"
+        "Entries on the storage node's brick that another copy needs to have healed"
     ),
     "gluster_brick_oldest_heal_seconds": _of_node(
         "How long the oldest of these entries has waited, as far as the daemon has run; 0 if there are none"
     ),
     # the members
-    "gluster_members_wanted": _of_cluster("Nodes that should hold a brick"),
+    "gluster_members_wanted": _of_cluster("Storage nodes that should hold a brick"),
     "gluster_members_joined": _of_cluster(
-        "Nodes of the plan that hold a brick of the started volume, whether or not it runs"
+        "Storage nodes of the plan that hold a brick of the started volume, whether or not it runs"
     ),
-    "gluster_members_leaving": _of_cluster("Nodes that leave the cluster and have not gone yet"),
-    "gluster_pods_outdated": _of_cluster("Pods of nodes that are to be replaced by newer ones"),
+    "gluster_members_leaving": _of_cluster("Storage nodes that leave the cluster and have not gone yet"),
+    "gluster_pods_outdated": _of_cluster("Storage pods that a rolling restart has yet to replace"),
     "gluster_troubles": _of_cluster(
         "What needs an operator, by kind, as `trouble` in gluster-status", "kind"
     ),
@@ -119,7 +119,7 @@ METRICS: Final[Mapping[str, Metric]] = {
     ),
     # backups; absent without the setting
     "gluster_backup_age_seconds": _of_cluster(
-        "Seconds since the last run began that backed up all claims; absent if none did"
+        "Seconds since the last run began that backed up all PVCs; absent if none did"
     ),
     "gluster_backup_overdue": _of_cluster("1 if the run that was due after that one is late, else 0"),
     "gluster_backup_failed": _of_cluster("1 if the last run of backups has failed, else 0"),
@@ -133,25 +133,31 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_rehearsal_failed": _of_cluster("1 if the last rehearsal has failed, else 0"),
     "gluster_rehearsal_given_up": _of_cluster("1 if it has failed and no retry of it is running, else 0"),
     "gluster_machine_clock_offset_seconds": _of_cluster(
-        "How far the clock of a machine is ahead of the API server's, or behind if negative;"
+        "How far the clock of a Kubernetes node is ahead of the API server's, or behind if negative;"
         " absent while it is within the tolerance",
         "machine",
     ),
     # a node
-    "gluster_node_ready": _of_node("1 if the node's brick serves and is in sync, or it has none yet, else 0"),
+    "gluster_node_ready": _of_node(
+        "1 if the storage node's brick serves and is in sync, or it has none yet, else 0"
+    ),
     "gluster_node_part_up": _of_node(
-        "1 if this part of the node serves, else 0: disk, glusterd, brick, heal_daemon", "part"
+        "1 if this part of the storage node serves, else 0: disk, glusterd, brick, heal_daemon", "part"
     ),
     "gluster_node_part_hung": _of_node(
-        "1 if this part of the node is there and does not answer, else 0: disk, glusterd, brick", "part"
+        "1 if this part of the storage node is there and does not answer, else 0: disk, glusterd, brick",
+        "part",
     ),
-    "gluster_node_peers": _of_node("Other nodes in the pool"),
-    "gluster_node_peers_connected": _of_node("Other nodes in the pool that are connected and accepted"),
+    "gluster_node_peers": _of_node("Other storage nodes in the pool"),
+    "gluster_node_peers_connected": _of_node(
+        "Other storage nodes in the pool that are connected and accepted"
+    ),
     "gluster_node_certificate_seconds_left": _of_node(
-        "Seconds until the node's certificate for encrypted connections ends; absent without `encryption`"
+        "Seconds until the storage node's certificate for encrypted connections ends;"
+        " absent without `encryption`"
     ),
     "gluster_brick_clients": _of_node(
-        "Connections to the node's brick: mounts, and GlusterFS's own heal and rebalance processes"
+        "Connections to the storage node's brick: mounts, and GlusterFS's own heal and rebalance processes"
     ),
     "gluster_brick_probe_seconds": _of_node(
         "How long the brick took to answer the last probe, which needs no disk; absent if it does not answer"
@@ -161,13 +167,15 @@ METRICS: Final[Mapping[str, Metric]] = {
         "operation",
     ),
     "gluster_disk_probe_seconds": _of_node(
-        "How long the node's disk took for the last small synced write; absent if it hangs or fails"
+        "How long the storage node's disk took for the last small synced write; absent if it hangs or fails"
     ),
-    "gluster_disk_used_bytes": _of_node("Used bytes of the node's disk"),
-    "gluster_disk_free_bytes": _of_node("Free bytes of the node's disk"),
-    "gluster_disk_used_inodes": _of_node("Used inodes of the node's disk"),
-    "gluster_disk_free_inodes": _of_node("Free inodes of the node's disk"),
-    "gluster_disk_shared": _of_node("1 if the kubelet keeps its files or images on the node's disk, else 0"),
+    "gluster_disk_used_bytes": _of_node("Used bytes of the storage node's disk"),
+    "gluster_disk_free_bytes": _of_node("Free bytes of the storage node's disk"),
+    "gluster_disk_used_inodes": _of_node("Used inodes of the storage node's disk"),
+    "gluster_disk_free_inodes": _of_node("Free inodes of the storage node's disk"),
+    "gluster_disk_shared": _of_node(
+        "1 if the kubelet keeps its files or images on the storage node's disk, else 0"
+    ),
     # the sidecar itself
     "gluster_sidecar_leader": _of_node("1 on the one sidecar that changes the cluster, else 0"),
     "gluster_sidecar_observation_age_seconds": Metric(
@@ -185,31 +193,31 @@ METRICS: Final[Mapping[str, Metric]] = {
         "Requests to Kubernetes; a watch is one for its whole life", ("verb",)
     ),
     # provisioned claims
-    "gluster_claim_size_bytes": _of_claim("The limit of a claim"),
+    "gluster_claim_size_bytes": _of_claim("The quota of a PVC"),
     "gluster_claim_used_bytes": _of_claim("The lengths of its files, and 4 KiB for each name"),
     "gluster_claim_snapshots": _of_claim("Number of its snapshots"),
-    "gluster_claims_promised_bytes": _of_claims("The sizes of all claims, and the usage of their snapshots"),
+    "gluster_claims_promised_bytes": _of_claims("The quotas of all PVCs, and the usage of their snapshots"),
     "gluster_claims_allowed_bytes": _of_claims("The most that may be promised; absent without a bound"),
     "gluster_claims_trashed_bytes": _of_claims(
-        "The usage of deleted claims and snapshots that are still there; absent while a part is not known"
+        "The usage of deleted PVCs and snapshots that are still there; absent while a part is not known"
     ),
     "gluster_claims_set_aside_bytes": _of_claims(
         "The usage of the files that commands have set aside; absent while a part is not known"
     ),
     "gluster_claims_unmeasured": Metric(
-        "Claims and snapshots whose usage is not known, by the sum that lacks them: used, trashed, set_aside",
+        "PVCs and snapshots whose usage is not known, by the sum that lacks them: used, trashed, set_aside",
         ("sum",),
         Reporter.CONTROLLER,
     ),
-    "gluster_claims_removing": _of_claims("Deleted claims and snapshots whose files are being removed"),
+    "gluster_claims_removing": _of_claims("Deleted PVCs and snapshots whose files are being removed"),
     "gluster_claims_orphans": _of_claims("Folders without an object in Kubernetes, or the reverse"),
     "gluster_claim_requests_total": _of_traffic(
-        "Requests of a machine's pods to a claim, by operation: read, write, other", "operation"
+        "Requests of a Kubernetes node's pods to a PVC, by operation: read, write, other", "operation"
     ),
     "gluster_claim_read_bytes_total": _of_traffic("Bytes that their reads asked for"),
     "gluster_claim_written_bytes_total": _of_traffic("Bytes that their writes carried"),
     "gluster_machine_traffic_known": Metric(
-        "1 if the machine's counters could be read, else 0", ("machine",), Reporter.TRAFFIC
+        "1 if the Kubernetes node's counters could be read, else 0", ("machine",), Reporter.TRAFFIC
     ),
     # the first release's names
     "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),

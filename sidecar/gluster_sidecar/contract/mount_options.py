@@ -51,7 +51,7 @@ IGNORED: Final = (
 )
 """Options that matter only in fstab, or that every mount has: reading never changes a file's times."""
 IMPOSSIBLE: Final[Mapping[str, str]] = {
-    **dict.fromkeys(("suid", "dev"), "it would let root in one pod become root on every machine"),
+    **dict.fromkeys(("suid", "dev"), "it would let root in one pod become root on every node"),
     **dict.fromkeys(("atime", "diratime", "strictatime"), "reading never changes a file's times"),
     **dict.fromkeys(("sync", "dirsync"), "use fsync, O_SYNC, or the setting `durability`"),
 }

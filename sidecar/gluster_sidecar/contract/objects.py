@@ -23,7 +23,7 @@ NODE_LABEL: Final = f"{DOMAIN}/node"
 
 STORAGE_LABEL: Final = f"{DOMAIN}/storage"
 """On the PersistentVolume of a `GlusterClaim`; the namespace of the storage cluster. Its leader frees the
-volume when the claim is deleted, so that a claim of the same name binds again."""
+volume when the PVC is deleted, so that a PVC of the same name binds again."""
 
 SPARE_ANNOTATION: Final = f"{DOMAIN}/spare"
 """On a member object, written by the stack: `true` if the node is a spare, else `false`. It overrides the
@@ -43,7 +43,7 @@ GUARDED: Final = ("persistentvolumeclaims", "replicationcontrollers")
 """The kinds of a node's objects that have `BRICKS_ANNOTATION`, as in the API's paths."""
 
 BRICKS_ANNOTATION: Final = f"{DOMAIN}/bricks"
-"""On a node's controller and claim, written by the leader: the paths of the bricks on the node's disk that
+"""On a storage node's controller and PVC, written by the leader: the paths of the bricks on its disk that
 may hold data of the volume, separated by spaces. The leader sets it before creating a brick, and clears it
 once the disk is proven to hold no needed data. While it is set, the stack's admission policy
 (`gluster_stack/admission/deletion.py`) makes the API server refuse every request to delete the object."""
@@ -58,8 +58,8 @@ JOBS_ANNOTATION: Final = f"{DOMAIN}/jobs"
 """On the status object, written by the leader: the Jobs of backups, rehearsals and scrubs that wait for their
 pod or have failed, as JSON."""
 CLOCKS_ANNOTATION: Final = f"{DOMAIN}/clocks"
-"""On the status object, written by the leader: the machines whose clocks are off, and the seconds that each
-is ahead of the API server, as JSON."""
+"""On the status object, written by the leader: the Kubernetes nodes whose clocks are off, and the seconds
+that each is ahead of the API server, as JSON."""
 START_SECONDS_ANNOTATION: Final = f"{DOMAIN}/start-seconds"
 """On such a Job, written by an operator: how long it may wait for its pod, instead of 30 minutes."""
 NOT_STARTED_ANNOTATION: Final = f"{DOMAIN}/not-started"
@@ -71,26 +71,26 @@ recovery is, as JSON. The leader repeats its phase on the clients' EndpointSlice
 RECOVERY_LOCK_ANNOTATION: Final = f"{DOMAIN}/recovery-lock"
 """On the status object: the `kubectl gluster recover` that is running, as JSON. It expires by itself."""
 IMPORTED_ANNOTATION: Final = f"{DOMAIN}/imported-from"
-"""On a claim that `kubectl gluster import` has created: its source, until the final run. Any other import
+"""On a PVC that `kubectl gluster import` has created: its source, until the final run. Any other import
 needs a confirmation."""
 DEFERRED_ANNOTATION: Final = f"{DOMAIN}/deferred"
-"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the IDs of the claims and snapshots that were
+"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the IDs of the PVCs and snapshots that were
 deleted while the volume was down, separated by spaces."""
 
 DATA_ANNOTATION: Final = f"{DOMAIN}/data"
 """On the clients' EndpointSlice, written by the leader: the state of the data to announce to pods, with the
-values of `StatusKey.TOLD`. Absent if too many machines can mount the volume."""
+values of `StatusKey.TOLD`. Absent if too many Kubernetes nodes can mount the volume."""
 
 CLAIMS_ANNOTATION: Final = f"{DOMAIN}/claims"
-"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the provisioned claims and snapshots that exist.
+"""On the ConfigMap `CLAIMS_NAME`, written by the controller: the provisioned PVCs and snapshots that exist.
 While it is set, the API server refuses to delete that ConfigMap, which stops a destroy."""
 LIMITS_ANNOTATION: Final = f"{DOMAIN}/limits"
-"""On a client pod, written by the stack: its clients keep claims within their limits."""
+"""On a client pod, written by the stack: its clients keep PVCs within their quotas."""
 BACKUP_ANNOTATION: Final = f"{DOMAIN}/backup"
-"""On a claim, written by its owner, also as a label: `false` leaves it out of backups, and `snapshot` has it
+"""On a PVC, written by its owner, also as a label: `false` leaves it out of backups, and `snapshot` has it
 backed up as one instant."""
 MULTI_ATTACH_ANNOTATION: Final = f"{DOMAIN}/multi-attach"
-"""On a ReadWriteOnce claim, written by its owner: `false` lets one machine mount it at a time, and `true`
+"""On a ReadWriteOnce PVC, written by its owner: `false` lets one node mount it at a time, and `true`
 lets several. Without it, the PersistentVolume's attribute of the same name decides."""
 READERS_ANNOTATION: Final = f"{DOMAIN}/share-read-only"
 """On a ReadWriteMany PVC, written by its owner: the namespaces whose PVCs may borrow its files to read them,
@@ -120,14 +120,14 @@ FIELD_MANAGER: Final = "gluster-sidecar"
 fields of such managers."""
 
 GLUSTERD_PORT: Final = 24007
-"""glusterd, on the machine's network: for the other nodes, and for clients that fetch the volume file."""
+"""glusterd, on the Kubernetes node's network: for its peers, and for clients that fetch the volume file."""
 BRICK_PORT_FIRST: Final = 49152
 BRICK_PORT_LAST: Final = 49215
-"""Bricks, and nothing else of ours, listen in this range on the machine's network."""
+"""Bricks, and nothing else of ours, listen in this range on the Kubernetes node's network."""
 KNOCK_PORT: Final = BRICK_PORT_LAST
 """No brick uses the last port of the range. A pod that reaches it has passed the tables."""
 HEALTH_PORT: Final = 24098
-"""The sidecar's /healthz, /readyz and /metrics, on the machine's network."""
+"""The sidecar's /healthz, /readyz and /metrics, on the Kubernetes node's network."""
 
 PAGE: Final = "gluster-page"
 """The Deployment that serves the status page, its ServiceAccount and Role."""

@@ -41,7 +41,7 @@ class ClockWatcher:
                     if leads():
                         self.check(maps())
                 except (ApiError, *MALFORMED_OBJECT_ERRORS) as error:
-                    log.info("cannot check the clocks of the machines: %s", error)
+                    log.info("cannot check the clocks of the Kubernetes nodes: %s", error)
 
         threading.Thread(target=run, name="clocks", daemon=True).start()
 

@@ -143,7 +143,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     daemon_watcher.follow(wake.set, loop.stop)
     if settings.access == MACHINES:
         node_watcher.follow(api, settings.namespace)
-    log.info("node %d, pod %s, %s", identity.node, identity.pod_name, settings)
+    log.info("storage node %d, pod %s, %s", identity.node, identity.pod_name, settings)
     loop.run()
     outbox.flush(LAST_EVENTS_SECONDS)
     return 0

@@ -71,7 +71,7 @@ def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(MAC
     text = "".join(f"{address}\n" for address in found)
     if not file.exists() or file.read_text() != text:
         put(file, text)
-        log.info("%d addresses of machines may connect", len(found))
+        log.info("%d addresses of Kubernetes nodes may connect", len(found))
     return ""
 
 

@@ -31,7 +31,7 @@ def free(api: Api, volume: Object) -> None:
         seen = {"resourceVersion": meta["resourceVersion"]}
         earlier = {"claimRef": {"uid": None, "resourceVersion": None}}
         api.merge(f"{VOLUMES}/{meta['name']}", {"metadata": seen, "spec": earlier})
-        log.info("the PersistentVolume %s waits for its claim again", meta["name"])
+        log.info("the PersistentVolume %s waits for its PVC again", meta["name"])
 
 
 def free_for_clients(api: Api, namespace: str) -> None:
@@ -39,7 +39,7 @@ def free_for_clients(api: Api, namespace: str) -> None:
     try:
         volumes = api.get(VOLUMES, {"labelSelector": f"{STORAGE_LABEL}={namespace}"})["items"]
     except ApiError as error:
-        log.info("cannot read the PersistentVolumes of the nodes: %s", error)
+        log.info("cannot read the PersistentVolumes of the storage nodes: %s", error)
         return
     for volume in volumes:
         try:

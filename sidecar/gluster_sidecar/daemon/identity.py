@@ -40,7 +40,7 @@ def await_start(state: Path, start_file: Path, stop: threading.Event, seconds: f
         return
     known: Mapping[str, Any] = json.loads(start_file.read_text())
     if not has_identity(state) and (uuid := known[MemberKey.UUID]):
-        log.info("the blank disk of a known node gets its UUID %s back", uuid)
+        log.info("the blank disk of a known storage node gets its UUID %s back", uuid)
         version = known[MemberKey.OP_VERSION]
         works_at = f"operating-version={version}\n" if version else ""
         (state / "glusterd.info").write_text(f"UUID={uuid}\n{works_at}")

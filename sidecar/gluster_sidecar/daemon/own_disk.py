@@ -34,7 +34,9 @@ def check_disk(disk: Path, owner: Mapping[str, object], mountinfo: str) -> None:
     if mount_type(mountinfo, str(disk)) in (None, "overlay", "tmpfs"):
         raise DiskError(f"{disk} is not the mount of a disk: glusterd does not start on an empty folder")
     if not writable(str(disk), mountinfo):
-        raise DiskError(f"{disk} is read-only: see the machine's log, repair the disk and delete this pod")
+        raise DiskError(
+            f"{disk} is read-only: see the Kubernetes node's log, repair the disk and delete this pod"
+        )
     if has_file_labels(str(disk), mountinfo):
         log.warning(
             "%s has an SELinux label on each file, so each start of this pod may relabel them all: give its"

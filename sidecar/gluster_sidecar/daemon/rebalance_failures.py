@@ -48,7 +48,7 @@ def unmoved(log: str) -> list[str]:
             if match := words.fullmatch(said):
                 why[match[1]] = reason
         if match := HOLDER.fullmatch(said):
-            why[match[1]] = f"it is locked on machine {match[2]}"
+            why[match[1]] = f"it is locked on node {match[2]}"
         if match := LEFT.fullmatch(said):
             file = match[1] or match[2]
             found[file] = match[3] or why.get(file, "")

@@ -74,7 +74,7 @@ class ExposureListener:
             machine, address = found.groups() if (found := _PATH.fullmatch(path)) else ("", "")
             pod = ip_address(address)
         except ValueError:
-            return 404, "known: /MACHINE/ADDRESS\n"
+            return 404, "known: /NODE/ADDRESS\n"
         with self._lock:
             heard = self._recent()
             if (
@@ -91,8 +91,8 @@ class ExposureListener:
             return ""
         more = f" and {len(machines) - 1} more" if machines[1:] else ""
         return (
-            f"pods on machine {machines[0]}{more} get past the firewall, because the pod network hides them"
-            " behind their machine: run `pulumi config set encryption tls` and `pulumi up`"
+            f"pods on node {machines[0]}{more} get past the firewall, because the pod network hides them"
+            " behind their node: run `pulumi config set encryption tls` and `pulumi up`"
         )
 
     def _recent(self) -> dict[str, tuple[float, bool]]:

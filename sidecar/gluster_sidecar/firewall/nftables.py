@@ -24,7 +24,7 @@ RENEW_SECONDS: Final = 60.0
 FIRST_SECONDS: Final = 10.0
 """How long a start of glusterd waits for the machines to be known."""
 NFT_SECONDS: Final = 10.0
-NO_MACHINES: Final = "the cluster's machines are not known yet"
+NO_MACHINES: Final = "the Kubernetes nodes are not known yet"
 
 
 class FilterError(SidecarError):

@@ -55,7 +55,7 @@ class ClockReporter:
             try:
                 self.check()
             except (ApiError, OSError) as error:
-                log.info("cannot report this machine's clock: %s", error)
+                log.info("cannot report this node's clock: %s", error)
 
     def check(self) -> None:
         """Raises ApiError."""
@@ -63,7 +63,7 @@ class ClockReporter:
         try:
             self.on_offset(seconds)
         except OSError as error:
-            log.warning("cannot record the offset of this machine's clock: %s", error)
+            log.warning("cannot record the offset of this node's clock: %s", error)
         has_stepped = abs(seconds - self._reported) > JITTER_SECONDS
         if (has_stepped or (seconds and clock.now() >= self._repeat_at)) and self._post(seconds):
             self._reported, self._repeat_at = seconds, clock.now() + REPEAT_SECONDS

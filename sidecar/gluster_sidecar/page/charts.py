@@ -32,7 +32,7 @@ def curves(samples: Sequence[Sample], now: datetime, zone: tzinfo | None) -> Ele
     missing = [f"{one.missing} of {one.copies}" if one.copies else NOT_KNOWN for one in known]
     pending = [NOT_KNOWN if one.pending is None else str(one.pending) for one in known]
     room = [room_words(one.room) if one.room else NOT_KNOWN for one in known]
-    leaders = [f"node {one.leader}" if one.leader else NOT_KNOWN for one in known]
+    leaders = [f"storage node {one.leader}" if one.leader else NOT_KNOWN for one in known]
     return tag(
         "div",
         _counted("Entries to heal", pending, [one.pending for one in known], times),

@@ -94,7 +94,7 @@ def _set_words(one: Set) -> str:
 
 
 def _copy(copy: Copy, *, needed: bool) -> Element:
-    node = f"node {copy.node}" if copy.node else copy.brick
+    node = f"storage node {copy.node}" if copy.node else copy.brick
     where = ", ".join(filter(None, (copy.machine, copy.zone))) or "Kubernetes node not known"
     room = copy.room
     disk = f"disk {room.percent} % used, {size(room.free)} free" if room else "disk not known"
@@ -136,7 +136,7 @@ def _mosaic(sets: Sequence[Set]) -> Element:
     """Draws all sets compactly, with one group of icons per set."""
     groups = []
     for one in sets:
-        said = "; ".join(f"node {copy.node or copy.brick}: {copy_words(copy)}" for copy in one.copies)
+        said = "; ".join(f"storage node {copy.node or copy.brick}: {copy_words(copy)}" for copy in one.copies)
         marks = (
             tag(
                 "use",

@@ -76,7 +76,7 @@ def copies(sets: Sequence[Set]) -> Element:
         tag(
             "label",
             "Find ",
-            tag("input", type="search", id="find", placeholder="node, Kubernetes node, zone, state"),
+            tag("input", type="search", id="find", placeholder="storage node, node, zone, state"),
         ),
         tag("output", for_="find"),
         class_="scripted",
@@ -95,7 +95,8 @@ def idle(nodes: Sequence[Idle]) -> Iterator[Element]:
         )
     yield tag("ul", *lines, class_="rows")
     if len(nodes) > MOST_IDLE:
-        yield tag("p", f"and {count(len(nodes) - MOST_IDLE, 'more node', 'more nodes')} without a brick")
+        more = count(len(nodes) - MOST_IDLE, "more storage node", "more storage nodes")
+        yield tag("p", f"and {more} without a brick")
 
 
 def timeline(events: Sequence[Happened], now: datetime, zone: tzinfo | None) -> Iterator[Element]:

@@ -37,7 +37,9 @@ def changes(before: View, now: View) -> Iterator[Happened]:
 
 def change_of_leader(at: datetime, before: int | None, now: int | None) -> Iterator[Happened]:
     if before and now and before != now:
-        yield Happened(at, "leader", f"storage node {now} is the leader, previously node {before}", False)
+        yield Happened(
+            at, "leader", f"storage node {now} is the leader, previously storage node {before}", False
+        )
 
 
 def changes_of_copies(at: datetime, before: Sequence[Set], now: Sequence[Set]) -> Iterator[Happened]:

@@ -33,7 +33,7 @@ def adopt_peer_config(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     lasts = since is not None and cluster.at - since >= TIE_AFTER
     follows = cluster.against and lasts and cluster.server1 != cluster.me and _balance(cluster) == 0
     if (follows or has_older(cluster)) and may_restart(cluster):
-        why = f"its configuration of the volume gives way to that of {the_nodes(cluster.against)}"
+        why = f"its configuration of the volume is replaced by that of {the_nodes(cluster.against)}"
         step = RestartGlusterd(why, yields=True)
         if not is_in_backoff(cluster, step):
             yield step

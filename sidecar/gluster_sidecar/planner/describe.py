@@ -116,7 +116,7 @@ def _of_objects(step: do.Action) -> str:
         case do.NoteOptions(keys):
             return f"notes how many options are set for the stack: {len(keys)}"
         case do.NoteEncryption(stage):
-            return f"moves all nodes to the next stage of encryption: {stage or 'none'}"
+            return f"moves all storage nodes to the next stage of encryption: {stage or 'none'}"
     assert_never(step)  # type: ignore[arg-type]
 
 

@@ -75,7 +75,7 @@ def forget_lost_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     elif not bricks <= notes.replaced:
         yield NoteReplaced(notes.replaced | bricks)
     elif places & bricks:
-        yield Wait("waiting to recover the volume: the nodes choose the folders of their new bricks")
+        yield Wait("waiting to recover the volume: the storage nodes choose the folders of their new bricks")
     else:
         yield NoteHealth(frozenset(), {})
         yield NoteBalanced(frozenset())
@@ -92,7 +92,9 @@ def replace_lost_sets(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     # A running arbiter goes first. It would heal the names of the lost files, without their contents.
     brick = min(bricks, key=lambda brick: (not brick.online, not _homes(cluster, volume, brick)))
     if not (homes := _homes(cluster, volume, brick)):
-        yield Wait(f"waiting to recover: node {brick.node} must join the pool with {BLANK_DISK}", alone=True)
+        yield Wait(
+            f"waiting to recover: storage node {brick.node} must join the pool with {BLANK_DISK}", alone=True
+        )
     elif cluster.forgotten and cluster.own.lost:
         yield Wait(
             f"waiting to recover: the leader's glusterd has yet to learn of {the_nodes(cluster.forgotten)}"
@@ -118,7 +120,7 @@ def _homes(cluster: Cluster, volume: Volume, brick: Brick) -> list[int]:
 def await_recovery(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """A move of data would miss the folders that the empty sets hide."""
     if cluster.notes.is_recovering:
-        yield Wait("nothing grows, shrinks or is rolled before the recovery has ended")
+        yield Wait("growing, shrinking and rolling restarts wait until the recovery has ended")
 
 
 def obsolete_bricks(cluster: Cluster) -> list[str]:

@@ -33,7 +33,7 @@ def raise_op_version(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     elif unsafe := why_unsafe(cluster, volume, heals_matter=False):  # a node is ready only when in sync
         yield Wait(f"{goal}: {unsafe}", alone=True)
     elif is_in_backoff(cluster, step):
-        yield Wait(f"{goal}: no node reports it since the last attempt", alone=True)
+        yield Wait(f"{goal}: no storage node reports it since the last attempt", alone=True)
     else:
         yield step
 

@@ -22,7 +22,7 @@ MOST_PROBES: Final = 16
 def stand_by(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if not is_leader(cluster):
         leader = cluster.server1
-        who = "no node can lead now" if leader is None else f"storage node {leader} leads"
+        who = "no storage node can lead now" if leader is None else f"storage node {leader} leads"
         yield Wait("takes the lead" if leader == cluster.me else who)
 
 
@@ -56,12 +56,12 @@ def await_glusterd(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     elif cluster.pool.volume is None and (joined := remember_a_volume(cluster)):
         yield Wait(
             f"glusterd on storage node {cluster.me} knows no volume, but {the_nodes(joined)} had bricks of"
-            " one: nothing is created before a node that knows the volume is back"
+            " one: nothing is created before a storage node that knows the volume is back"
         )
     elif cluster.pool.blank and (others := in_a_pool(cluster)):
         yield Wait(
             f"glusterd on storage node {cluster.me} has no peers, but there is a pool on"
-            f" {the_nodes(others)}: a node of that pool must lead"
+            f" {the_nodes(others)}: a storage node of that pool must lead"
         )
 
 

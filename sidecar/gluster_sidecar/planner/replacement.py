@@ -55,7 +55,7 @@ def replace_away(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         waiting = successors(cluster, volume, brick)
         if unsafe := _why_not(cluster, volume, one, brick) or lacks_room(cluster, volume, brick):
             yield Wait(
-                f"waiting to replace storage node {brick.node}, which is down, by node {waiting[0]}:"
+                f"waiting to replace storage node {brick.node}, which is down, by storage node {waiting[0]}:"
                 f" {unsafe}",
                 alone=True,
             )
@@ -141,8 +141,8 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             waiting = successors(cluster, volume, brick)
             if not waiting:
                 yield Wait(
-                    f"waiting to drain storage node {brick.node}: its set stays, so another node must take"
-                    " its place, and none is free"
+                    f"waiting to drain storage node {brick.node}: its set stays, so another storage node"
+                    " must take its place, and none is free"
                 )
             elif unsafe := (
                 why_unsafe(cluster, volume)
@@ -151,7 +151,8 @@ def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
             ):
                 # Block later rules: the waiting nodes are reserved for this brick, not for growth.
                 yield Wait(
-                    f"waiting to move the brick of storage node {brick.node} to node {waiting[0]}: {unsafe}"
+                    f"waiting to move the brick of storage node {brick.node} to storage node {waiting[0]}:"
+                    f" {unsafe}"
                 )
             else:
                 (new,) = bricks_on(cluster, waiting[:1])

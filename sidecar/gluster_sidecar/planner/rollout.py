@@ -48,13 +48,15 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         volume = replace(volume, bricks=tuple(brick for brick in volume.bricks if brick.node not in apart))
     if young := _restarting(cluster, stay):
         yield Wait(
-            f"waiting to replace the pod of storage node {first.node}: the new pod of node {young[0]} is not"
-            " ready yet"
+            f"waiting to replace the pod of storage node {first.node}: the new pod of storage node"
+            f" {young[0]} is not ready yet"
         )
     elif idle:
         yield DeletePod(first.name, first.uid)
     elif unready := [n for n in stay if n in cluster.members and not is_ready(cluster.pod(n))]:
-        yield Wait(f"waiting to replace the pod of storage node {first.node}: node {unready[0]} is not ready")
+        yield Wait(
+            f"waiting to replace the pod of storage node {first.node}: storage node {unready[0]} is not ready"
+        )
     elif volume and (unsafe := why_unsafe(cluster, volume)):
         yield Wait(f"waiting to replace the pod of storage node {first.node}: {unsafe}")
     elif volume and (absent := absent_machines(volume)) and waited_for_clients(cluster) < LATE_CLIENTS:

@@ -103,7 +103,7 @@ def why_stays(cluster: Cluster, node: int) -> str:
     """Why a node that leaves may not go yet; empty if it may."""
     pool = cluster.pool
     if pool is None:
-        return "glusterd on the leader's node does not answer"
+        return "glusterd on the leader's storage node does not answer"
     if pool.volume and any(brick.node == node for brick in pool.volume.bricks):
         return f"storage node {node} holds a brick of the volume"
     if cluster.host(node) in pool.peers:

@@ -274,5 +274,5 @@ def _files_left(cluster: Cluster) -> Iterator[str]:
                     f"storage node {node} is being removed, and"
                     f" {amounts.count(count, 'file is', 'files are')} left in its brick {path}:"
                     f" {', '.join(names)}; copy them into the volume and then delete them from the brick,"
-                    " so that the node can go"
+                    " so that the storage node can go"
                 )

@@ -150,7 +150,7 @@ def _sets(sets: Sequence[Set], width: int) -> Iterator[tuple[str, CopyState | No
     in_sync = [one for one in sets if one.is_in_sync]
     others = [one for one in sets if not one.is_in_sync]
     told = [*others[:MOST_SETS], *(in_sync if len(in_sync) <= MOST_IN_SYNC else ())]
-    rows, states = [("SET", "NODE", "MACHINE", "ZONE", "COPY")], list[CopyState | None]([None])
+    rows, states = [("SET", "STORAGE NODE", "NODE", "ZONE", "COPY")], list[CopyState | None]([None])
     for one in sorted(told, key=lambda one: one.number):
         for place, copy in enumerate(one.copies):
             node = str(copy.node or copy.brick)
@@ -196,7 +196,7 @@ def _pace(copy: Copy) -> str:
 def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
     if not idle:
         return
-    rows = [("NODE", "MACHINE", "ZONE", "WITHOUT A BRICK")]
+    rows = [("STORAGE NODE", "NODE", "ZONE", "WITHOUT A BRICK")]
     for one in idle[:MOST_SETS]:
         rows.append(
             (
@@ -210,7 +210,7 @@ def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
     for lines in _table(rows, width):
         yield from lines
     if len(idle) > MOST_SETS:
-        yield f"and {count(len(idle) - MOST_SETS, 'more node', 'more nodes')} without a brick"
+        yield f"and {count(len(idle) - MOST_SETS, 'more storage node', 'more storage nodes')} without a brick"
 
 
 def _table(rows: Iterable[Row], width: int) -> Iterator[list[str]]:

@@ -128,7 +128,7 @@ def who(
             for one, copy in copies
             if copy.machine == what
         ]
-        yield f"node {what} holds {'; '.join(held) or 'no copy'}"
+        yield f"Kubernetes node {what} holds {'; '.join(held) or 'no copy'}"
         there = [user for user in using if user.machine == what]
         yield from (f"  {user.pod} there uses {user.claim.title}{_client(user)}" for user in there)
         yield from () if there else ("  no pod there uses the volume",)

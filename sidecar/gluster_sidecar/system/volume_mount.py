@@ -64,5 +64,5 @@ def _cause(server: str, volume: str, log: str) -> str:
     if "Final graph" in log:
         return f"no brick of volume {volume!r} answers: start it, and check its hosts' names and `auth.allow`"
     if "/dev/fuse" in log:
-        return "this machine has no /dev/fuse: load the module fuse"
+        return "this node has no /dev/fuse: load the module fuse"
     return f"{server} does not answer: check its name, that glusterd runs, and that pods reach its port"

@@ -67,14 +67,14 @@ class NodeKeys:
         signers = seen if age > TURN_SECONDS else trusted
         if not _is_good(own, signers):
             _put_pair(own, certificates.new_certificate(authority, self.name))
-            log.info("this node has a new certificate")
+            log.info("this storage node has a new certificate")
         put_secret(folder / ENDS, min(map(certificates.expires_at, (own, seen))).isoformat())
         try:
             self._keep_clients(authority, folder, signers, is_alone=age > 2 * TURN_SECONDS)
             if self._is_ours and _text(secret, TRUSTED) != trusted.read_text():
                 self._write(secret, authority, trusted.read_text())
         except Conflict:
-            log.info("another node has just updated the Secret")
+            log.info("another storage node has just updated the Secret")
 
     @property
     def _is_ours(self) -> bool:
@@ -90,7 +90,7 @@ class NodeKeys:
             self._write(secret, made, bundle(made.certificate, _text(secret, TRUSTED)), {SINCE: since})
             log.info("a new CA signs the certificates of this cluster")
         except Conflict:
-            log.info("another node has just created the CA")
+            log.info("another storage node has just created the CA")
 
     def _keep_clients(self, authority: Pair, folder: Path, signers: Path, *, is_alone: bool) -> None:
         secret = self.api.get(_path(self.settings, CLIENT_CERTIFICATE))
@@ -98,7 +98,7 @@ class NodeKeys:
         put_secret(place, found.certificate if found else "")
         if found is None or not _is_good(place, signers):
             found = certificates.new_certificate(authority, "clients")
-            log.info("the machines that mount the volume get a new certificate")
+            log.info("the nodes that mount the volume get a new certificate")
         elif (known := _text(secret, TRUSTED)) == trusted or (
             authority.certificate in known and not is_alone
         ):

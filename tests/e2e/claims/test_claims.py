@@ -40,7 +40,7 @@ def test_a_claim_is_bound_limited_expanded_and_guarded(team, machine):
     assert team.size("app", "files") == 128 * MIB
 
     refused = team.stack.pulumi("destroy", "--yes", "--skip-preview", ok=False)
-    assert f"the storage still has the files of claim {title}" in refused
+    assert f"the storage still has the files of PVC {title}" in refused
     team.apply(claim("after-the-refusal"))
     team.bound("after-the-refusal")
     team.shell("app", "rm /files/big; sync /files/more")

@@ -45,7 +45,7 @@ def test_a_pod_writes_to_the_volume(stack: Stack, tmp_path: Path) -> None:
         writer.delete("--grace-period=1")
         env = {**os.environ, **lab.environment(), "PYTHONPATH": ""}
         said = subprocess.check_output([programs / "kubectl-gluster", "version"], env=env, text=True)
-        assert f"nodes: {__version__} in 3 pods" in said
+        assert f"storage nodes: {__version__} in 3 pods" in said
         assert f"clients: {__version__} in " in said
         own.set(nodeCount=6)
         assert "move to new storage nodes" in own.pulumi("preview"), "the cost"

@@ -137,7 +137,7 @@ def test_a_masqueraded_pod_is_stopped_or_reported(cluster: Stack, machine: int) 
         wait_for("the filter has restored the table", lambda: table in nft("list tables"))
         assert cluster.kubectl("exec", "stranger", "--", "python3", "-c", connect) == "False\n"
         assert cluster.status()["exitCode"] == 0
-        said = f"pods on machine {name} get past the firewall"
+        said = f"pods on node {name} get past the firewall"
         with _bypassed(cluster, machine, table):
             wait_for("status says so", lambda: said in " ".join(cluster.status()["advice"]), 300)
             leader = cluster.pod(int(cluster.data("gluster-status", "actor")))

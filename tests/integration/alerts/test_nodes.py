@@ -94,7 +94,7 @@ def test_a_clock_is_behind(pool: Pool) -> None:
         pool.set_clock(3, -20)
         pool.signal(3, "sidecar", signal.SIGTERM)  # only new processes get that clock
         prometheus.fires("GlusterClockOff")
-        assert "The clock of machine kn3 is" in kubectl_gluster(pool, "status", status=None)
+        assert "The clock of node kn3 is" in kubectl_gluster(pool, "status", status=None)
         pool.set_clock(3, 0)
 
 

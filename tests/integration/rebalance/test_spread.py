@@ -86,7 +86,7 @@ def test_a_shrink_reports_a_locked_file_and_resumes_after_the_unlock(tmp_path: P
         hold = f'{MOUNT} python3 -c "{HOLD.format(there[0])}" > /run/held 2>&1 &'
         holder = pool.shell(1, f"{hold} until [ -s /run/held ]; do sleep 0.1; done; echo $!")
         pool.want(1, 2)
-        why = f"it is locked on machine {pool.shell(1, 'uname -n').strip()}"
+        why = f"it is locked on node {pool.shell(1, 'uname -n').strip()}"
         locked = f"did not move off storage nodes 3, 4 (/{there[0]}: {why}): the leader retries at"
         wait_for("up says which", lambda: locked in pool.data(SETTLED_NAME)[SettledKey.SETTLED])
         pool.shell(1, f"truncate --size=-1G /run/t/{there[0]}; kill {holder}")

@@ -58,7 +58,7 @@ def run(monkeypatch, capsys):
 
 def test_each_claim_is_listed_with_size_usage_pods_and_snapshots(run):
     assert run()[:5] == [
-        "CLAIM SIZE USED PODS SNAPSHOTS NOTE",
+        "PVC SIZE USED PODS SNAPSHOTS NOTE",
         "web/clone 100 MiB ? - - copied 1 of 2 files",
         "web/uploads 100 MiB 95 MiB (95 %) shop <monday>",
         "web/all - - - - static: the whole volume",

@@ -110,7 +110,7 @@ def test_each_difference_is_reported_with_both_versions_and_a_remedy(copies: Cop
     text = "\n".join(lines)
     assert code == 1
     assert "/a/report in set 2: the contents differ\n  storage node 3 (gke-storage-0003): 18 B, file" in text
-    assert "To keep one version: kubectl gluster scrub -n default /a/report --keep NODE" in text
+    assert "To keep one version: kubectl gluster scrub -n default /a/report --keep STORAGE-NODE" in text
     assert "/a/b/c in set 2: mode, owner" in text
     assert "/a/only in set 2: some copies do not have it" in text
     assert "/a/only/here" not in text, "the folder says it"
@@ -208,7 +208,7 @@ def test_a_node_of_another_set_has_no_version_to_keep(copies: Copies) -> None:
     copies.write(4, "a/report", "what a/report SAYS")
     code, lines = scrub(copies, "/a/report", keeps=frozenset({1}))
     assert (code, copies.blamed) == (2, [])
-    assert "--keep takes one node that has a version of it: 3 or 4" in lines[1]
+    assert "--keep takes one storage node that has a version of it: 3 or 4" in lines[1]
 
 
 def test_inventories_are_aligned_by_path(tmp_path: Path) -> None:

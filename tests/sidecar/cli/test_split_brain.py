@@ -64,7 +64,7 @@ def test_each_copy_is_shown_with_its_distinguishing_details(
     assert said.startswith("/a/report in set 2\n  storage node 3 (gke-storage-0003): 5 B, file, changed 20")
     assert "node 4 (gke-storage-0004): 11 B" in said
     assert f"sha256 {hashlib.sha256(b'three').hexdigest()[:16]}\n" in said
-    assert "split-brain -n default /PATH --keep NODE" in said
+    assert "split-brain -n default /PATH --keep STORAGE-NODE" in said
     nodes.listed = {}
     assert command.main(["split-brain"]) == 0
     nodes.silent = {4}

@@ -44,9 +44,9 @@ class Rolling(Kubectl):
 
 def test_each_image_of_a_roll_is_named() -> None:
     assert list(version.of_cluster(Rolling("storage"))) == [
-        f"nodes: {__version__} in 2 pods, image storage:latest",
-        "nodes: 0.1.0 or older in 1 pod, image storage:latest",
-        "nodes: not known (forbidden) in 1 pod, image storage:latest",
+        f"storage nodes: {__version__} in 2 pods, image storage:latest",
+        "storage nodes: 0.1.0 or older in 1 pod, image storage:latest",
+        "storage nodes: not known (forbidden) in 1 pod, image storage:latest",
         "clients: none runs in namespace storage",
     ]
 

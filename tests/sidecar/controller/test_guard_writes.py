@@ -83,7 +83,7 @@ def executor(server: Server) -> Executor:
 
 def test_a_claim_that_is_going_leaves_no_controller_unguarded(server: Server, executor: Executor) -> None:
     server.objects[paths(2)[0]]["metadata"]["deletionTimestamp"] = "now"
-    with pytest.raises(ActionError, match="persistentvolumeclaims of node 2 are going"):
+    with pytest.raises(ActionError, match="persistentvolumeclaims of storage node 2 are going"):
         executor.apply(do.HoldData(2, frozenset({"/data/brick"})))
     assert server.held(2)[1] == "/data/brick"
 
@@ -99,7 +99,7 @@ def test_a_missing_permission_is_reported_as_a_failed_step(server: Server, execu
         raise ApiError("patch is forbidden", 403)
 
     server.before = forbid
-    with pytest.raises(ActionError, match="no right to write the guard of node 3"):
+    with pytest.raises(ActionError, match="no right to write the guard of storage node 3"):
         executor.apply(do.HoldData(3, frozenset({"/data/brick"})))
 
 
@@ -137,7 +137,7 @@ def test_in_a_teardown_only_members_of_nodes_that_are_there_count(server: Server
         server.put(f"{NAMESPACE}/configmaps/gluster-member-{node}", data={"node": str(node)})
         labels = {"gluster-stack.dev/kind": "member"}
         server.objects[f"{NAMESPACE}/configmaps/gluster-member-{node}"]["metadata"]["labels"] = labels
-    with pytest.raises(ActionError, match=r"the members of nodes \[3\] live"):
+    with pytest.raises(ActionError, match=r"the members of storage nodes \[3\] live"):
         executor.apply(do.ReleaseData(2, None))
     for path in paths(3):
         del server.objects[path]

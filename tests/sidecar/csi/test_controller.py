@@ -43,7 +43,7 @@ def create(provisioner, ready=True, **fields):
         ({"parameters": {"multiAttach": "2"}}, "multiAttach='2' must be true"),
         ({"parameters": {"uid": "1"}}, "uid='1' is not known; known are owner"),
         ({"volume_capabilities": [capability(mount_flags=["nfsvers=4"])]}, "nfsvers=4 is not known"),
-        ({"volume_capabilities": [capability(mount_flags=["suid"])]}, "become root on every machine"),
+        ({"volume_capabilities": [capability(mount_flags=["suid"])]}, "become root on every node"),
         ({"volume_capabilities": [csi.VolumeCapability(block={})]}, "no block devices"),
     ],
 )
@@ -136,7 +136,7 @@ def test_the_report_names_what_only_one_side_knows(tmp_path):
         assert State.ORPHAN not in {one.state for one in unsure.entries}
     assert (
         report.in_use(volumes, {"snapshot-1": User("team/s", True)})
-        == "claim team/a, claim team/b, snapshot team/s"
+        == "PVC team/a, PVC team/b, snapshot team/s"
     )
     assert 'gluster_claim_used_bytes{claim="a",claim_namespace="team"} 1000.0' in exposition.text(
         report.samples(found)

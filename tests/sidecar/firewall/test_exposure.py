@@ -32,7 +32,7 @@ def test_a_pod_that_gets_through_twice_is_reported_until_it_no_longer_does() -> 
         clock.now += EVERY_SECONDS
         knock("localhost", "kn3", server.server_port)
         server.shutdown()
-    assert door.wrong().startswith("pods on machine kn3 get past the firewall")
+    assert door.wrong().startswith("pods on node kn3 get past the firewall")
     clock.now += FORGOTTEN_SECONDS
     assert door.wrong() == ""
 

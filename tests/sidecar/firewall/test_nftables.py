@@ -122,7 +122,7 @@ def test_while_no_machines_are_known_nobody_is_locked_out(
     gate: PacketFilter, listed: Path, kernel: Kernel
 ) -> None:
     gate.turn()
-    assert gate.wrong == "the cluster's machines are not known yet"
+    assert gate.wrong == "the Kubernetes nodes are not known yet"
     assert not kernel.loaded
 
 

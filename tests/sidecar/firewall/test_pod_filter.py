@@ -34,7 +34,7 @@ def test_status_shows_a_failure_until_it_is_no_longer_repeated(intervals: int, l
     }
     view = status(replace(objects, events=(posted,)))
     assert view.level is level
-    assert any("machine kn3" in line for line in view.advice) == (level is Level.OPERATOR)
+    assert any("node kn3" in line for line in view.advice) == (level is Level.OPERATOR)
 
 
 def test_an_old_holder_that_has_lost_its_tables_name_is_no_failure() -> None:

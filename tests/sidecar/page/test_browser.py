@@ -96,10 +96,10 @@ def test_the_history_can_be_browsed_by_keyboard(browser: Chromium) -> None:
         browser.press(*TAB)
         assert browser.run("document.activeElement.id") == "back"
         leader = "document.querySelector('.curves figure:last-of-type figcaption').innerText"
-        assert browser.run(leader) == "Leader node 1"
+        assert browser.run(leader) == "Leader storage node 1"
         browser.press(*HOME)
-        assert browser.run(leader) == "Leader node 2"
-        assert "Leader node 2" in browser.run("document.activeElement.getAttribute('aria-valuetext')")
+        assert browser.run(leader) == "Leader storage node 2"
+        assert "Leader storage node 2" in browser.run("document.activeElement.getAttribute('aria-valuetext')")
         browser.press(*END)
         assert browser.run("document.querySelector('#when').textContent") == "now"
 

@@ -520,11 +520,11 @@ def test_pods_that_do_not_serve_are_replaced_one_at_a_time_with_a_pause_after_on
     for node in (3, 4):
         world.pods[node] = replace(world.pods[node], ready=False)
     world.apply(world.decide().steps[0])
-    assert "new pod of node 3 is not ready yet" in world.decide().waits_for
+    assert "new pod of storage node 3 is not ready yet" in world.decide().waits_for
     world.now += SUCCESSOR_AFTER
     assert world.decide().steps == (do.DeletePod(world.pods[4].name, world.pods[4].uid),)
     del world.pods[3]
-    assert "new pod of node 3 is not ready yet" in world.decide().waits_for
+    assert "new pod of storage node 3 is not ready yet" in world.decide().waits_for
 
 
 # -- disks of an earlier volume

@@ -31,7 +31,7 @@ def test_a_claim_lists_its_pods_and_the_state_of_their_data() -> None:
 
 def test_a_machine_names_its_copies_and_its_pods() -> None:
     assert list(who(VIEW, KNOWN, USING, "gke-storage-0003")) == [
-        "node gke-storage-0003 holds storage node 3 with a copy of set 2",
+        "Kubernetes node gke-storage-0003 holds storage node 3 with a copy of set 2",
         "  web/shop there uses web/uploads",
         f"The data: {VIEW.summary}",
     ]

@@ -49,8 +49,8 @@ def of(found: Sequence[Object], count: int, **values: Any) -> Cost | None:
 
 
 SHRINK = (
-    "30 GiB will move off storage nodes 5, 6: about 10 minutes at 50 MB/s. The other nodes have room for"
-    " 136 GiB. `up` waits for the move."
+    "30 GiB will move off storage nodes 5, 6: about 10 minutes at 50 MB/s. The other storage nodes have"
+    " room for 136 GiB. `up` waits for the move."
 )
 
 

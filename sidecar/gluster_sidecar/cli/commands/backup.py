@@ -56,7 +56,7 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
             name, parents=[common.connection_flags(argparse.SUPPRESS)], help=does, epilog=JOB_CODES
         )
         if claim:
-            added.add_argument("what", nargs="?", default="", metavar="[NAMESPACE/]CLAIM", help=claim)
+            added.add_argument("what", nargs="?", default="", metavar="[NAMESPACE/]PVC", help=claim)
         return added
 
     now = verb("now", "back up all PVCs, and remove old backups", "back up only this one, and remove nothing")
@@ -148,7 +148,7 @@ class Commands:
             if missing:
                 raise JobFailed(
                     f"not restored, for lack of a complete backup{' from that time' if until else ''}:"
-                    f" {first_few(missing, MOST_NAMED)}; see `kubectl gluster backup list CLAIM`"
+                    f" {first_few(missing, MOST_NAMED)}; see `kubectl gluster backup list PVC`"
                 )
             if options.all and not change.consent.dry_run:
                 tell(f"Restored {count(len({*backups, *_borrowers(backups)}), 'PVC', 'PVCs')}")
@@ -223,7 +223,7 @@ def _borrowers(backups: Mapping[str, Backup]) -> set[str]:
 
 
 def _table(found: Sequence[Listed], *, of_one: bool) -> Iterator[str]:
-    rows = [("CLAIM", "BACKUP" if of_one else "NEWEST", "TIME (UTC)", "FILES", "SIZE", "NOTE")]
+    rows = [("PVC", "BACKUP" if of_one else "NEWEST", "TIME (UTC)", "FILES", "SIZE", "NOTE")]
     for one in found:
         backup = one.backup
         notes = [] if backup.is_complete else ["INCOMPLETE"]

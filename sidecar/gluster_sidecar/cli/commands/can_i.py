@@ -20,7 +20,9 @@ def register(commands: Subparsers) -> None:
     )
     parser.add_argument("verb", choices=["drain", "lose", "remove"], help="what would happen")
     parser.add_argument(
-        "what", metavar="MACHINE|NODE", help="the Kubernetes node or storage node that it would happen to"
+        "what",
+        metavar="NODE|STORAGE-NODE",
+        help="the Kubernetes node or storage node that it would happen to",
     )
 
 

@@ -176,7 +176,7 @@ def format_claims(rows: Iterable[Listed]) -> Iterator[str]:
         )
         for row in rows
     ]
-    return table([("CLAIM", "SIZE", "USED", "PODS", "SNAPSHOTS", "NOTE"), *cells])
+    return table([("PVC", "SIZE", "USED", "PODS", "SNAPSHOTS", "NOTE"), *cells])
 
 
 def _some(names: Sequence[str]) -> str:
@@ -193,7 +193,7 @@ def format_entries(entries: Iterable[Entry]) -> Iterator[str]:
         )
         for one in entries
     ]
-    return table([("ID", "CLAIM", "USED", "STATE"), *cells])
+    return table([("ID", "PVC", "USED", "STATE"), *cells])
 
 
 def format_set_aside(report: Report, namespace: str, *, as_json: bool = False) -> Iterator[str]:
@@ -202,7 +202,7 @@ def format_set_aside(report: Report, namespace: str, *, as_json: bool = False) -
     elif not report.set_aside:
         yield "No files are set aside"
     else:
-        yield from table([("ID", "CLAIM", "USED", "TIME (UTC)", "SET ASIDE BY"), *set_aside.rows(report)])
+        yield from table([("ID", "PVC", "USED", "TIME (UTC)", "SET ASIDE BY"), *set_aside.rows(report)])
         if report.set_aside_omitted:
             yield f"and {report.set_aside_omitted} more, which are older"
         yield from (f"{goal}: {command} -n {namespace}" for goal, command in set_aside.ACTIONS.items())

@@ -22,7 +22,7 @@ def register(commands: Subparsers) -> None:
     parser.add_argument(
         "what",
         nargs="*",
-        metavar="NODE|SET|CLAIM",
+        metavar="STORAGE-NODE|NODE|SET|PVC",
         help="`3`, a Kubernetes node's name, `set 2`, or a PVC's name",
     )
 

@@ -40,7 +40,7 @@ def register(commands: Subparsers) -> None:
         epilog=JOB_CODES,
     )
     parser.add_argument("source", metavar="SOURCE", help=FORMS)
-    parser.add_argument("claim", metavar="NAMESPACE/CLAIM", help="the PVC to fill; it is created if need be")
+    parser.add_argument("claim", metavar="NAMESPACE/PVC", help="the PVC to fill; it is created if need be")
     parser.add_argument(
         "--final", action="store_true", help="also compare contents, and delete what the source lacks"
     )
@@ -82,10 +82,10 @@ def _title(text: str, share: Share) -> str:
     try:
         title = new_title(text.strip().removeprefix("pvc/"), f"{home}/")
     except Unavailable:
-        raise UsageError(f"CLAIM {text!r} must be NAMESPACE/NAME, in lower case") from None
+        raise UsageError(f"PVC {text!r} must be NAMESPACE/NAME, in lower case") from None
     namespace, name = title.split("/")
     if home not in ("", namespace) or source == name:
-        raise UsageError(f"CLAIM {text!r} must be another PVC in the namespace of {share.name!r}")
+        raise UsageError(f"PVC {text!r} must be another PVC in the namespace of {share.name!r}")
     return title
 
 

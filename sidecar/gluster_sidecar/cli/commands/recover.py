@@ -131,7 +131,7 @@ def proposal(cluster: Cluster, *, gives_up: bool) -> Recovery | None:
     if unsure and not gives_up:
         raise Unavailable(
             f"nothing was changed: the disk of {the_nodes(unsure)} may still come back. Bring it back, or"
-            f" give the node a blank one (docs/how-to/replace-disk.md), or add --give-up"
+            f" give the storage node a blank one (docs/how-to/replace-disk.md), or add --give-up"
         )
     if volume is not None and last is not None and cluster.notes.given_up:
         bricks, sets = bricks | last.bricks, sets.union(last.sets)

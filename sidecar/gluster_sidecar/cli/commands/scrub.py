@@ -42,7 +42,7 @@ def register(commands: Subparsers) -> None:
     )
     repair.add_argument(
         "--keep",
-        metavar="NODE",
+        metavar="STORAGE-NODE",
         help="keep this storage node's version of /PATH; the others are copied aside first",
     )
 

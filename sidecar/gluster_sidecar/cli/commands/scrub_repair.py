@@ -133,7 +133,7 @@ def _chosen(scrub: Scrub, found: Difference, nodes: frozenset[int]) -> Copy:
         if copy.node in nodes and not copy.arbiter:
             return copy
     holders = " or ".join(str(copy.node) for copy in scrub.copies if not copy.arbiter)
-    raise Unavailable(f"{found.path}: --keep takes one node that has a version of it: {holders}")
+    raise Unavailable(f"{found.path}: --keep takes one storage node that has a version of it: {holders}")
 
 
 def format_difference(scrub: Scrub, view: View, difference: Difference, *, details: bool) -> Iterator[str]:
@@ -152,12 +152,12 @@ def _way_out(scrub: Scrub, view: View, found: Difference) -> str:
             return "A disk is failing: replace it soon, see docs/how-to/replace-disk.md"
         case DifferenceKind.ENTRY:
             other = f"kubectl gluster split-brain -n {view.namespace} {found.path}"
-            return f"To keep one of them: {other} --keep NODE"
+            return f"To keep one of them: {other} --keep STORAGE-NODE"
         case DifferenceKind.NAME:
             return f"To give it to all copies: {command} --heal"
     if (right := majority(found, scrub.arbiter)) is not None:
         return f"Most copies match that of {place(scrub.copies[right])}. To heal the others: {command} --heal"
-    return f"To keep one version: {command} --keep NODE"
+    return f"To keep one version: {command} --keep STORAGE-NODE"
 
 
 def _summary(scrub: Scrub, states: Counter[State]) -> str:

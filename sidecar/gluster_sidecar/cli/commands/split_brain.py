@@ -51,14 +51,16 @@ def register(commands: Subparsers) -> None:
     )
     parser.add_argument("what", nargs="?", default="", metavar="/PATH", help="a path in the volume")
     parser.add_argument(
-        "--keep", metavar="NODE", help="keep this storage node's version; the others are copied aside first"
+        "--keep",
+        metavar="STORAGE-NODE",
+        help="keep this storage node's version; the others are copied aside first",
     )
 
 
 def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     view = status(reader.read())
-    how = f"To keep one version: kubectl gluster split-brain -n {view.namespace} /PATH --keep NODE"
+    how = f"To keep one version: kubectl gluster split-brain -n {view.namespace} /PATH --keep STORAGE-NODE"
     if options.what:
         entry = find(reader.source, view, options.what)
         if not options.keep:
@@ -274,7 +276,7 @@ def _chosen(entry: Entry, nodes: frozenset[int]) -> tuple[Side, list[Side]]:
     kept = [side for side in entry.sides if side.copy.node in nodes]
     if len(kept) != 1 or kept[0].version is None or kept[0].copy.arbiter:
         raise Unavailable(
-            f"{entry.name}: --keep takes one node that has a version of it: {holders or 'none has'}"
+            f"{entry.name}: --keep takes one storage node that has a version of it: {holders or 'none has'}"
         )
     others = [side for side in entry.sides if side is not kept[0]]
     for side in others:

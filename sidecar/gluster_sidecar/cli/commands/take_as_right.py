@@ -35,7 +35,7 @@ def register(commands: Subparsers) -> None:
         parents=[common.connection_flags()],
         help="rebuild a replica set from its last copy, and accept that writes may be lost",
     )
-    parser.add_argument("node", metavar="NODE", help="the storage node that has that copy")
+    parser.add_argument("node", metavar="STORAGE-NODE", help="the storage node that has that copy")
     common.add_yes_flag(parser)
 
 
@@ -106,7 +106,7 @@ def _why_not(seen: ClusterSnapshot, replica_set: tuple[Brick, ...], brick: Brick
     if not is_unrecoverable(cluster, other):
         return (
             f"not needed: storage node {other.node} has not lost its disk. If it is away, bring it back: it"
-            f" may have writes that node {node} lacks"
+            f" may have writes that storage node {node} lacks"
         )
     member, silent = cluster.holder(brick), seen.host(node).silent
     if brick.online is not True or silent or member is None or member.brick != brick.id or not member.copy:
@@ -125,8 +125,8 @@ def _why_not(seen: ClusterSnapshot, replica_set: tuple[Brick, ...], brick: Brick
                 " its set"
             )
         return (
-            f"not needed: the copy of storage node {node} is known to have every write, and that of node"
-            f" {other.node} is recreated from it"
+            f"not needed: the copy of storage node {node} is known to have every write, and that of"
+            f" storage node {other.node} is recreated from it"
         )
     return ""
 

@@ -19,7 +19,10 @@ ASK: Final = (
     "import gluster_sidecar as it; print(getattr(it, '__version__', '0.1.0 or older'))",
 )
 """A tag says nothing, and Kubernetes does not show an image's labels."""
-PARTS: Final = (("nodes", NODE_LABEL, SIDECAR_CONTAINER), ("clients", f"name={CLIENT}", CLIENT_CONTAINER))
+PARTS: Final = (
+    ("storage nodes", NODE_LABEL, SIDECAR_CONTAINER),
+    ("clients", f"name={CLIENT}", CLIENT_CONTAINER),
+)
 
 
 def register(commands: Subparsers) -> None:

@@ -22,7 +22,7 @@ def register(commands: Subparsers) -> None:
         "who", parents=[common.connection_flags()], help="show which pods use the volume, and where"
     )
     parser.add_argument(
-        "what", nargs="?", default="", metavar="CLAIM|MACHINE|/PATH", help="limit the answer to this"
+        "what", nargs="?", default="", metavar="PVC|NODE|/PATH", help="limit the answer to this"
     )
 
 

@@ -26,17 +26,19 @@ class Guards:
             if answer is None or "deletionTimestamp" in answer["metadata"]:
                 going.append(path.split("/")[-2])
         if going:
-            raise ActionError(f"{' and '.join(going)} of node {node} are going: nothing is put on its disk")
+            raise ActionError(
+                f"{' and '.join(going)} of storage node {node} are going: nothing is put on its disk"
+            )
 
     def release(self, node: int, expected: frozenset[int] | None, proven: frozenset[str]) -> None:
         self.present.require_plan(node, expected)
         if expected is None and (living := self._living()):
-            raise ActionError(f"the members of nodes {living} live: this is no teardown")
+            raise ActionError(f"the members of storage nodes {living} live: this is no teardown")
         for path, found in self.present.guarded(node):
             if found is None:
                 continue
             if expected is not None and not bricks_guarded(found) <= proven:
-                raise ActionError(f"node {node} is guarded for another brick by now: observes again")
+                raise ActionError(f"storage node {node} is guarded for another brick by now: observes again")
             self._annotate(node, path, found, frozenset())
 
     def _living(self) -> list[int]:
@@ -60,5 +62,5 @@ class Guards:
                 return None
             if error.status == 403:
                 # Each node has its own Role. A node that the stack no longer knows has none.
-                raise ActionError(f"no right to write the guard of node {node}: {error}") from error
+                raise ActionError(f"no right to write the guard of storage node {node}: {error}") from error
             raise

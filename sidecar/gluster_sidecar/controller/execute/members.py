@@ -77,7 +77,7 @@ class Members:
     def forget(self, node: int) -> None:
         # The stack creates a node's controller and claim before its member.
         if self.present.is_there(node):
-            raise ActionError(f"node {node} has a controller or a claim: its member stays")
+            raise ActionError(f"storage node {node} has a controller or a PVC: its member stays")
         self.present.api.delete(f"{self.present.maps}/{member_name(node)}", {})
 
     def grant_start(self, node: int, asked: str) -> None:

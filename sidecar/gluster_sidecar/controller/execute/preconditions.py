@@ -47,7 +47,9 @@ class Present:
         """Raises ActionError unless the plan is what the decision saw."""
         fresh = self.plan()
         if (fresh.named if fresh else None) != expected:
-            raise ActionError(f"the plan changed while node {node} was about to be released: observes again")
+            raise ActionError(
+                f"the plan changed while storage node {node} was about to be released: observes again"
+            )
 
     def member_objects(self) -> list[Object]:
         found = self.api.get(self.maps, {"labelSelector": f"{KIND_LABEL}={Kind.MEMBER}"})["items"]

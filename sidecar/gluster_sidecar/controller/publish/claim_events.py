@@ -63,7 +63,7 @@ class Users:
         except ApiError as error:
             if error.status == 403 and state is not None:
                 self._told = state  # an older stack does not grant this permission: do not retry
-            log.warning("cannot record the volume's state %s as Events on its claims: %s", state, error)
+            log.warning("cannot record the volume's state %s as Events on its PVCs: %s", state, error)
         self.all_told = state in (None, self._told) and self._told == (noted or DataState.WELL)
 
     def _tell(self, state: DataState) -> None:
@@ -73,7 +73,7 @@ class Users:
         for claim in known:
             about = ("PersistentVolumeClaim", claim.namespace, claim.name, claim.uid)
             self.outbox.put(Event(*about, reason, message, warning=state is not DataState.WELL))
-        log.info("recording an Event on %d claims: %s", len(known), message)
+        log.info("recording an Event on %d PVCs: %s", len(known), message)
         self._told = state
 
     def _claims(self) -> list[Claim]:

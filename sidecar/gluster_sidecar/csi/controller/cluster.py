@@ -99,7 +99,7 @@ class Cluster:
         try:
             owners = self.claim_metadata(title).get("ownerReferences") or ()
         except ApiError as error:
-            raise Refusal(Code.UNAVAILABLE, f"claim {title} cannot be read: {error}") from error
+            raise Refusal(Code.UNAVAILABLE, f"PVC {title} cannot be read: {error}") from error
         # A StatefulSet makes a pod the owner too, but names its claims the other way round.
         return any(owner["kind"] == "Pod" and f"/{owner['name']}-" in title for owner in owners)
 

@@ -152,7 +152,7 @@ def shortened(whole: Report) -> Report:
 
 def in_use(volumes: Mapping[str, User], snapshots: Users) -> str:
     """Names what a destroy would take away from users; empty for nothing."""
-    names = [f"claim {one.title}" for one in volumes.values() if one.is_provisioned]
+    names = [f"PVC {one.title}" for one in volumes.values() if one.is_provisioned]
     names = sorted([*names, *(f"snapshot {one.title}" for one in (snapshots or {}).values())])
     return first_few(names, MOST_NAMED)
 

@@ -187,7 +187,7 @@ class Controller:
         if known and known.source != asked.source_volume_id:
             raise Refusal(Code.ALREADY_EXISTS, f"{asked.name} is a snapshot of {known.source}")
         if "/" in asked.source_volume_id:
-            raise invalid(f"{asked.source_volume_id} is a static claim: only provisioned ones have snapshots")
+            raise invalid(f"{asked.source_volume_id} is a static PVC: only provisioned ones have snapshots")
         wanted = known or Record(
             name=asked.name,
             size=self._size_of(asked.source_volume_id, is_snapshot=False),

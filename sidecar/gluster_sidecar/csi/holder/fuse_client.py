@@ -133,7 +133,7 @@ class Client:
             raise Refusal(
                 Code.UNAVAILABLE,
                 f"volume {self.volume}: its former client, process {self._left.pid}, was killed and does not"
-                " end: it waits for a disk or a device of this machine; if that lasts, restart the machine",
+                " end: it waits for a disk or a device of this node; if that lasts, reboot the node",
             )
         self.mount = FuseMount.create(
             self.place, f"{servers[0]}:/{self.volume}", read_only=self._is_read_only

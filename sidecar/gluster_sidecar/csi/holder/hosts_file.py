@@ -183,7 +183,7 @@ def _known(objects: Objects) -> list[Object]:
     try:
         return objects()
     except ApiError as error:
-        log.warning("keeping the last known addresses of the nodes: %s", error)
+        log.warning("keeping the last known addresses of the storage nodes: %s", error)
         return []
 
 

@@ -88,6 +88,6 @@ def failure(settings: Settings, machine: str, wrong: str) -> Event | None:
     """Returns the Event for `PacketFilter.wrong`. A new cluster has no storage machines to protect yet."""
     if wrong in ("", NO_MACHINES):
         return None
-    message = f"machine {machine} cannot keep its pods off the storage machines: {wrong}"
+    message = f"node {machine} cannot keep its pods off the storage nodes: {wrong}"
     about = ("Service", settings.namespace, settings.cluster_name, "")
     return Event(*about, rules.UNFILTERED, message, warning=True)

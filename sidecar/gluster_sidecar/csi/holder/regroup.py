@@ -42,16 +42,14 @@ class Walks:
         try:
             process.wait(seconds)
         except subprocess.TimeoutExpired:
-            raise Refusal(
-                Code.ABORTED, f"fsGroup {group}: the claim's files are still being changed"
-            ) from None
+            raise Refusal(Code.ABORTED, f"fsGroup {group}: the PVC's files are still being changed") from None
         with self._lock:
             is_first = self._running.get(use.directory) == (group, process)
             error = self._running.pop(use.directory)[1].communicate()[1] if is_first else ""
         if process.returncode or group != use.group:
             why = error.strip() or f"a pod with fsGroup {group} came first"
             raise Refusal(
-                Code.UNAVAILABLE, f"fsGroup {use.group}: the claim's files are not changed yet: {why}"
+                Code.UNAVAILABLE, f"fsGroup {use.group}: the PVC's files are not changed yet: {why}"
             )
 
 

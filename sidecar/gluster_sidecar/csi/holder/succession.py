@@ -115,7 +115,7 @@ class Succession:
         self._holder.adopt(self._socket)
         self._holder.take_over()
         self._holder.inherit_traffic(self._socket)
-        log.info("has taken over the mounts of this machine")
+        log.info("has taken over the mounts of this node")
         return True
 
     def _displace_old_holder(self) -> bool:
@@ -146,7 +146,7 @@ class Succession:
                     server.stop()
                     server = self._listen()
                 if not server.has_path():
-                    log.info("another pod has taken over the mounts of this machine")
+                    log.info("another pod has taken over the mounts of this node")
                     server.stop()
                     self._holder.withdraw()
                     return False

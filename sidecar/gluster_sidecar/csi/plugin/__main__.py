@@ -52,7 +52,7 @@ def main() -> int:
         settings = Settings.from_env(os.environ)
         machine = os.environ.get(MACHINE_VARIABLE, "")
         if not machine:
-            raise SettingsError([f"{MACHINE_VARIABLE} is not set: the pod's manifest must name its machine"])
+            raise SettingsError([f"{MACHINE_VARIABLE} is not set: the pod's manifest must name its node"])
     except SettingsError as error:
         for problem in error.problems:
             print(f"csi plugin: {problem}", file=sys.stderr)
@@ -113,7 +113,7 @@ def _attacher(namespace: str, machine: str, folder: Path) -> Attacher | None:
     try:
         return Attacher(Api.in_cluster(os.environ), namespace, machine, folder / leftovers.RECORD, ping)
     except ApiError as error:
-        log.warning("several machines can mount a ReadWriteOnce PVC until the stack is upgraded: %s", error)
+        log.warning("several nodes can mount a ReadWriteOnce PVC until the stack is upgraded: %s", error)
         return None
 
 

@@ -123,7 +123,7 @@ class Attacher:
                 self._adopt()
             self._detach_unused()
         except (ApiError, Refusal, OSError) as error:
-            log.warning("the attachments of this machine are not updated yet: %s", error)
+            log.warning("the attachments of this node are not updated yet: %s", error)
             return False
         return True
 

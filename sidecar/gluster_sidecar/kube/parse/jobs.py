@@ -84,7 +84,7 @@ def _obstacle(name: str, pods: Sequence[Object]) -> str:
     if staying:
         return f"pod {staying[0]['metadata']['name']}: {_why_pending(staying[0]['status'])}"
     if alive:
-        return f"pod {alive[0]['metadata']['name']} is terminating; if its machine is lost, delete the Job"
+        return f"pod {alive[0]['metadata']['name']} is terminating; if its node is lost, delete the Job"
     if any(pod["status"]["phase"] == "Succeeded" for pod in pods):
         return ""
     return f"no pod is created; see `kubectl describe job {name}`"
