@@ -48,7 +48,7 @@ def need(**fields: object) -> None:
             raise invalid(f"{name} is missing")
 
 
-def _handler(servicer: object) -> grpc.GenericRpcHandler:
+def _handler(servicer: object) -> grpc.GenericRpcHandler[Any, Any]:
     """Offers an object's methods as the service that has the name of its class."""
     name = type(servicer).__name__
     module = csi_pb2 if name in csi_pb2.DESCRIPTOR.services_by_name else pluginregistration_pb2
