@@ -23,7 +23,7 @@ from tests.integration.claims.provisioned import MIB, A, B
 from tests.integration.commands import wait_for
 from tests.sidecar.claims.namespaces import CONSENT, OWNER, READER, WRITER, Namespaces
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 SIZE = 16 * MIB
 
 
@@ -70,6 +70,7 @@ def restore_all(backups, teams):
     return {*newest}
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("order", [(OWNER, READER, WRITER), (WRITER, READER, OWNER)])
 def test_two_namespaces_fill_one_quota_which_holds_until_both_are_deleted(site, teams, top, order):
     owner, _, _ = teams.share(SIZE)
@@ -88,6 +89,7 @@ def test_two_namespaces_fill_one_quota_which_holds_until_both_are_deleted(site, 
     assert owner not in teams.tidy(trash_days=0)
 
 
+@pytest.mark.thorough
 def test_a_writers_clone_has_the_files_also_after_the_owner_has_gone(teams, top):
     _, writer, _ = teams.share(SIZE)
     (top(OWNER) / "file").write_text("shared")
@@ -129,6 +131,7 @@ def test_shared_files_are_saved_once_and_come_back_shared(backups, teams, top):
     assert READ_ONLY_ATTRIBUTE in teams.attributes(teams.pvcs[READER]["spec"]["volumeName"])
 
 
+@pytest.mark.thorough
 def test_a_borrower_takes_the_place_of_a_deleted_owner_in_backups(backups, teams, top):
     owner, _, _ = teams.share()
     teams.call("ControllerExpandVolume", volume_id=owner, capacity_range={"required_bytes": SIZE})
@@ -146,6 +149,7 @@ def test_a_borrower_takes_the_place_of_a_deleted_owner_in_backups(backups, teams
     assert teams.provisioner.ready(heir, is_snapshot=False).size == SIZE
 
 
+@pytest.mark.thorough
 def test_only_a_recovery_restores_into_the_reader_that_is_left(backups, teams, top):
     teams.share(SIZE)
     (file := top(OWNER) / "file").write_text("shared")
@@ -161,6 +165,7 @@ def test_only_a_recovery_restores_into_the_reader_that_is_left(backups, teams, t
     assert (top(READER, B) / "file").read_text() == "shared"
 
 
+@pytest.mark.thorough
 def test_half_changed_files_get_no_backup_under_another_name(backups, teams):
     owner, _, _ = teams.share()
     teams.annotations(OWNER)[RESTORING_ANNOTATION] = "revert to monday"
@@ -173,6 +178,7 @@ def test_half_changed_files_get_no_backup_under_another_name(backups, teams):
         backups.run()
 
 
+@pytest.mark.thorough
 def test_a_run_is_not_complete_if_the_owner_is_deleted_under_it(backups, teams, monkeypatch):
     def delete_and_save(*words):
         teams.delete(OWNER)

@@ -18,7 +18,7 @@ from tests.files import fill
 from tests.integration.backup.backups import site_on
 from tests.integration.commands import wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+pytestmark = pytest.mark.lab
 FILES = int(os.environ.get("SNAPSHOT_FILES", "250"))
 FOLDERS = 25
 
@@ -72,6 +72,7 @@ def failure_of_run(backups):
     return failure
 
 
+@pytest.mark.thorough
 def test_a_snapshot_that_is_deleted_while_restic_reads(site, backups, monkeypatch):
     def delete():
         site.claims.provisioner.delete(backups.snapshot.id, is_snapshot=True)
@@ -81,6 +82,7 @@ def test_a_snapshot_that_is_deleted_while_restic_reads(site, backups, monkeypatc
     assert "its snapshot was deleted" in failure_of_run(backups)
 
 
+@pytest.mark.thorough
 def test_a_removal_that_is_ahead_of_restic_and_causes_no_error(site, backups, monkeypatch):
     save = Repository.save
 
@@ -93,6 +95,7 @@ def test_a_removal_that_is_ahead_of_restic_and_causes_no_error(site, backups, mo
     assert "its snapshot was deleted" in failure_of_run(backups)
 
 
+@pytest.mark.thorough
 def test_a_view_outlives_its_volume_snapshot_but_may_lose_no_file(site, backups, monkeypatch):
     (claim,) = backups.cluster.present
     backups.cluster.present = [replace(claim, folder=directory(backups.snapshot.id), is_view=True)]
@@ -102,6 +105,7 @@ def test_a_view_outlives_its_volume_snapshot_but_may_lose_no_file(site, backups,
     assert "vanished from the snapshot" in failure_of_run(backups)
 
 
+@pytest.mark.thorough
 def test_links_holes_and_special_files_do_not_look_like_a_loss(site):
     backups = site.backups()
     claim, files = backups.claim("odd", wish="snapshot")
@@ -141,6 +145,7 @@ def test_a_second_run_neither_copies_nor_reads_unchanged_files(site, monkeypatch
     assert backups.described(new) == backups.described(claim)
 
 
+@pytest.mark.thorough
 def test_a_claim_without_a_snapshot_holds_up_neither_the_backup_nor_the_retention_of_another(site):
     backups = site.backups(keep={"last": 1})
     backups.claim("hopeless", 1 << 20, wish="snapshot")
