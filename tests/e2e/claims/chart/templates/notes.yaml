@@ -13,6 +13,7 @@ kind: Deployment
 metadata:
   name: {{ .Release.Name }}
 spec:
+  strategy: {type: Recreate} # a second pod on another node would wait for the ReadWriteOnce PVC forever
   selector:
     matchLabels: {app: {{ .Release.Name }}}
   template:
