@@ -9,7 +9,15 @@ from gluster_sidecar.backup.catalog import RUNS, Backup, Description
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.cli.commands.job_runner import JobFailed
-from gluster_sidecar.contract import BACKUP, CLIENT, RECOVERY_ANNOTATION, RESTORING_ANNOTATION, backup, marks
+from gluster_sidecar.contract import (
+    BACKUP,
+    CLIENT,
+    RECOVERY_ANNOTATION,
+    RESTORING_ANNOTATION,
+    STATUS_NAME,
+    backup,
+    marks,
+)
 from gluster_sidecar.contract.recovery import Phase, Recovery
 
 from tests.sidecar.recovery.site import GIB, now
@@ -207,3 +215,23 @@ def test_a_recovery_of_0_3_0_is_finished_with_its_images(site, data, phase, roll
     site.before["list"] = lambda: fail("the job was killed (it ended with status 2); nothing is lost")
     site.recover()
     assert (site.restores, site.recovery.phase) == ([["aaaa=shop/db"]], Phase.DONE)
+
+
+def silence_the_leader(site):
+    """Returns a function that brings its report back."""
+    (report,) = (item["data"] for item in site.broken.maps if item["metadata"]["name"] == STATUS_NAME)
+    former = dict(report)
+    report |= {"shape": "", "bricks": ""}
+    return lambda *_: report.update(former)
+
+
+def test_the_command_waits_for_a_leader_whose_glusterd_is_silent(site, data):
+    site.patch.setattr(time, "sleep", silence_the_leader(site))
+    assert "Lost: " in site.recover("--dry-run")
+
+
+def test_a_leader_that_stays_silent_does_not_deny_the_loss(site):
+    silence_the_leader(site)
+    site.patch.setattr("gluster_sidecar.cli.commands.recover.REPORT_SECONDS", 0)
+    assert "it is not known whether a replica set is lost" in site.recover("--yes", code=2)
+    assert site.recovery is None

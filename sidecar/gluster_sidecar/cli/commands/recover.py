@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import argparse
 import sys
+import time
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import product
 from pathlib import PurePosixPath
+from typing import Final
 
 from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
@@ -22,7 +24,9 @@ from .job_runner import JobFailed, exit_code
 from .recover_claims import AffectedClaim, loss_table
 from .recover_objects import old_client_nodes
 from .recover_plan import plan_lines
-from .recover_steps import RecoverySteps
+from .recover_steps import PAUSE_SECONDS, RecoverySteps
+
+REPORT_SECONDS: Final = 60.0
 
 
 def register(commands: Subparsers) -> None:
@@ -56,7 +60,7 @@ def execute(options: argparse.Namespace) -> int:
 
 
 def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
-    cluster = steps.observe()[0]
+    cluster = _await_report(steps, options)
     last, wanted = cluster.notes.recovery, proposal(cluster, gives_up=options.give_up)
     running = last if last and last.is_running else None
     if running and running.foreign_backups:
@@ -74,6 +78,22 @@ def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
         _resume(replace(steps, restores=steps.restores and running.restores), running, options)
     else:
         print_lines("No replica set is lost. `kubectl gluster status` shows what else may be wrong.")
+
+
+def _await_report(steps: RecoverySteps, options: argparse.Namespace) -> Cluster:
+    """A leader with a blank disk restarts its glusterd, and reports no volume meanwhile."""
+    deadline = time.monotonic() + REPORT_SECONDS
+    while True:
+        cluster = steps.observe()[0]
+        is_unreported = cluster.volume is None and remembered_bricks(cluster)
+        if not is_unreported or cluster.notes.is_recovering or proposal(cluster, gives_up=options.give_up):
+            return cluster
+        if time.monotonic() >= deadline:
+            raise Unavailable(
+                "nothing was changed: it is not known whether a replica set is lost, because the leader does"
+                " not report the volume. Repeat the command when `kubectl gluster status` shows the volume"
+            )
+        time.sleep(PAUSE_SECONDS)
 
 
 def _resume(steps: RecoverySteps, recovery: Recovery, options: argparse.Namespace) -> None:
