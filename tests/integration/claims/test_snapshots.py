@@ -20,6 +20,7 @@ from tests.integration.claims.provisioned import MIB, A, B, claims_on, created, 
 from tests.integration.commands import wait_for
 from tests.sidecar.claims.deaths import dies_at
 from tests.sidecar.claims.samples import finish, set_aside
+from tests.tries import await_fresh
 
 pytestmark = pytest.mark.lab
 SIZE = 64 * MIB
@@ -52,21 +53,25 @@ def test_files_that_another_node_sets_aside_are_noticed_shown_and_cloned(claims)
     watcher = SetAsideWatcher(store)
 
     def known():
-        for _ in range(3):  # the last one lists nothing
-            watcher.round()
+        watcher.round()
         return [record for record in store.all() if record.aside]
 
+    def await_known(records):
+        await_fresh("the watcher's records", lambda: known() == records)
+        for _ in range(3):  # the last one lists nothing
+            assert known() == records
+
     with volume.workplace("job", print) as scratch:
-        assert known() == []
+        await_known([])
         entry = set_aside(volume.hidden, scratch=scratch)
-        assert known() == [entry]
-        assert [finish(volume.hidden, entry)] == known()
+        await_known([entry])
+        await_known([finish(volume.hidden, entry)])
         view = claims.provisioner.restore(entry.id, "web/before")
         for claim in (view, claims.new(SIZE, source=view.id)):
             assert (claims.path(claim) / "file").read_text() == "displaced"
         claims.provisioner.delete(view.id, is_snapshot=False)
         (volume.hidden / entry.id).rename(scratch / "discarded")
-        assert known() == []
+        await_known([])
 
 
 def test_each_snapshot_under_constant_writes_is_one_instant(claims, tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import stat
 import subprocess
@@ -105,7 +106,8 @@ def has_ended(pool: Pool, task: Sequence[str]) -> bool:
     try:
         return "in progress" not in pool.gluster(1, *task, "status")
     except subprocess.CalledProcessError as error:
-        if "brick op 'Rebalance' failed" not in error.stderr:  # it has asked a mover that was just ending
+        # A mover that is just ending fails the request, in words that depend on its node.
+        if not re.search("brick op 'Rebalance' failed|brick operations failed", error.stderr):
             raise
         return False
 
