@@ -60,8 +60,8 @@ def execute(options: argparse.Namespace) -> int:
 
 
 def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
-    cluster = _await_report(steps, options)
-    last, wanted = cluster.notes.recovery, proposal(cluster, gives_up=options.give_up)
+    cluster, wanted = _await_proposal(steps, gives_up=options.give_up)
+    last = cluster.notes.recovery
     running = last if last and last.is_running else None
     if running and running.foreign_backups:
         steps = replace(steps, foreign_backups=True)
@@ -80,14 +80,15 @@ def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
         print_lines("No replica set is lost. `kubectl gluster status` shows what else may be wrong.")
 
 
-def _await_report(steps: RecoverySteps, options: argparse.Namespace) -> Cluster:
+def _await_proposal(steps: RecoverySteps, *, gives_up: bool) -> tuple[Cluster, Recovery | None]:
     """A leader with a blank disk restarts its glusterd, and reports no volume meanwhile."""
     deadline = time.monotonic() + REPORT_SECONDS
     while True:
         cluster = steps.observe()[0]
+        wanted = proposal(cluster, gives_up=gives_up)
         is_unreported = cluster.volume is None and remembered_bricks(cluster)
-        if not is_unreported or cluster.notes.is_recovering or proposal(cluster, gives_up=options.give_up):
-            return cluster
+        if wanted is not None or cluster.notes.is_recovering or not is_unreported:
+            return cluster, wanted
         if time.monotonic() >= deadline:
             raise Unavailable(
                 "nothing was changed: it is not known whether a replica set is lost, because the leader does"
