@@ -9,6 +9,7 @@ from gluster_sidecar.claims.meter import NAME_BYTES
 
 from tests.differential.allowed import ALLOWED, PUNCH_HOLE, Step, refusal
 from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import await_successor
 
 ROOT = [0]
 TIMES = ("atime", "mtime", "ctime")
@@ -130,7 +131,7 @@ class Comparison:
 
     def _ask_then_crash(self, holder, *call):
         result = self.claim.processes[self.machine].then_kill(holder.pid(), *call)
-        wait_for("a new client serves", lambda: holder.replace() is None)
+        await_successor(holder)
         self.log("-- the client is killed right after the next call")
         self.counts["events: crashes"] += 1
         self.has_exact_usage = False  # its last charges are lost until a recount

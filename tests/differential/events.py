@@ -15,6 +15,7 @@ from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
 from tests.integration.claims.provisioned import await_bricks_at
 from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import await_successor
 from tests.integration.rebalance.move_steps import movers_on, signal_movers
 from tests.integration.rebalance.moves import REBALANCE, is_link_file, run_to_end
 from tests.simulation.pool import host
@@ -165,7 +166,7 @@ class Maintenance:
         for machine in self.random.sample((0, 1), 2):
             event.await_steps()
             event.say(f"the client of {'AB'[machine]} hands over")
-            wait_for("a new client serves", lambda holder=holders[machine]: holder.replace() is None)
+            await_successor(holders[machine])
             self._end(event, "hand-overs")
 
     def take_snapshots(self, record, event):

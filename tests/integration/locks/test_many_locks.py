@@ -9,8 +9,7 @@ from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.csi.holder.targets import LIMITING
 
 from tests.integration.claims.provisioned import MIB, A, B, claims_on
-from tests.integration.commands import wait_for
-from tests.integration.mounts.held_mounts import PLACE, held_mount
+from tests.integration.mounts.held_mounts import PLACE, await_successor, held_mount
 from tests.sharing.remote import applications
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -77,8 +76,7 @@ def test_a_claim_gets_no_lock_past_its_limit(claims, holder):
         assert refusal("LOCK_SH", 0) == 0
         assert neighbour.hold_ranges("free", 1, 2)
         assert refusal("LOCK_UN", 100_000) == 0  # splits the last lock, so the claim is past the limit
-        # On a busy machine, the old client stays rather than pause the pods for too long.
-        wait_for("the client is replaced", lambda: holder.replace() is None)
+        await_successor(holder)
         assert refusal("LOCK_UN", 2) == 0
         assert refusal("LOCK_EX", 1) == errno.ENOLCK
         assert refusal("LOCK_UN", 4) == refusal("LOCK_EX", 1) == 0

@@ -4,7 +4,7 @@ from contextlib import contextmanager
 
 from lab import releases, rootfs
 from tests.integration.bare import power_on
-from tests.integration.commands import run
+from tests.integration.commands import run, wait_for
 from tests.sharing.remote import PROGRAMS, Remote
 from tests.simulation.pool import host
 
@@ -125,6 +125,11 @@ def held_mount(pool, machine, options=(), place=PLACE):
         holder.unmount()
     finally:
         holder.stop()
+
+
+def await_successor(holder):
+    """Tries again, because on a busy machine the old client stays rather than pause the pods for too long."""
+    wait_for("a new client serves", lambda: holder.replace() is None)
 
 
 def power_on_release(pool, machine, release, folder):

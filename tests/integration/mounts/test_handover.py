@@ -16,7 +16,13 @@ from gluster_sidecar.csi.holder.targets import LIMITING
 from lab import releases
 from tests.integration.claims.provisioned import MIB, A, B, claims_on
 from tests.integration.commands import wait_for
-from tests.integration.mounts.held_mounts import PLACE, held_mount, power_on_release, upgrade_glusterfs
+from tests.integration.mounts.held_mounts import (
+    PLACE,
+    await_successor,
+    held_mount,
+    power_on_release,
+    upgrade_glusterfs,
+)
 from tests.integration.security.pods import USER, check_that_a_lock_stays, check_that_a_tree_stays, pod_in
 from tests.integration.sharing.pools import DUMP, cut_off, total_requests, traffic
 from tests.sharing.remote import applications, numbered_lines
@@ -94,7 +100,7 @@ def test_busy_applications_notice_no_hand_over(holder, start, other):
     other.run("rival", "lock_holder")
     other.run("counter", "counter")
     for _ in range(5):
-        wait_for("a new client serves", lambda: holder.replace() is None)
+        await_successor(holder)
         assert application.errors() + other.errors() == ""
     here, there = application.finish(), other.finish()
     for kind in ("appender", "lock_holder"):
@@ -358,7 +364,7 @@ def test_a_hand_over_while_a_copy_is_away(claims, holder, start, other):
     application = start()
     fds = application.open_many(10)
     with cut_off(claims.pool, A, 2):
-        wait_for("a new client serves", lambda: holder.replace() is None)
+        await_successor(holder)
         assert application.use_many(fds) == ["before after"]
     assert not any(is_free(other, f"open-{number}") for number in range(10))
 
