@@ -51,7 +51,10 @@ def _is_in_use(path: Path) -> bool:
     if record.all() or record.aside():
         return True
     with socket.socket(socket.AF_UNIX) as connection:
-        connection.connect(str(path))
+        try:
+            connection.connect(str(path))
+        except ConnectionRefusedError:  # it has ended
+            return False
         peer = connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
     return _has_child(_CREDENTIALS.unpack(peer)[0])
 
