@@ -76,7 +76,7 @@ def test_a_claim_gets_no_lock_past_its_limit(claims, holder):
         assert refusal("LOCK_SH", 0) == 0
         assert neighbour.hold_ranges("free", 1, 2)
         assert refusal("LOCK_UN", 100_000) == 0  # splits the last lock, so the claim is past the limit
-        await_successor(holder)
+        assert [why for why in await_successor(holder) if "lock" in why] == []
         assert refusal("LOCK_UN", 2) == 0
         assert refusal("LOCK_EX", 1) == errno.ENOLCK
         assert refusal("LOCK_UN", 4) == refusal("LOCK_EX", 1) == 0

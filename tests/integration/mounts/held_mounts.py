@@ -128,8 +128,11 @@ def held_mount(pool, machine, options=(), place=PLACE):
 
 
 def await_successor(holder):
-    """Tries again, because on a busy machine the old client stays rather than pause the pods for too long."""
-    wait_for("a new client serves", lambda: holder.replace() is None)
+    """Tries again, because on a busy machine the old client stays rather than pause the pods for too long.
+    Returns why the earlier tries have failed."""
+    refusals = []
+    wait_for("a new client serves", lambda: refusals.append(holder.replace()) or refusals[-1] is None)
+    return refusals[:-1]
 
 
 def power_on_release(pool, machine, release, folder):
