@@ -138,7 +138,8 @@ def test_the_maker_of_a_file_sees_a_write_that_a_copy_has_missed(pool, start, no
 
 
 def test_the_removal_of_a_busy_folder_takes_no_lock(pool, start):
-    """The folder's lock comes with the mkdir, and goes after the rmdir."""
+    """The folder's lock comes with the mkdir, and goes after the rmdir. That often arrives between the
+    unlink's answer and the end of its transaction."""
     a = start(0)
     cycle = [
         ("call", "mkdir", "d"),

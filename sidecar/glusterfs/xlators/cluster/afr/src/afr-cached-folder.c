@@ -146,8 +146,10 @@ afr_share_a_name(afr_internal_lock_t *one, afr_internal_lock_t *other)
     return _gf_false;
 }
 
+/* Whether the `wanted` names are free, or all names if that is NULL. The next
+ * request can arrive before a transaction that has answered ends. */
 static gf_boolean_t
-__afr_folder_admits(afr_cached_lock_t *cached, afr_local_t *local)
+__afr_folder_admits(afr_cached_lock_t *cached, afr_internal_lock_t *wanted)
 {
     afr_private_t *priv = cached->owner->this->private;
     afr_local_t *user = NULL;
@@ -156,7 +158,7 @@ __afr_folder_admits(afr_cached_lock_t *cached, afr_local_t *local)
     list_for_each_entry(user, &cached->users, transaction.cached_user)
     {
         if (!(user->transaction.is_answered && priv->optimistic_change_log) &&
-            afr_share_a_name(&user->internal_lock, &local->internal_lock))
+            (!wanted || afr_share_a_name(&user->internal_lock, wanted)))
             return _gf_false;
     }
     return __afr_cached_holds(cached);
@@ -191,7 +193,7 @@ afr_folder_reserve(call_frame_t *frame)
         return _gf_false;
 
     cached = ctx->cached.lock;
-    is_free = __afr_cached_holds(cached) && list_empty(&cached->users);
+    is_free = cached && __afr_folder_admits(cached, NULL);
     if (is_free) {
         cached->remover = local;
         cached->must_go = _gf_true;
@@ -260,7 +262,7 @@ afr_folder_lock(call_frame_t *frame)
             continue;
 
         cached = ctx->cached.lock;
-        if (cached && suffices && __afr_folder_admits(cached, local)) {
+        if (cached && suffices && __afr_folder_admits(cached, wanted)) {
             __afr_names_add_user(cached->names, local);
             __afr_cached_add_user(cached, local);
         } else if (cached) {
