@@ -29,6 +29,7 @@ from tests.integration.rebalance.move_steps import (
     MODE,
     MOVER,
     SOURCE,
+    STEPS,
     after,
     misplaced,
     movers_on,
@@ -151,6 +152,26 @@ def test_each_charge_counts_once_while_the_meter_moves(pool, claim, size):
     (data / "0").rmdir()
     wait_for("the last charge has arrived", lambda: copy.counters().freed)
     assert copy.counters() == meter.Counters(names * meter.NAME_BYTES, meter.NAME_BYTES)
+
+
+@pytest.mark.parametrize("length", [0, 2])
+@pytest.mark.parametrize("step", STEPS)
+def test_a_file_that_is_truncated_while_it_moves_frees_its_room(pool, claim, step, length):
+    """A copy is too short at first if its file has grown just before the source was marked."""
+    mount_for(pool, CLIENT, directory("any"), "/pods", len(NODES))
+    folder = misplaced(pool, f"{claim.name}/{DATA}/moving", CREATE)
+    with (pool.files(CLIENT) / "pods" / folder.name / folder.file).open("r+b", buffering=0) as file:
+        file.write(b"D")
+        os.fsync(file)
+        with ThreadPoolExecutor() as threads, stopped_batch(folder, step, signal.SIGCONT):
+            for node in COPY if step == "the source is marked" else ():
+                os.truncate(folder.on(node) / folder.file, 1)
+            call = threads.submit(file.truncate, length)
+            wait_for("the call has ended, or waits", lambda: call.done() or has_waiter(pool))
+        call.result()
+    counters = meter.Meter(pool.files(CLIENT) / "m" / claim.name).counters
+    wait_for("the charge has arrived", lambda: counters().freed)
+    assert counters() == meter.Counters(0, len("data\n") - length)
 
 
 def test_a_moving_file_shows_its_setgid_bit(pool, name):
