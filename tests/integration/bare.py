@@ -106,8 +106,16 @@ def await_bricks(pool: Pool, client: int, count: int) -> None:
 
 
 def _connected(pool: Pool, client: int) -> int:
-    # Without any brick, even this folder is unreachable.
-    return pool.shell(client, "cat /m/.meta/graphs/active/*-client-*/private || true").count("connected = 1")
+    return connection_states(pool, client, "/m/.meta/graphs/active/*-client-*").count("connected = 1")
+
+
+def connection_states(pool: Pool, client: int, folders: str) -> str:
+    """Reads them again if one is cut short, as it is while the client closes a file."""
+    while True:
+        # Without any brick, even these folders are unreachable.
+        states = pool.shell(client, f"cat {folders}/private || true")
+        if states.count("[xlator.protocol.client.") <= states.count("connected = "):
+            return states
 
 
 def mount(pool: Pool, client: int, *, bricks: int) -> None:

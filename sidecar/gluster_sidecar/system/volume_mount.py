@@ -49,7 +49,16 @@ def mounted(server: str, volume: str, flags: Sequence[str] = ()) -> Iterator[Pat
 def unreachable_bricks(top: Path) -> int:
     """Counts those to which the mount has no connection."""
     states = (top / ".meta/graphs/active").glob("*-client-*/private")
-    return sum("connected = 1" not in state.read_text() for state in states)
+    return sum(not _is_connected(state) for state in states)
+
+
+def _is_connected(state: Path) -> bool:
+    """GlusterFS leaves the line out while it closes a file."""
+    for _ in range(100):
+        if "connected = " in (text := state.read_text()):
+            break
+        time.sleep(0.01)
+    return "connected = 1" in text
 
 
 def _unmount(top: Path, client: subprocess.Popen[bytes]) -> None:

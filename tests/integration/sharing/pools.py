@@ -8,7 +8,7 @@ from contextlib import contextmanager
 import pytest
 from gluster_sidecar.contract.volume_options import common
 
-from tests.integration.bare import bare, become_peers, mount, start_volume
+from tests.integration.bare import bare, become_peers, connection_states, mount, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
 from tests.sharing import remote
@@ -97,7 +97,7 @@ def total_requests(pool, kind):
 
 def traffic(pool, client, counter, brick, point="/m"):
     """Returns a counter of the client's connection to that brick, the first of which is 0."""
-    state = pool.shell(client, f"cat {point}/.meta/graphs/active/data-client-{brick}/private")
+    state = connection_states(pool, client, f"{point}/.meta/graphs/active/data-client-{brick}")
     return int(re.search(rf"\b{counter} = (\d+)", state)[1])
 
 
