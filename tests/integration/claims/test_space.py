@@ -25,9 +25,9 @@ def claims(tmp_path_factory):
 
 
 class Leader:
-    def __init__(self, claims, **settings):
+    def __init__(self, claims, recount=None, **settings):
         self.events, self.provisioner = [], claims.provisioner
-        self.recount = Recount(claims.provisioner.store)
+        self.recount = recount or Recount(claims.provisioner.store)
         self.space = space.Space(self.provisioner, self.recount, self.announce, **settings)
         self.round()
 
@@ -139,16 +139,22 @@ def test_static_writes_and_restores_take_only_the_trash_that_helps(tmp_path):
 
 @pytest.mark.thorough
 def test_no_claim_takes_the_inodes_of_the_others(tmp_path):
+    """The writer and the leader take turns, so that neither's speed decides. A file counts as a second."""
+    created = 0
+
     def create_files(folder):
-        for number in itertools.count():
-            (folder / str(number)).touch()
+        nonlocal created
+        for created in itertools.count():
+            (folder / str(created)).touch()
+            if created % 500 == 0:
+                leader.round()
 
     with claims_on(tmp_path, "1x3", disk_size="600M") as claims:
         volume = os.statvfs(claims.provisioner.store.root)
         greedy, other = (claims.new(volume.f_blocks * volume.f_frsize * share // 4) for share in (1, 3))
-        leader = Leader(claims)
+        leader = Leader(claims, Recount(claims.provisioner.store, wall=lambda: 1.0 + created))
         with pytest.raises(OSError, match=os.strerror(errno.EDQUOT)):
-            leader.beside(create_files, claims.path(greedy))
+            create_files(claims.path(greedy))
         assert leader.events == [(space.INODES_REASON, greedy.id)]
         assert os.statvfs(claims.path(other)).f_ffree > 0.4 * volume.f_files
         (claims.path(other) / "file").touch()
