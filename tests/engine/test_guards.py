@@ -11,9 +11,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 OTHER = {
     "gcp:project": "another-project",
     "gcp:zone": "us-central1-c",
-    "replication": 3,
-    "nodeCount": 3,
-    "arbiter": True,
     "environment": "prod",
     "namespace": "elsewhere",
     "createNamespace": True,
@@ -24,7 +21,7 @@ OTHER = {
     "diskPrefix": "files",
     "fileSystem": "xfs",
 }
-"""Non-default values for the settings that the first `up` fixes, and a `nodeCount` that fits them."""
+"""Non-default values for the settings that the first `up` fixes. The copies may still be raised."""
 
 
 def test_immutable_settings_cannot_be_changed(project: Project) -> None:
@@ -33,7 +30,7 @@ def test_immutable_settings_cannot_be_changed(project: Project) -> None:
     before = project.everything()
     project.configure(**OTHER)
     refused = project.run("preview").failed()
-    for key in OTHER.keys() - {"nodeCount"}:
+    for key in OTHER:
         full = key if ":" in key else f"gluster-stack:{key}"
         (line,) = [text for text in refused.text.splitlines() if f"{full} is " in text]
         assert "the cluster was made with" in line
