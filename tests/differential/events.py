@@ -13,7 +13,7 @@ from uuid import UUID
 from gluster_sidecar.contract.claims import DATA, FOLDER
 from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
-from tests.integration.claims.provisioned import await_bricks_at
+from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import await_successor
 from tests.integration.rebalance.move_steps import movers_on, signal_movers
@@ -209,7 +209,7 @@ class Maintenance:
 
     def _await_clients(self):
         for machine, place in self.clients:
-            await_bricks_at(self.pool, machine, place, len(self.bricks))
+            await_bricks(self.pool, machine, len(self.bricks), place)
 
     def _second_set(self):
         return [f"{host(node)}:/data/{folder}" for node, folder in self.bricks[self.copies :]]

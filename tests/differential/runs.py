@@ -23,7 +23,8 @@ from gluster_sidecar.csi.holder.targets import client_options
 from tests.differential.comparison import ROOT, Comparison, Side, kept_by_snapshot
 from tests.differential.events import KINDS, Event, Maintenance
 from tests.differential.sequences import Sequence
-from tests.integration.claims.provisioned import MIB, A, await_bricks_at, mount_for
+from tests.integration.bare import await_bricks
+from tests.integration.claims.provisioned import MIB, A, mount_for
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import held_mount
 from tests.integration.sharing.pools import CLIENTS
@@ -164,7 +165,7 @@ class RunBesideEvents(Run):
         options = client_options(Use("", "data", directory("any"), options=options))
         self.holders[place] = self.stack.enter_context(held_mount(self.claims.pool, machine, options, place))
         self.clients.append((machine, place))
-        await_bricks_at(self.claims.pool, machine, place, self.claims.bricks)
+        await_bricks(self.claims.pool, machine, self.claims.bricks, place)
 
     def play(self, number, sequences):
         self.maintenance.random.seed(number)

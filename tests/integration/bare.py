@@ -100,13 +100,13 @@ def slow_disk(operations: str, seconds: float, percent: int = 100) -> dict[str, 
     }
 
 
-def await_bricks(pool: Pool, client: int, count: int) -> None:
-    """Waits until the mount `/m` of that machine is connected to `count` bricks."""
-    wait_for(f"{count} bricks serve the client", lambda: _connected(pool, client) == count)
+def await_bricks(pool: Pool, client: int, count: int, place: str = "/m") -> None:
+    """Waits until the mount at `place` of that machine is connected to `count` bricks."""
+    wait_for(f"{count} bricks serve the client", lambda: _connected(pool, client, place) == count)
 
 
-def _connected(pool: Pool, client: int) -> int:
-    return connection_states(pool, client, "/m/.meta/graphs/active/*-client-*").count("connected = 1")
+def _connected(pool: Pool, client: int, place: str = "/m") -> int:
+    return connection_states(pool, client, f"{place}/.meta/graphs/active/*-client-*").count("connected = 1")
 
 
 def connection_states(pool: Pool, client: int, folders: str) -> str:

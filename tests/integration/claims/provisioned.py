@@ -21,6 +21,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.holder.targets import client_options
 
+from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.sharing.pools import CLIENTS, LAYOUTS, shared_volume
@@ -74,14 +75,7 @@ def mount_for(pool, client, directory, place, bricks, options=()):
         f"umount -l {place} 2>/dev/null; mkdir -p {place};"
         f" glusterfs {arguments} --volfile-server={host(1)} --volfile-id=/data {place}",
     )
-    await_bricks_at(pool, client, place, bricks)
-
-
-def await_bricks_at(pool, client, place, bricks):
-    connections = f"cat {place}/.meta/graphs/active/*-client-*/private || true"
-    wait_for(
-        "it reaches all bricks", lambda: pool.shell(client, connections).count("connected = 1") == bricks
-    )
+    await_bricks(pool, client, bricks, place)
 
 
 @dataclass
@@ -115,7 +109,7 @@ class Claims:
     def await_bricks(self):
         """Waits until the pods' clients and the controller's have all bricks again."""
         for client, place in ((A, "/controller"), (A, "/pods"), (B, "/pods")):
-            await_bricks_at(self.pool, client, place, self.bricks)
+            await_bricks(self.pool, client, self.bricks, place)
 
     def recount(self):
         """Counts as a new leader does a day later, and then corrects."""

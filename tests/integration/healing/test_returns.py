@@ -18,7 +18,6 @@ from gluster_sidecar.gluster.file_times import XATTR as TIMES
 from gluster_sidecar.gluster.gfid import handle_of
 
 from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, heal, start_volume
-from tests.integration.claims.provisioned import await_bricks_at
 from tests.integration.observations import blame
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
@@ -131,7 +130,7 @@ def reading_from(pool: Pool, node: int) -> Iterator[str]:
         CLIENT, f"mkdir -p /own && mount -t glusterfs -o 'xlator-option={options}' {host(STAYS)}:/data /own"
     )
     try:
-        await_bricks_at(pool, CLIENT, "/own", 2)
+        await_bricks(pool, CLIENT, 2, "/own")
         yield "/own"
     finally:
         pool.shell(CLIENT, "umount /own")

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
 
-from tests.integration.bare import bare, become_peers, power_on, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, power_on, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.integration.writer import copy_of, writer
@@ -57,12 +57,7 @@ def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 def back(pool: Pool, *nodes: int) -> None:
     """Powers the nodes on, and waits until their bricks serve the client."""
     power_on(pool, *nodes)
-    place = "/m/*/.meta/graphs/active/*-client-*/private"
-    bricks = len(COPIES) * len(VOLUMES)
-    wait_for(
-        "all bricks serve the client",
-        lambda: pool.shell(CLIENT, f"cat {place} || true").count("connected = 1") == bricks,
-    )
+    await_bricks(pool, CLIENT, len(COPIES) * len(VOLUMES), "/m/*")
 
 
 def nameless(handles: Path, gfid: str) -> bool:
