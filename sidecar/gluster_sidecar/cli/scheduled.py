@@ -21,7 +21,7 @@ from gluster_sidecar.status.overview import status
 from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.tools.inventory import InventoryRequest
 
-from .commands.scrub_repair import Repair
+from .commands.scrub.repair import Repair
 
 POST_SECONDS: Final = 60.0
 

@@ -43,7 +43,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "everything": "select_all_backups",
         **_now_in("gluster_sidecar.cli.commands.job_runner", "INTERRUPTED"),
     },
-    "gluster_sidecar.cli.commands.backup_jobs": {
+    "gluster_sidecar.cli.commands.backup.jobs": {
         **_now_in("gluster_sidecar.cli.commands.job_runner", "EXPLAIN_SECONDS", "PAUSE_SECONDS", "JobFailed"),
         **_now_in("gluster_sidecar.cli.commands.job_runner", "warning"),
     },
@@ -54,14 +54,14 @@ RENAMED: dict[str, dict[str, str]] = {
         "of_entries": "format_entries",
         "chosen": "select_entry",
         **_now_in("gluster_sidecar.cli.commands.lookup", "VOLUMES", "claims_path", "find", "new_title"),
-        **_now_in("gluster_sidecar.cli.commands.undelete", "SECONDS"),
+        **_now_in("gluster_sidecar.cli.commands.claims.undelete", "SECONDS"),
     },
     "gluster_sidecar.cli.commands.scrub": {
         "COMPARED": "gluster_sidecar.report.replicas:SERVES",
-        **_now_in("gluster_sidecar.cli.commands.scrub_comparison", "AT_ONCE", "Scrub", "record_clean"),
+        **_now_in("gluster_sidecar.cli.commands.scrub.comparison", "AT_ONCE", "Scrub", "record_clean"),
     },
-    "gluster_sidecar.cli.commands.scrub_differences": {"What": "DifferenceKind"},
-    "gluster_sidecar.cli.commands.scrub_repair": {"shown": "format_difference"},
+    "gluster_sidecar.cli.commands.scrub.differences": {"What": "DifferenceKind"},
+    "gluster_sidecar.cli.commands.scrub.repair": {"shown": "format_difference"},
     "gluster_sidecar.cli.commands.split_brain": {"shown": "format_entry", "listed": "list_split_brain"},
     "gluster_sidecar.cli.commands.take_as_right": {"price": "describe_loss"},
     "gluster_sidecar.cli.remote": {"ask": "run_tool"},

@@ -47,7 +47,7 @@ class Inserted:
 
 
 PARAMETERS: dict[str, dict[str, Renamed | Inserted]] = {
-    "gluster_sidecar.cli.commands.scrub_repair": {"format_difference": Renamed(found="difference")},
+    "gluster_sidecar.cli.commands.scrub.repair": {"format_difference": Renamed(found="difference")},
     "gluster_sidecar.controller.memory": {"Memory.__init__": Inserted("_phase", tuple)},
     "gluster_sidecar.controller.observe.local": {"OwnNode.__init__": Inserted("_stopped_at", float, int)},
     "gluster_sidecar.daemon.liveness": {"running_bricks": Renamed(found="processes")},

@@ -12,7 +12,7 @@ from gluster_sidecar.backup.restic import Failed
 from gluster_sidecar.backup.restore import Item, Restore
 from gluster_sidecar.claims import folder_notes
 from gluster_sidecar.cli.commands.backup import select_all_backups
-from gluster_sidecar.cli.commands.backup_claims import Targets
+from gluster_sidecar.cli.commands.backup.claims import Targets
 from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, State
 from gluster_sidecar.contract.refusal import Code, Refusal

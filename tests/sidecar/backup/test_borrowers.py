@@ -7,7 +7,7 @@ from gluster_sidecar.backup import catalog, run, shares
 from gluster_sidecar.backup.catalog import Backup, Description
 from gluster_sidecar.backup.cluster import Cluster
 from gluster_sidecar.cli.commands.backup import select_all_backups
-from gluster_sidecar.cli.commands.backup_claims import Targets
+from gluster_sidecar.cli.commands.backup.claims import Targets
 from gluster_sidecar.kube.access import Unavailable
 
 from tests.integration.claims.provisioned import MIB, controller, now

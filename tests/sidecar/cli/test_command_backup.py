@@ -3,7 +3,7 @@
 import pytest
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.arguments import parser
-from gluster_sidecar.cli.commands.backup_jobs import job
+from gluster_sidecar.cli.commands.backup.jobs import job
 from gluster_sidecar.contract.backup import Verb
 
 from tests.stack.recording import CRON_JOB, record

@@ -6,8 +6,9 @@ from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli.__main__ import main
-from gluster_sidecar.cli.commands import claims_changes, imports
-from gluster_sidecar.cli.commands.change_writers import bound_claims, writers
+from gluster_sidecar.cli.commands import imports
+from gluster_sidecar.cli.commands.change.writers import bound_claims, writers
+from gluster_sidecar.cli.commands.claims import changes
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.claims import Entry, SetAside, State, directory
 from gluster_sidecar.contract.imports import Measured
@@ -57,7 +58,7 @@ def claims(teams, monkeypatch, capsys):
         return [" ".join(line.split()) for line in "".join(capsys.readouterr()).splitlines()]
 
     monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: teams)
-    monkeypatch.setattr(claims_changes, "MaintenanceJobs", Mock())
+    monkeypatch.setattr(changes, "MaintenanceJobs", Mock())
     return run
 
 

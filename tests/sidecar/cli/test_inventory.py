@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.cli.commands.scrub_differences import aligned, suspects
+from gluster_sidecar.cli.commands.scrub.differences import aligned, suspects
 from gluster_sidecar.tools import inventory
 from gluster_sidecar.tools.inventory import Inventory, InventoryRequest
 

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli import scheduled
-from gluster_sidecar.cli.commands.scrub_repair import Repair
+from gluster_sidecar.cli.commands.scrub.repair import Repair
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION
 from gluster_sidecar.contract.scrub import IDLE

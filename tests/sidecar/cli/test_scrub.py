@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.cli.commands.scrub_differences import (
+from gluster_sidecar.cli.commands.scrub.differences import (
     DifferenceKind,
     Row,
     State,
@@ -19,7 +19,7 @@ from gluster_sidecar.cli.commands.scrub_differences import (
     difference,
     majority,
 )
-from gluster_sidecar.cli.commands.scrub_repair import Repair
+from gluster_sidecar.cli.commands.scrub.repair import Repair
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION, STATUS_NAME
 from gluster_sidecar.kube.access import Unavailable

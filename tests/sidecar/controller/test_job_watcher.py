@@ -4,7 +4,7 @@ from datetime import timedelta
 from unittest.mock import Mock
 
 import pytest
-from gluster_sidecar.cli.commands.backup_jobs import Jobs
+from gluster_sidecar.cli.commands.backup.jobs import Jobs
 from gluster_sidecar.cli.commands.job_runner import JobFailed
 from gluster_sidecar.contract import BACKUP, JOBS_ANNOTATION, START_SECONDS_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.backup import Outcome, Report

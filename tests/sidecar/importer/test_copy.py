@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 from gluster_sidecar.changes.errors import ChangeFailed
-from gluster_sidecar.cli.commands.import_jobs import ImportJobs
+from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
 from gluster_sidecar.contract.imports import Kind, Measured, Share, Verb, parse_share
 from gluster_sidecar.importer.copy import Copy
 from gluster_sidecar.importer.measure import measure

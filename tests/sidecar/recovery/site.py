@@ -19,8 +19,8 @@ from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.store import Store
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.__main__ import main
-from gluster_sidecar.cli.commands.backup_jobs import Jobs
-from gluster_sidecar.cli.commands.recover_steps import RecoverySteps
+from gluster_sidecar.cli.commands.backup.jobs import Jobs
+from gluster_sidecar.cli.commands.recover.steps import RecoverySteps
 from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.contract import (
     CLAIMS_NAME,

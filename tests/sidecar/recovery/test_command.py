@@ -23,7 +23,7 @@ from gluster_sidecar.contract.recovery import Phase, Recovery
 from tests.sidecar.recovery.site import GIB, now
 
 pytestmark = pytest.mark.linux
-LOCK = "gluster_sidecar.cli.commands.recover_lock"
+LOCK = "gluster_sidecar.cli.commands.recover.lock"
 
 
 @pytest.fixture

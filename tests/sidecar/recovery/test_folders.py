@@ -4,7 +4,7 @@ import pytest
 from gluster_sidecar.claims import housekeeping, tree
 from gluster_sidecar.claims.meter import Meter
 from gluster_sidecar.claims.volume import NO_LIMIT
-from gluster_sidecar.cli.commands import undelete
+from gluster_sidecar.cli.commands.claims import undelete
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import SetAside
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, State, directory

@@ -11,7 +11,7 @@ from gluster_sidecar.backup.restic import Failed
 from gluster_sidecar.claims import folder_notes, lending
 from gluster_sidecar.claims.records import Record
 from gluster_sidecar.claims.volume import Volume
-from gluster_sidecar.cli.commands.backup_claims import Targets
+from gluster_sidecar.cli.commands.backup.claims import Targets
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.claims import State
 from gluster_sidecar.csi.controller.leader import Leader

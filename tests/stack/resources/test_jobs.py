@@ -1,8 +1,8 @@
 """Every Job of ours runs on tainted storage machines and beside a service mesh."""
 
 import pytest
-from gluster_sidecar.cli.commands.backup_jobs import job
-from gluster_sidecar.cli.commands.import_jobs import ImportJobs
+from gluster_sidecar.cli.commands.backup.jobs import job
+from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
 from gluster_sidecar.contract import backup, imports
 
 from tests.stack.recording import CRON_JOB, DAEMON_SET, POD_TEMPLATE, record

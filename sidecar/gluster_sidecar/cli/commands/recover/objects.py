@@ -11,6 +11,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Final, cast
 
+from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
 from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, RESTORING_ANNOTATION, backup
 from gluster_sidecar.contract.claims import FOLDER, State
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
@@ -22,8 +23,7 @@ from gluster_sidecar.kube.parse.jobs import container_end, has_finished
 from gluster_sidecar.status.claims import parse_report
 from gluster_sidecar.status.reader import Reader
 
-from .lookup import VOLUMES, claims_path, find
-from .recover_lock import RecoveryLock
+from .lock import RecoveryLock
 
 PAUSE_SECONDS: Final = 1.0
 _RESTORE: Final = [*backup.COMMAND, backup.Verb.RESTORE]

@@ -14,20 +14,19 @@ from urllib.parse import quote
 
 from gluster_sidecar.backup.catalog import Backup, Listed
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
+from gluster_sidecar.cli.commands.change.writers import bound_claims
+from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
+from gluster_sidecar.cli.commands.lookup import new_title, table
+from gluster_sidecar.cli.commands.maintenance_jobs import MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.backup import Verb
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.status.json_output import plain
 
-from . import change_runner
-from .backup_claims import Targets
-from .backup_jobs import Jobs
-from .change_runner import ChangeRunner, Consent
-from .change_writers import bound_claims
-from .job_runner import JobFailed, exit_code
-from .lookup import new_title, table
-from .maintenance_jobs import MaintenanceJobs
+from .claims import Targets
+from .jobs import Jobs
 
 JOB_CODES: Final = "exit code: 0 done; 1 the job has failed; 2 bad arguments, or the command is refused"
 MOST_NAMED: Final = 30
@@ -84,7 +83,7 @@ def _add_verbs(backup: argparse.ArgumentParser) -> None:
     restore.add_argument(
         "--overwrite", action="store_true", help="replace the files that exist, and set them aside"
     )
-    change_runner.add_flags(restore)
+    add_flags(restore)
     verb("rehearse", "check the repository, and restore and compare a sample")
 
 

@@ -10,6 +10,10 @@ from functools import cached_property, partial
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
+from gluster_sidecar.cli.commands.backup.jobs import Jobs
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
+from gluster_sidecar.cli.commands.change.writers import bound_claims
+from gluster_sidecar.cli.commands.job_runner import JobFailed
 from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import marks
@@ -31,14 +35,10 @@ from gluster_sidecar.status.reader import Reader
 from gluster_sidecar.status.snapshot import picture
 from gluster_sidecar.status.view import Copy, Set, View
 
-from .backup_jobs import Jobs
-from .change_runner import ChangeRunner, Consent
-from .change_writers import bound_claims
-from .job_runner import JobFailed
-from .recover_claims import AffectedClaim, added_up, affected_claims, snapshot_titles, with_enclosing
-from .recover_lock import RecoveryLock, status_metadata
-from .recover_objects import last_report, mark_damaged, stop_restores
-from .recover_plan import summary_lines
+from .claims import AffectedClaim, added_up, affected_claims, snapshot_titles, with_enclosing
+from .lock import RecoveryLock, status_metadata
+from .objects import last_report, mark_damaged, stop_restores
+from .plan import summary_lines
 
 PAUSE_SECONDS: Final = 3.0
 TOOL_SECONDS: Final = 24 * 3600.0

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 from typing import Final
 
+from gluster_sidecar.cli.commands.lookup import VOLUMES
 from gluster_sidecar.contract import SAMPLE_APP
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import overlap
@@ -15,8 +16,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source
 from gluster_sidecar.kube.parse.claims import Claim, claims, claims_of
 
-from .change_lock import LABEL
-from .lookup import VOLUMES
+from .lock import LABEL
 
 MOST_NAMED: Final = 3
 

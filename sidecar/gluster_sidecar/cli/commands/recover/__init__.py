@@ -13,6 +13,7 @@ from typing import Final
 
 from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.contract.recovery import Phase, Recovery
 from gluster_sidecar.kube.access import Unavailable
@@ -20,11 +21,10 @@ from gluster_sidecar.model import Cluster
 from gluster_sidecar.planner.lost_sets import full_copies, lost_sets, nodes_with_disks, remembered_bricks
 from gluster_sidecar.planner.queries import is_ready, said_lost, the_bricks, the_nodes
 
-from .job_runner import JobFailed, exit_code
-from .recover_claims import AffectedClaim, loss_table
-from .recover_objects import old_client_nodes
-from .recover_plan import plan_lines
-from .recover_steps import PAUSE_SECONDS, RecoverySteps
+from .claims import AffectedClaim, loss_table
+from .objects import old_client_nodes
+from .plan import plan_lines
+from .steps import PAUSE_SECONDS, RecoverySteps
 
 REPORT_SECONDS: Final = 60.0
 

@@ -1,4 +1,4 @@
-"""`kubectl gluster scrub`: compares all copies (`scrub_comparison`), and repairs them (`scrub_repair`)."""
+"""`kubectl gluster scrub`: compares all copies (`comparison`), and repairs them (`repair`)."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import shutil
 import sys
 
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.locate import path_of
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.report import printable
@@ -14,8 +15,7 @@ from gluster_sidecar.status import what_if
 from gluster_sidecar.status.overview import status
 from gluster_sidecar.tools.inventory import InventoryRequest
 
-from .locate import path_of
-from .scrub_repair import Repair
+from .repair import Repair
 
 
 def register(commands: Subparsers) -> None:

@@ -6,6 +6,10 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from gluster_sidecar.cli.commands.change.marker import Marker
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner
+from gluster_sidecar.cli.commands.job_runner import JobFailed, TidyJobRunner
+from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs, argument
 from gluster_sidecar.contract import IMPORTED_ANNOTATION, IMPORTED_FILES_ANNOTATION, marks, orders
 from gluster_sidecar.contract.claims import SetAside
 from gluster_sidecar.contract.imports import Target, Verb
@@ -14,11 +18,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.status.reader import Reader
 
-from .change_marker import Marker
-from .change_runner import ChangeRunner
-from .import_jobs import ImportJobs
-from .job_runner import JobFailed, TidyJobRunner
-from .maintenance_jobs import START_SECONDS, MaintenanceJobs, argument
+from .jobs import ImportJobs
 
 MOST_JOBS = 4
 """A source that is in use can keep a tight quota too small for both versions."""

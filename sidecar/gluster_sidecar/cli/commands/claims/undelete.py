@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any, Final
 
+from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_title
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CONTROLLER, RESTORING_ANNOTATION, driver_name
@@ -17,8 +18,6 @@ from gluster_sidecar.contract.claims import (
 )
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
-
-from .lookup import VOLUMES, claims_path, find, new_title
 
 SECONDS: Final = 60.0
 

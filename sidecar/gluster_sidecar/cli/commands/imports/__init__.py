@@ -7,6 +7,14 @@ import json
 from dataclasses import dataclass
 
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.backup import JOB_CODES
+from gluster_sidecar.cli.commands.backup.claims import Targets
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
+from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
+from gluster_sidecar.cli.commands.change.writers import bound_claims
+from gluster_sidecar.cli.commands.job_runner import TidyJobRunner, exit_code
+from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
+from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import CLIENT, IMPORTED_ANNOTATION, mount_options
@@ -18,18 +26,9 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim, claims
 
-from . import change_runner
-from .backup import JOB_CODES
-from .backup_claims import Targets
-from .change_runner import ChangeRunner, Consent
-from .change_sharers import refuse_borrower
-from .change_writers import bound_claims
-from .import_jobs import LABEL, ImportJobs, label_of
-from .import_placement import machine_for, tolerations
-from .import_run import ImportRun
-from .job_runner import TidyJobRunner, exit_code
-from .lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
-from .maintenance_jobs import START_SECONDS, MaintenanceJobs
+from .jobs import LABEL, ImportJobs, label_of
+from .placement import machine_for, tolerations
+from .run import ImportRun
 
 
 def register(commands: Subparsers) -> None:
@@ -50,7 +49,7 @@ def register(commands: Subparsers) -> None:
         help="of a new PVC, such as 50Gi (default: a quarter more than needed, in whole GiB)",
     )
     common.add_tolerate_flag(parser, "let the Jobs run on nodes with a taint of this key")
-    change_runner.add_flags(parser)
+    add_flags(parser)
 
 
 def execute(options: argparse.Namespace) -> int:

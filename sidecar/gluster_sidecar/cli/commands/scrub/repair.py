@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
+from gluster_sidecar.cli.commands.split_brain import entries, put_aside, versions
 from gluster_sidecar.cli.remote import any_pod, gluster, path_on_disk, run_tool
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.tools import BLAME, Done
@@ -22,9 +23,8 @@ from gluster_sidecar.status.summary import place
 from gluster_sidecar.status.view import Copy, View
 from gluster_sidecar.tools.inventory import InventoryRequest
 
-from .scrub_comparison import Scrub, record_clean
-from .scrub_differences import Difference, DifferenceKind, State, alike, majority
-from .split_brain import entries, put_aside, versions
+from .comparison import Scrub, record_clean
+from .differences import Difference, DifferenceKind, State, alike, majority
 
 MARK_SECONDS: Final = 40
 HEAL_SECONDS: Final = 60

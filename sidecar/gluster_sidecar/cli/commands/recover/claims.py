@@ -10,6 +10,8 @@ from pathlib import PurePosixPath
 from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup
+from gluster_sidecar.cli.commands.backup.claims import CLASSES
+from gluster_sidecar.cli.commands.lookup import VOLUMES, table
 from gluster_sidecar.contract import BACKUP_ANNOTATION, driver_name
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.changes import overlap
@@ -25,9 +27,6 @@ from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
 from gluster_sidecar.status.phrases import duration
-
-from .backup_claims import CLASSES
-from .lookup import VOLUMES, table
 
 SNAPSHOT_AGE: Final = timedelta(hours=12)
 """A backup from a snapshot may show an instant this long before its own time."""

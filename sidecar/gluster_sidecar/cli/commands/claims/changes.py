@@ -10,6 +10,13 @@ from functools import partial
 
 from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.change.marker import Marker
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
+from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
+from gluster_sidecar.cli.commands.change.writers import bound_claims
+from gluster_sidecar.cli.commands.job_runner import JobFailed, TidyJobRunner
+from gluster_sidecar.cli.commands.lookup import find
+from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.contract import driver_name, marks
 from gluster_sidecar.contract.amounts import first_few, size
@@ -20,14 +27,6 @@ from gluster_sidecar.kube.access import Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
 from gluster_sidecar.report import printable
 from gluster_sidecar.status.reader import Reader
-
-from .change_marker import Marker
-from .change_runner import ChangeRunner, Consent
-from .change_sharers import refuse_borrower
-from .change_writers import bound_claims
-from .job_runner import JobFailed, TidyJobRunner
-from .lookup import find
-from .maintenance_jobs import START_SECONDS, MaintenanceJobs
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,12 +6,11 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from gluster_sidecar.cli.commands.lookup import claims_path, find
 from gluster_sidecar.contract import CHANGED_BY_ANNOTATION, RESTORING_ANNOTATION, marks
 from gluster_sidecar.contract.orders import Order, Verb
 from gluster_sidecar.kube.access import Changed, Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
-
-from .lookup import claims_path, find
 
 
 @dataclass(slots=True)

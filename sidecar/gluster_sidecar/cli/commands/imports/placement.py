@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from gluster_sidecar.cli.commands.lookup import VOLUMES, find
 from gluster_sidecar.contract import NODE_LABEL, driver_name
 from gluster_sidecar.contract.attachments import is_exclusive, is_single_node
 from gluster_sidecar.contract.pods import has_ended
@@ -12,8 +13,7 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims_of
 
-from .import_jobs import LABEL
-from .lookup import VOLUMES, find
+from .jobs import LABEL
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,9 @@ from datetime import UTC, datetime
 from typing import Final
 
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.change.runner import Consent, add_flags
+from gluster_sidecar.cli.commands.job_runner import exit_code
+from gluster_sidecar.cli.commands.lookup import table, wrong_namespace_error
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.changes import ASIDE_PREFIX
@@ -25,10 +28,7 @@ from gluster_sidecar.status.claims import Listed, listed, summary, without_sourc
 from gluster_sidecar.status.json_output import plain
 from gluster_sidecar.status.reader import Reader
 
-from . import change_runner
-from .claims_changes import ClaimChanges
-from .job_runner import exit_code
-from .lookup import table, wrong_namespace_error
+from .changes import ClaimChanges
 from .undelete import call_controller, restore
 
 MOST_NAMED: Final = 3
@@ -69,7 +69,7 @@ def register(commands: Subparsers) -> None:
         "--as", dest="name", default="", metavar="[NAMESPACE/]NAME", help="restore under this name"
     )
     parser.add_argument("-o", "--output", choices=["json"], help="print a list as JSON, for programs")
-    change_runner.add_flags(parser)
+    add_flags(parser)
 
 
 def execute(options: argparse.Namespace) -> int:
@@ -115,7 +115,7 @@ def _check_arguments(options: argparse.Namespace) -> None:
         raise UsageError("`revert` takes a PVC and one of its snapshots, and no other verb takes a snapshot")
     if (options.verb in ("restore", "discard", "revert", "undo")) != bool(options.what):
         raise UsageError("`restore`, `discard` and `undo` take one PVC or ID, and the lists take none")
-    if change_runner.Consent.of(options).dry_run and options.verb not in ("revert", "undo"):
+    if Consent.of(options).dry_run and options.verb not in ("revert", "undo"):
         raise UsageError(
             f"nothing was changed: `{options.verb}` has no --dry-run, only `revert` and `undo` have"
         )

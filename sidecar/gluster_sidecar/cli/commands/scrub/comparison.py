@@ -1,4 +1,4 @@
-"""Compares the copies of a set. `scrub_repair` reports and heals the differences.
+"""Compares the copies of a set. `repair` reports and heals the differences.
 
 GlusterFS heals only what it has marked: writes that did not reach a copy. It does not notice when a disk
 loses or corrupts data. Each node lists its own brick (`tools.inventory`), and this module compares the lists.
@@ -32,7 +32,7 @@ from gluster_sidecar.tools.inventory import (
     Place,
 )
 
-from .scrub_differences import Difference, Row, aligned, confirmed, suspects
+from .differences import Difference, Row, aligned, confirmed, suspects
 
 AT_ONCE: Final = 50
 """The number of places per query. They go into a URL, which Kubernetes limits to a megabyte."""

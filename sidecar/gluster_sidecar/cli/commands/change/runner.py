@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.job_runner import JobFailed, JobNotStarted, JobRunner
 from gluster_sidecar.codec import decode
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import overlap
@@ -17,10 +18,9 @@ from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import Claim
 
-from .change_lock import ChangeLock
-from .change_marker import Marker
-from .change_writers import bound_claims, writers
-from .job_runner import JobFailed, JobNotStarted, JobRunner
+from .lock import ChangeLock
+from .marker import Marker
+from .writers import bound_claims, writers
 
 
 def add_flags(parser: argparse.ArgumentParser) -> None:

@@ -10,6 +10,8 @@ from typing import Final
 
 from gluster_sidecar.backup.catalog import Backup, Description
 from gluster_sidecar.claims.meter import NAME_BYTES
+from gluster_sidecar.cli.commands.job_runner import warning
+from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
 from gluster_sidecar.contract import (
     BORROW_ANNOTATION,
     CLUSTER_LABEL,
@@ -24,9 +26,6 @@ from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.kube import Object
 from gluster_sidecar.kube.access import Source, Unavailable
 from gluster_sidecar.kube.parse.claims import claims
-
-from .job_runner import warning
-from .lookup import VOLUMES, claims_path, find
 
 BIND_SECONDS: Final = 120.0
 """How long the next PVC may take to be bound."""

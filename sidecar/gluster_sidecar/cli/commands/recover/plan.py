@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from gluster_sidecar.claims.trash import RESERVE
+from gluster_sidecar.cli.commands.lookup import table
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.recovery import Phase, Recovery
 from gluster_sidecar.status.view import Set, View
 
-from .lookup import table
-from .recover_claims import AffectedClaim, room_needed
+from .claims import AffectedClaim, room_needed
 
 
 def plan_lines(affected: Sequence[AffectedClaim], recovery: Recovery, view: View) -> Iterator[str]:

@@ -1,0 +1,1 @@
+"""What the commands that change a PVC's files share. They begin at `runner`."""
