@@ -82,13 +82,13 @@ prepare: checked-host
 thorough: prepare ## All tests on real parts, for hours, or one part of them: PART=NAME
 	@$(PYTHON) -m tests.parts '$(PART)'
 
-source: venv ## GlusterFS in build/glusterfs, with a commit for each patch (sidecar/patches/README.md)
+source: venv ## GlusterFS in build/glusterfs, with a commit for each patch (sidecar/glusterfs/patches/README.md)
 	@$(PYTHON) -m lab.glusterfs source
 
 rebuild: venv ## Compiles what has changed there into an image for the lab and the tests
 	@$(PYTHON) -m lab.glusterfs rebuild
 
-series: venv ## Writes those commits back into sidecar/patches
+series: venv ## Writes those commits back into sidecar/glusterfs/patches
 	@$(PYTHON) -m lab.glusterfs series
 
 MINUTES ?= 10

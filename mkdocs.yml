@@ -116,6 +116,6 @@ nav:
       - docs/lab.md
       - docs/chaos.md
       - docs/chaos-results.md
-      - sidecar/patches/README.md
+      - sidecar/glusterfs/patches/README.md
       - docs/releasing.md
       - SECURITY.md

@@ -62,7 +62,6 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         SIDECAR / ".dockerignore",
         SIDECAR / "image",
         SIDECAR / "glusterfs",
-        SIDECAR / "patches",
         SIDECAR / "gluster_sidecar",
         package or "",
     )

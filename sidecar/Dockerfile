@@ -36,14 +36,14 @@ COPY image/fetch-glusterfs /usr/local/bin/
 RUN sh /usr/local/bin/fetch-glusterfs "$GLUSTERFS_VERSION" "$GLUSTERFS_SHA256" /src "$GLUSTERFS_SNAPSHOT" \
     && cd /src && autoreconf --force --install --warnings=none
 
-# Stock GlusterFS loses files in a rebalance and in a power cut, among other things: see patches/README.md.
+# Stock GlusterFS loses files in a rebalance and in a power cut, and more: see glusterfs/patches/README.md.
 FROM source AS patched
 COPY image/build-glusterfs /usr/local/bin/
-COPY glusterfs /src/
-COPY patches/series patches/*.patch /patches/
+COPY glusterfs/src /src/
+COPY glusterfs/patches/series glusterfs/patches/*.patch /patches/
 RUN for name in $(grep -v '^#' /patches/series); do \
         patch --directory=/src --strip=1 --fuzz=0 --silent < "/patches/$name" \
-            || { echo "$name does not apply: refresh it (patches/README.md)"; exit 1; }; \
+            || { echo "$name does not apply: refresh it (glusterfs/patches/README.md)"; exit 1; }; \
     done \
     && sh /usr/local/bin/build-glusterfs \
     && rm -r /build
@@ -103,8 +103,8 @@ RUN dpkg --log=/dev/null --install /tmp/glusterfs.deb \
 
 # Our C files and the patches go along: they are the part of the source that Debian's archive does not have.
 ARG VERSION=0.4.0
-COPY patches/series patches/*.patch /usr/share/gluster-stack/patches/
-COPY glusterfs /usr/share/gluster-stack/glusterfs/
+COPY glusterfs/patches/series glusterfs/patches/*.patch /usr/share/gluster-stack/patches/
+COPY glusterfs/src /usr/share/gluster-stack/glusterfs/
 COPY image/bill_of_materials.py /tmp/
 RUN python3 /tmp/bill_of_materials.py "$VERSION" /usr/share/gluster-stack/patches \
         > /usr/share/gluster-stack/image.cdx.json \

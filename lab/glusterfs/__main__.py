@@ -1,4 +1,4 @@
-"""`make source`, `make rebuild` and `make series`: see sidecar/patches/README.md."""
+"""`make source`, `make rebuild` and `make series`: see sidecar/glusterfs/patches/README.md."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from typing import Final
 from lab.errors import LabError
 from lab.paths import CHECKOUT
 
-PATCHES: Final = CHECKOUT / "sidecar/patches"
+PATCHES: Final = CHECKOUT / "sidecar/glusterfs/patches"
 FIELDS: Final = ("Description", "Origin", "Forwarded", "Test", "Untested")
 NAME: Final = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*\.patch")
 _NO_TEXT: Final = re.compile(r"^(old mode |Binary files )", re.MULTILINE)
@@ -63,7 +63,7 @@ class Patch:
         if not self.diff:
             raise LabError(f"{self.name} changes nothing: drop it")
         if _NEW_FILE.search(self.diff):
-            raise LabError(f"{self.name} adds a file: put it at the same path below sidecar/glusterfs")
+            raise LabError(f"{self.name} adds a file: put it at the same path below sidecar/glusterfs/src")
         if _NO_TEXT.search(self.diff):
             raise LabError(f"{self.name} has a mode or a binary file: a patch keeps only text")
 

@@ -11,7 +11,7 @@ from lab.errors import LabError
 from lab.paths import CHECKOUT
 from lab.tools import cache
 
-SOURCES: Final = CHECKOUT / "sidecar/glusterfs"
+SOURCES: Final = CHECKOUT / "sidecar/glusterfs/src"
 
 
 def names(sources: Path = SOURCES) -> list[str]:

@@ -187,7 +187,7 @@ class Attributes:
 
 def stamp(entry: os.DirEntry[str]) -> int:
     """Changes with each change of the file. The controller's client lists it in place of the inode number
-    (sidecar/patches/fuse-listed-stamps.patch)."""
+    (sidecar/glusterfs/patches/fuse-listed-stamps.patch)."""
     return entry.inode()
 
 

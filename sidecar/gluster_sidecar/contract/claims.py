@@ -17,7 +17,7 @@ from .refusal import invalid
 
 FOLDER: Final = ".gluster-claims"
 """The folder in the volume's root that has a folder for each claim and snapshot. Static claims do not show
-it (sidecar/patches/fuse-claim-limits.patch)."""
+it (sidecar/glusterfs/patches/fuse-claim-limits.patch)."""
 DATA: Final = "data"
 """The part of a claim's folder that its pods see."""
 READ_ONLY_ATTRIBUTE: Final = f"{DOMAIN}/read-only"

@@ -14,7 +14,7 @@ from gluster_sidecar.codec import decode, encode
 from .claims import Entry, Parameters
 
 LOST_BRICK_OPTION: Final = "user.lost-brick"
-"""Names the brick that glusterd replaces without another copy (sidecar/patches/lost-sets.patch)."""
+"""Names the brick that glusterd replaces without another copy (sidecar/glusterfs/patches/lost-sets.patch)."""
 
 
 class Phase(StrEnum):

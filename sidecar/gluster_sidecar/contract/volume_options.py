@@ -60,7 +60,7 @@ DURABILITY: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
             {
                 # A brick acknowledges a change of a name or attribute only once it is on disk. AFR syncs only
                 # contents, so a copy that loses power would lack its last seconds of changes without a mark.
-                # We add this option (sidecar/patches/posix-sync-metadata.patch).
+                # We add this option (sidecar/glusterfs/patches/posix-sync-metadata.patch).
                 "storage.sync-metadata": "on",
                 # AFR marks such changes on all copies beforehand, not only after a copy has failed. So a
                 # change that was in flight when the client or all copies lost power is found and healed. With

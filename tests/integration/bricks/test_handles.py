@@ -1,6 +1,6 @@
 """Two requests that create the GFID handle of one folder both succeed.
 
-The test fails without sidecar/patches/posix-raced-handles.patch. A `mkdir` that loses this race fails on one
+The test fails without patches/posix-raced-handles.patch. A `mkdir` that loses this race fails on one
 copy. A test cannot hold a `mkdir` at that point, but it can hold two lookups.
 """
 

@@ -1,6 +1,6 @@
 """A brick whose heal waits for the disk leaves the processor to others.
 
-The test fails without sidecar/patches/io-threads-busy-wait.patch.
+The test fails without patches/io-threads-busy-wait.patch.
 """
 
 from __future__ import annotations

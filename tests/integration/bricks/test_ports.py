@@ -1,6 +1,6 @@
 """Clients find a brick that has changed its port.
 
-The tests fail without sidecar/patches/protocol-stale-ports.patch.
+The tests fail without patches/protocol-stale-ports.patch.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A glusterd learns of a newer volume version from a peer while it is still committing the same change.
 
 On 11.1-6 it loops forever and keeps the volume locked in the whole pool. The test fails without
-sidecar/patches/glusterd-import-volumes.patch.
+patches/glusterd-import-volumes.patch.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A client that has lost both copies of a set does not write while only the first is back.
 
 That copy may lack the latest changes, so a write to it would cause a split-brain. The first test fails on
-11.1-6 without sidecar/patches/afr-lost-copies.patch.
+11.1-6 without patches/afr-lost-copies.patch.
 """
 
 from __future__ import annotations

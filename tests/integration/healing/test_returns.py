@@ -1,7 +1,7 @@
 """A copy comes back, and names change before it is healed. Both copies must end up identical.
 
 The heal daemons stay off meanwhile, to extend the window between return and heal. Each test fails on 11.1-6
-without the patch that it names (sidecar/patches).
+without the patch that it names (sidecar/glusterfs/patches).
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def test_a_file_can_be_deleted_though_the_client_that_wrote_it_is_dead(pool: Pool) -> None:
-    """Without sidecar/patches/locks-dead-clients.patch the `rm` hangs for half an hour, and so does the heal
+    """Without patches/locks-dead-clients.patch the `rm` hangs for half an hour, and so does the heal
     daemon if it is the one to delete."""
     pool.shell(WRITER, f'python3 -c "{WRITE}" >/dev/null 2>&1 &')
     wait_for("it writes", lambda: pool.shell(OTHER, "cat /m/file 2>/dev/null || true") == "x")

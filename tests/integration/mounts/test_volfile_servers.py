@@ -33,7 +33,7 @@ def bricks(name: str) -> list[str]:
 
 
 def test_a_client_whose_last_server_has_gone_for_good_sees_the_volume_grow(pool: Pool) -> None:
-    """Without sidecar/patches/client-all-servers.patch, the client retries that server forever. After the
+    """Without patches/client-all-servers.patch, the client retries that server forever. After the
     next growth it gets "No such file" for the files that have moved."""
     servers = " ".join(f"--volfile-server={host(node)}" for node in (1, 2, 3))
     pool.shell(1, f"mkdir -p /m; glusterfs {servers} --volfile-id=/data --log-file={LOG} /m")

@@ -87,7 +87,7 @@ def await_heals(pool: Pool) -> None:
 
 
 def test_all_copies_lose_power(pool: Pool) -> None:
-    """Without sidecar/patches/posix-fsync-directories.patch, changes that an fsync has covered are undone.
+    """Without patches/posix-fsync-directories.patch, changes that an fsync has covered are undone.
     Without the renewal of the volume files, no brick starts on xfs. Without the options of "acknowledged",
     the last changes are undone, and the copies differ."""
     names = " ".join(f"old{number}" for number in range(FILES))

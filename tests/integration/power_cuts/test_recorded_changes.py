@@ -1,6 +1,6 @@
 """A brick records each entry before it changes it, so the search after a power cut can skip all others.
 
-The tests fail without sidecar/patches/posix-written-entries.patch. The volume has one copy: with more, AFR's
+The tests fail without patches/posix-written-entries.patch. The volume has one copy: with more, AFR's
 own marks would record an entry that the request itself forgot.
 """
 

@@ -1,6 +1,6 @@
 """Small files move in batches, whole, and as safely as one by one.
 
-The tests fail without sidecar/patches/rebalance-batches.patch, or guard what it must not break.
+The tests fail without patches/rebalance-batches.patch, or guard what it must not break.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """A file stays on exactly one replica set, wherever its move to another set is interrupted.
 
-The tests fail without sidecar/patches/rebalance-power-cuts.patch. As in `test_migration.py`, one client
+The tests fail without patches/rebalance-power-cuts.patch. As in `test_migration.py`, one client
 moves a single file. Here each set has machines of its own, so one set can lose power without the other.
 """
 

@@ -1,6 +1,6 @@
 """A file that moves to another replica set keeps its names, its mode and its contents.
 
-The tests cover sidecar/patches/rebalance-*.patch. One client moves a single file on
+The tests cover patches/rebalance-*.patch. One client moves a single file on
 request, with the code that a rebalance uses; `test_crowd.py` runs whole rebalances.
 """
 

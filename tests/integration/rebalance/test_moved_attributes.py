@@ -1,6 +1,6 @@
 """A growth or shrink keeps all attributes, also those that change while it runs.
 
-The tests fail without sidecar/patches/rebalance-attributes.patch, rebalance-shown-modes.patch or
+The tests fail without patches/rebalance-attributes.patch, rebalance-shown-modes.patch or
 dht-moved-descriptors.patch.
 """
 

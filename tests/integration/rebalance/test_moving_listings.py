@@ -1,6 +1,6 @@
 """A listing has every name while files move, and while sets join or leave.
 
-The tests fail without sidecar/patches/dht-whole-listings.patch.
+The tests fail without patches/dht-whole-listings.patch.
 """
 
 from __future__ import annotations

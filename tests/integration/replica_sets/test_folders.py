@@ -1,6 +1,6 @@
 """A folder is on every replica set, and keeps its mode and its owner whatever one of them misses.
 
-On 11.1-6 the first two tests fail without sidecar/patches/dht-folder-attributes.patch, the last without
+On 11.1-6 the first two tests fail without patches/dht-folder-attributes.patch, the last without
 posix-renamed-folders.patch.
 """
 

@@ -1,6 +1,6 @@
 """A rename across replica sets takes effect completely or not at all, wherever it is interrupted.
 
-The tests fail without sidecar/patches/rename-across-sets.patch.
+The tests fail without patches/rename-across-sets.patch.
 """
 
 from __future__ import annotations

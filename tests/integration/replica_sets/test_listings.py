@@ -1,6 +1,6 @@
 """A listing has every name or fails. Nobody may take a file that is out of reach for a deleted one.
 
-The tests fail without sidecar/patches/dht-missing-sets.patch, unless they name another patch or guard against
+The tests fail without patches/dht-missing-sets.patch, unless they name another patch or guard against
 a false error.
 """
 

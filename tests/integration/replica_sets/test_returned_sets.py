@@ -1,6 +1,6 @@
 """A folder that a client found while a replica set was down works as soon as the set is back.
 
-The tests fail without sidecar/patches/dht-returned-sets.patch. They hold the folder open, as a working
+The tests fail without patches/dht-returned-sets.patch. They hold the folder open, as a working
 directory or the mount of a claim does, so the kernel never looks it up again.
 """
 

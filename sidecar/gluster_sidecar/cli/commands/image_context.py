@@ -18,11 +18,11 @@ PACKED: Final = PACKAGE / "build_context"
 """Where a wheel has the files that a checkout has beside the package (pyproject.toml)."""
 BESIDE: Final = (
     "Dockerfile",
-    "glusterfs/**/*.[ch]",
+    "glusterfs/src/**/*.[ch]",
     "image/*.py",
     "image/*-glusterfs",
-    "patches/series",
-    "patches/*.patch",
+    "glusterfs/patches/series",
+    "glusterfs/patches/*.patch",
 )
 
 
