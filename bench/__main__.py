@@ -1,6 +1,6 @@
 """`make bench`: prints measurements of sidecar, stack and volumes on real daemons, without a pass or fail.
 
-    python -m bench [sidecar] [sidecars] [many] [repairs] [recovery] [preview] [deploy] [profiles] [moves]
+    python -m bench [sidecar] [sidecars] [many] [repairs] [resync] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
                     [round-trips] [large-tree] [removal] [usage] [neighbours] [refill] [budgets]
@@ -41,10 +41,10 @@ from bench import (
     pauses,
     pool,
     profiles,
-    recovery,
     refill,
     removal,
     repairs,
+    resync,
     search,
     sidecars,
     usage,
@@ -133,7 +133,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "repairs": lambda: repairs.report(say),
     "moves": lambda: moves.report(say),
     "handover": lambda: handover.report(say),
-    "recovery": lambda: recovery.report(say),
+    "resync": lambda: resync.report(say),
     "refill": lambda: refill.report(say),
     "preview": preview,
     "deploy": lambda: deploy.report(say),
@@ -162,10 +162,12 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "sets": lambda: sets.report(say),
 }
 
+FORMER_NAMES: Final = {"recovery": "resync"}
 WITH_FIO: Final = ("profiles", "encryption", "latency", "pauses", "driver", "claim")
 
 
 def main(wanted: list[str]) -> int:
+    wanted = [FORMER_NAMES.get(name, name) for name in wanted]
     if unknown := [name for name in wanted if name not in PARTS]:
         print(f"bench: {unknown[0]} is not known; known are {', '.join(PARTS)}", file=sys.stderr)
         return 2

@@ -1,4 +1,4 @@
-"""Measures how soon three copies of many small files are in sync again (`make bench`, `recovery`)."""
+"""Measures how soon three copies of many small files are in sync again (`make bench`, `resync`)."""
 
 from __future__ import annotations
 
