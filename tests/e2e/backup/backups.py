@@ -10,6 +10,8 @@ from lab.addresses import HUB
 from tests import files
 
 PASSWORD = "a password: with $(odd) signs"
+NEVER = "0 0 29 2 *"
+"""A schedule whose runs meet none of a test."""
 
 
 @contextmanager
@@ -18,8 +20,7 @@ def switched_on(stack, folder, **more):
     file = stack.project / "Pulumi.dev.yaml"
     usual = file.read_text()
     with s3.running(folder, stack.lab.paths.hub, HUB) as server:
-        # No run of the schedule shall meet those of a test.
-        never = {"schedule": "0 0 29 2 *", "rehearsalSchedule": "0 0 29 2 *"}
+        never = {"schedule": NEVER, "rehearsalSchedule": NEVER}
         for key, value in {"repository": server.repository("gluster"), **never, **more}.items():
             stack.pulumi("config", "set", "--plaintext", "--path", f"backup.{key}", str(value))
         yield server

@@ -12,13 +12,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.firewall.rules import pods_table_name
 
 from lab import classes
 from lab.cluster import Lab
 from lab.errors import LabError
 from lab.settings import NAMESPACE
-from tests.e2e.backup.backups import backup, give_secret, switched_on
+from tests.e2e.backup.backups import NEVER, backup, give_secret, switched_on
 from tests.e2e.harness import STORAGE_CLASS, Stack, new_stack, wait_for
 from tests.e2e.machines import await_clean, has_table, is_readable, traces
 from tests.e2e.recovery.losses import lose
@@ -305,15 +306,17 @@ def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> N
 
 
 @pytest.fixture(scope="module")
-def backups(stack, tmp_path_factory):
+def cron_jobs(stack, tmp_path_factory):
+    """Switches on backups and scrubs, with one `up`."""
     with switched_on(stack, tmp_path_factory.mktemp("store")):
+        stack.set(scrubSchedule=NEVER)
         stack.up()
         give_secret(stack)
         yield
 
 
 @pytest.mark.skipif(STORAGE_CLASS == classes.LOCAL, reason="a local disk is a folder")
-def test_a_backup_brings_back_a_deleted_file_and_a_lost_replica_set(stack, written, backups):
+def test_a_backup_brings_back_a_deleted_file_and_a_lost_replica_set(stack, written, cron_jobs):
     backup(stack, "now")
     stack.app(f"rm {MANY}/7")
     backup(stack, "restore", "glusterfs-cluster", "--path", "many/7")
@@ -322,6 +325,15 @@ def test_a_backup_brings_back_a_deleted_file_and_a_lost_replica_set(stack, writt
     stack.checked("recover", "--yes")
     await_app(stack)
     assert checksums(stack) == written
+
+
+def test_the_scheduled_scrub_finds_a_corrupted_copy(stack, cron_jobs):
+    stack.app("echo right > /mnt/glusterfs/scrubbed && sync /mnt/glusterfs/scrubbed")
+    stack.brick("echo wrong | tee /data/brick*/scrubbed", node=2)
+    stack.kubectl("create", "job", "scrub-now", f"--from=cronjob/{SCRUB}")
+    wait_for("the status shows it", lambda: "scrub found 1 entry" in str(stack.status()["advice"]))
+    assert "/scrubbed in set 1: the contents differ" in stack.kubectl("logs", "job/scrub-now")
+    stack.kubectl("delete", "job", "scrub-now", "--cascade=foreground")
 
 
 def test_the_machines_own_nft_reads_our_tables(stack: Stack) -> None:
