@@ -112,7 +112,7 @@ def test_each_change_is_later_than_the_other_machines_last(pool, start, wrong):
         before = stored(pool, start, name)
         run(pool, start, (B, A)[number % 2], command)
         after = stored(pool, start, name)
-        assert all(after[kind] > before[kind] for kind in kinds), command
+        assert all(after[kind] > before[kind] for kind in kinds), (command, before, after)
 
 
 @pytest.mark.parametrize("wrong", WRONG)
