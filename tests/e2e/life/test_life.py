@@ -327,13 +327,26 @@ def test_a_backup_brings_back_a_deleted_file_and_a_lost_replica_set(stack, writt
     assert checksums(stack) == written
 
 
+def run_scrub_job(stack):
+    """Returns its log."""
+    stack.kubectl("create", "job", "scrub-now", f"--from=cronjob/{SCRUB}")
+    outcome = ("get", "job", "scrub-now", "-o", "jsonpath={.status.succeeded}{.status.failed}")
+    wait_for("the scrub has ended", lambda: stack.kubectl(*outcome))
+    log = stack.kubectl("logs", "job/scrub-now")
+    stack.kubectl("delete", "job", "scrub-now", "--cascade=foreground")
+    return log
+
+
 def test_the_scheduled_scrub_finds_a_corrupted_copy(stack, cron_jobs):
     stack.app("echo right > /mnt/glusterfs/scrubbed && sync /mnt/glusterfs/scrubbed")
     stack.brick("echo wrong | tee /data/brick*/scrubbed", node=2)
-    stack.kubectl("create", "job", "scrub-now", f"--from=cronjob/{SCRUB}")
+    wait_for("all copies are in sync", lambda: stack.in_sync() == 2)
+    # A scrub leaves a file to GlusterFS while it or its folder still has a mark.
+    logs = []
+    while not any("/scrubbed in set 1: the contents differ" in log for log in logs):
+        assert len(logs) < 3, logs
+        logs.append(run_scrub_job(stack))
     wait_for("the status shows it", lambda: "scrub found 1 entry" in str(stack.status()["advice"]))
-    assert "/scrubbed in set 1: the contents differ" in stack.kubectl("logs", "job/scrub-now")
-    stack.kubectl("delete", "job", "scrub-now", "--cascade=foreground")
 
 
 def test_the_machines_own_nft_reads_our_tables(stack: Stack) -> None:
