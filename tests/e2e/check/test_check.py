@@ -136,7 +136,7 @@ def test_a_pvc_that_is_neither_bound_nor_deleted(cluster, check_with):
 
 
 @pytest.mark.thorough
-def test_a_wrong_clock_and_a_machine_that_is_cut_off(cluster, machine, check_with):
+def test_a_machine_that_is_cut_off(cluster, machine, check_with):
     lab, name = cluster.lab, f"kn{machine}"
     other = cluster.machine(cluster.pod(1))
 
@@ -144,10 +144,7 @@ def test_a_wrong_clock_and_a_machine_that_is_cut_off(cluster, machine, check_wit
         if pod["spec"]["nodeName"] == name:
             lab.cut(machine)
 
-    lab.set_clock(machine, -40)
     try:
-        output = cluster.checked("check", only(machine), "-o", "json", "--max-fsync-ms=60000", code=1)
-        assert "behind" in results(output, "failed")["clock", name]
         output = check_with("Pod", cut, only(other, machine), "--timeout=60s")
         assert "has not started" in results(output, "failed")["mount", name]
         assert {("mount", f"kn{other}"), ("cleanup", "")} <= results(output, "passed").keys()
@@ -155,5 +152,18 @@ def test_a_wrong_clock_and_a_machine_that_is_cut_off(cluster, machine, check_wit
         assert f"{name}: The node is not Ready" in cluster.checked("check", only(machine), code=2)
     finally:
         lab.mend(machine)
-        lab.set_clock(machine, 0)
         wait_for("the machine is back", lambda: machine in lab.ready())
+
+
+@pytest.mark.thorough
+def test_a_wrong_clock(cluster, machine):
+    """It comes last, because `status` goes on reporting the clock for a while."""
+    name = f"kn{machine}"
+    cluster.lab.set_clock(machine, -40)
+    try:
+        wait_for("status names the node", lambda: name in str(cluster.status()["advice"]))
+        output = cluster.checked("check", only(machine), "-o", "json", "--max-fsync-ms=60000", code=1)
+        assert "behind" in results(output, "failed")["clock", name]
+        assert name in results(output, "failed")["storage", ""]
+    finally:
+        cluster.lab.set_clock(machine, 0)

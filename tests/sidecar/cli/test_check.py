@@ -73,6 +73,10 @@ def test_the_storage_must_be_healthy():
     assert outcomes == ["passed", "failed", "not-checked"]
 
 
+def test_a_storage_that_needs_an_operator_fails_with_the_cause():
+    assert "storage node 3: its disk hangs" in storage.health(states.hung_disk()).message
+
+
 @pytest.mark.parametrize(
     ("usage", "outcome", "warns"),
     [

@@ -18,6 +18,8 @@ def health(objects: Objects) -> Result:
     view, advice = status(objects), f"Follow `kubectl gluster status -n {objects.namespace}`."
     if view.level in (Level.HEALTHY, Level.WORKING):
         return passed(view.summary)
+    if view.level is Level.OPERATOR:  # the summary is about the data, which may be well
+        return failed(f"{view.summary} The storage needs an operator: {view.advice[0]}", advice)
     return not_checked(view.summary, advice) if view.level is Level.UNKNOWN else failed(view.summary, advice)
 
 
