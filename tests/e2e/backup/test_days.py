@@ -9,7 +9,7 @@ import pytest
 from lab import s3
 from lab.addresses import node_address
 from lab.run import run
-from tests.e2e.backup.backups import PASSWORD, backup, give_secret, start, switched_on
+from tests.e2e.backup.backups import NEVER, PASSWORD, backup, give_secret, start, switched_on
 from tests.e2e.claims.teams import Team, claim
 from tests.e2e.harness import wait_for
 
@@ -63,7 +63,7 @@ def test_the_schedules_run_and_the_metrics_tell(stack, team):
         schedule = ("patch", "cronjob", name, "--field-manager=test", "-p")
         stack.kubectl(*schedule, '{"spec":{"schedule":"* * * * *"}}')
         wait_for(f"a {what} is good", lambda what=what: reported(stack, what)["goodSeconds"] is not None)
-        stack.kubectl(*schedule, '{"spec":{"schedule":"0 0 29 2 *"}}')
+        stack.kubectl(*schedule, json.dumps({"spec": {"schedule": NEVER}}))
     assert "Backup: last succeeded" in stack.command("status")
     leader = node_address(stack.machine(stack.status()["leader"]["pod"]))
     scrape = f"import urllib.request as r; print(r.urlopen('http://{leader}:24098/metrics').read().decode())"
