@@ -17,4 +17,4 @@ def test_a_stale_answer_must_end_within_its_rounds(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(tries, "ROUND_SECONDS", 0)
     tries.await_fresh("new", iter([False] * 8 + [True]).__next__)
     with pytest.raises(AssertionError, match="still stale"):
-        tries.await_fresh("new", iter([False] * 20 + [True]).__next__)
+        tries.await_fresh("new", iter([False] * 9 + [True]).__next__)

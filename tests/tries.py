@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 ROUND_SECONDS = 0.25
 """A client asks its bricks for changes this often (TICK in fuse-leases.c)."""
-STALE_ROUNDS = 16
-"""Twice the rounds of the two seconds that docs/sharing.md allows."""
+STALE_ROUNDS = 9
+"""The last round begins after the two seconds that docs/sharing.md allows."""
 IN_A_ROW, TRIES = 3, 10
 
 
