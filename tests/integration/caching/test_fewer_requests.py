@@ -166,10 +166,9 @@ def test_a_client_reads_the_copy_that_is_near_unless_that_is_stale(pool, start):
     a, names = start(0), [str(number) for number in range(12)]
     near = f"xlator-option=*-replicate-*.near-hosts={host(3)}"
     pool.shell(B, f"mkdir /near && mount -t glusterfs -o '{near}' {host(1)}:/data /near")
-    states = "cat /near/.meta/graphs/active/*-client-*/private"
 
     def read_all():
-        wait_for("all bricks", lambda: pool.shell(B, states).count("connected = 1") == len(NODES))
+        await_bricks(pool, B, len(NODES), "/near")
         return set(pool.shell(B, f"cat /near/{start.name}/*"))
 
     a.each([("write", name, "a" * 200_000) for name in names])

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.integration.bare import bare, become_peers, heal, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, heal, start_volume
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
@@ -100,12 +100,8 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def connected(pool: Pool, count: int) -> None:
-    place = "/m/.meta/graphs/active/*-client-*/private"
     for node in (HOLDER, OTHER):
-        wait_for(
-            f"{count} bricks serve the client of node {node}",
-            lambda n=node: pool.shell(n, f"cat {place}").count("connected = 1") == count,  # type: ignore[misc]
-        )
+        await_bricks(pool, node, count)
 
 
 def returned(pool: Pool, client: int) -> int:

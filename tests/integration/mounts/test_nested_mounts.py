@@ -8,7 +8,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from lab import releases
-from tests.integration.bare import bricks_away
+from tests.integration.bare import await_bricks, bricks_away
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount, power_on_release, upgrade_glusterfs
 from tests.integration.mounts.nested_mounts import FILES, LONG_NAME, POINTS, assert_mounted, container
@@ -58,7 +58,7 @@ def outage(pool, kind):
     nodes = NODES[2:] if kind == "set" else NODES
     with cut_off(pool, A, *nodes) if kind == "network" else bricks_away(pool, B, nodes, "brick"):
         yield
-    wait_for("the bricks are back", lambda: graph(pool, "*-client-*/private").count("connected = 1") == 4)
+    await_bricks(pool, A, 4, PLACE)
 
 
 @pytest.mark.parametrize(
