@@ -3,6 +3,7 @@
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 
+from lab.addresses import node_name
 from lab.images import NAMESPACE, PRODUCT
 from tests.e2e.claims.teams import Team, claim, pod
 from tests.e2e.full_machines import full
@@ -63,6 +64,9 @@ def applications(team, machines, size="64Mi", fills=True):
         for name, machine in zip(("holder", "other"), machines, strict=True):
             team.apply(with_settings(pod(name, "files", machine=machine, mount={"subPath": "below"})))
             if fills:
+                # A new image also replaces the sample app, which could take the client's room.
+                team.kubectl("cordon", node_name(machine))
+                stack.callback(team.kubectl, "uncordon", node_name(machine))
                 stack.enter_context(full(team.stack, machine, spare_millicores=CLIENT_MILLICORES))
             team.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=300s")
             remotes.append(Remote([*kubectl, "-n", team.namespace, "exec", "-i", name, "--"], "/files"))
