@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gluster_sidecar import contract
@@ -36,6 +36,8 @@ class Reported:
     """Nodes that the last `up` asked for; None before the first."""
     inodes: Mapping[int, int] = field(default_factory=dict)
     """The used inodes of each member that reports them."""
+    has_shared_disk: bool = False
+    """Whether a member's usage includes the kubelet's files."""
 
     def files_of(self, nodes: Sequence[int | None]) -> int:
         return files_in_set(self.inodes.get(node or 0) for node in nodes)
@@ -53,7 +55,7 @@ class Reported:
 def reported(maps: Sequence[Object]) -> Reported:
     """Parses the ConfigMaps. Raises one of `MALFORMED_OBJECT_ERRORS` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
-    inodes = dict[int, int]()
+    inodes, has_shared_disk = dict[int, int](), False
     for item in maps:
         data = item.get("data") or {}
         match item["metadata"]["labels"][KIND_LABEL]:
@@ -69,7 +71,8 @@ def reported(maps: Sequence[Object]) -> Reported:
                 disks[int(data[MemberKey.NODE])] = Disk(*(None if n < 0 else n for n in (used, free)))
                 if data.get(MemberKey.INODES_USED):
                     inodes[int(data[MemberKey.NODE])] = int(data[MemberKey.INODES_USED])
-    return Reported([*sets.values()], disks, planned, inodes)
+                has_shared_disk |= data.get(MemberKey.SHARED_DISK) == "true"
+    return Reported([*sets.values()], disks, planned, inodes, has_shared_disk)
 
 
 def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
@@ -80,6 +83,13 @@ def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
         if now.planned in (None, wanted):
             return None
         return Cost("How much data moves is not known: the sidecars do not report the volume's bricks.")
+    estimate = _of_change(now, args, wanted)
+    if estimate and now.has_shared_disk:
+        return replace(estimate, text=f"{estimate.text} {_SHARED_DISK}")
+    return estimate
+
+
+def _of_change(now: Reported, args: GlusterClusterArgs, wanted: set[int]) -> Cost | None:
     if len(now.sets[0]) == 2 and args.replication == 3:
         return _of_third_copies(now, args)
     added = -(-len(wanted) // len(now.sets[0])) - len(now.sets)
@@ -139,6 +149,7 @@ def _of_shrink(now: Reported, going: set[int]) -> Cost:
 
 
 _UNKNOWN: Final = "is not known: a storage node has yet to report how full its disk is"
+_SHARED_DISK: Final = "A disk is shared with the kubelet, whose files count too, so far less may be copied."
 
 
 def _time(moved: int, files: int) -> str:

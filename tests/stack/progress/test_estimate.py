@@ -75,6 +75,17 @@ def test_a_growth_reports_the_share_that_moves() -> None:
     )
 
 
+@pytest.mark.parametrize(("count", "values"), [(2, {}), (6, {}), (6, {"replication": 3})])
+def test_a_cost_says_that_it_counts_the_kubelets_files_on_a_shared_disk(count, values):
+    found = maps((1, 2), (3, 4))
+    found[-1]["data"][MemberKey.SHARED_DISK] = "false"
+    alone = of(found, count, **values).text
+    found[-1]["data"][MemberKey.SHARED_DISK] = "true"
+    assert of(found, count, **values).text == (
+        f"{alone} A disk is shared with the kubelet, whose files count too, so far less may be copied."
+    )
+
+
 def test_a_spare_that_took_the_place_of_a_node_leaves_with_its_set() -> None:
     found = of(maps((1, 2), (3, 5), spares=(4,)), 2)
     assert found
