@@ -15,6 +15,7 @@ from gluster_sidecar.contract.claims import DATA, FOLDER, OnDelete, Parameters
 from tests.integration.bare import bricks_away, heal
 from tests.integration.claims.provisioned import MIB, A, claims_on, controller, fill_set, fill_tree
 from tests.integration.commands import wait_for
+from tests.integration.rebalance.moves import REBALANCE, has_ended
 from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
@@ -183,16 +184,13 @@ def test_a_claim_is_removed_during_a_rebalance(tmp_path):
         claims.pool.gluster(1, "volume", "add-brick", "data", *bricks, "force")
         claims.bricks = 6
         claims.await_bricks()
-        claims.pool.gluster(1, "volume", "rebalance", "data", "start", "force")
+        claims.pool.gluster(1, *REBALANCE, "start", "force")
         moved = f"data/new/{FOLDER}/{record.id}/data/*/*/file-*"
         wait_for("its files move", lambda: any(claims.pool.files(1).glob(moved)))
         remove(claims, record)
-
-        def status():
-            return claims.pool.gluster(1, "volume", "rebalance", "data", "status")
-
-        wait_for("the rebalance ends", lambda: "in progress" not in status())
-        assert status().count("completed") == 3, status()
+        wait_for("the rebalance ends", lambda: has_ended(claims.pool, REBALANCE))
+        status = claims.pool.gluster(1, *REBALANCE, "status")
+        assert status.count("completed") == 3, status
         assert on_bricks(claims, record, (1, 2, 3)) == []
         assert [len(path.read_bytes()) for path in kept.glob("*/*/*")] == [4096] * 200
         unnamed = "find /data/*/.glusterfs/?? -mindepth 2 -type f -links 1"
