@@ -102,10 +102,10 @@ def slow_disk(operations: str, seconds: float, percent: int = 100) -> dict[str, 
 
 def await_bricks(pool: Pool, client: int, count: int, place: str = "/m") -> None:
     """Waits until the mount at `place` of that machine is connected to `count` bricks."""
-    wait_for(f"{count} bricks serve the client", lambda: _connected(pool, client, place) == count)
+    wait_for(f"{count} bricks serve the client", lambda: connected_bricks(pool, client, place) == count)
 
 
-def _connected(pool: Pool, client: int, place: str = "/m") -> int:
+def connected_bricks(pool: Pool, client: int, place: str = "/m") -> int:
     return connection_states(pool, client, f"{place}/.meta/graphs/active/*-client-*").count("connected = 1")
 
 
@@ -134,7 +134,7 @@ def remount(pool: Pool, client: int, *, bricks: int) -> None:
 def bricks_away(pool: Pool, client: int, nodes: Sequence[int], folder: str) -> Iterator[None]:
     """Kills the brick in that folder on each node, and starts it again afterwards. Both times it waits until
     the mount `/m` of `client` has noticed."""
-    before = _connected(pool, client)
+    before = connected_bricks(pool, client)
     for node in nodes:
         pool.shell(node, f"kill -9 $(pgrep -f '^[^ ]*glusterfsd .*--brick-name /data/{folder} ')")
     await_bricks(pool, client, before - len(nodes))

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 from gluster_sidecar.system.run_files import REPLACED_FILE
 
-from tests.integration.bare import connection_states
+from tests.integration.bare import connected_bricks
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
 from tests.integration.observations import MOUNT, all_well, bricks, fill, state, trouble
@@ -39,7 +39,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 def connections(pool: Pool) -> int:
     """Counts the brick connections of the client on the node that is cut off."""
-    return connection_states(pool, CUT, "/run/t/.meta/graphs/active/*-client-*").count("connected = 1")
+    return connected_bricks(pool, CUT, "/run/t")
 
 
 def test_stranded_writes_are_reported_and_the_copies_stay_identical(pool: Pool) -> None:
