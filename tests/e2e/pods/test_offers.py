@@ -53,8 +53,13 @@ def test_the_page_is_reachable_only_by_port_forwarding(cluster: Stack) -> None:
     wait_for("the page is ready", lambda: cluster.ready(page))
     with cluster.opened("page", "--no-browser") as address:
         assert address.count("/") == 3, "a pod's page has no key"
-        found = json.loads(urlopen(f"{address}status.json", timeout=60).read())
-    assert found["unknown"] == []
+
+        def shown():
+            return json.loads(urlopen(f"{address}status.json", timeout=60).read())
+
+        # The page lags behind the cluster, which another file's tests have just changed.
+        wait_for("the page has read everything", lambda: shown()["unknown"] == [])
+        found = shown()
     assert [copy["state"] for one in found["sets"] for copy in one["copies"]] == ["in-sync", "in-sync"]
     where = cluster.kubectl("get", "pod", page, "-o", "jsonpath={.status.podIP}")
     assert cluster.app(f"python3 -c '{ASKED}' {where}:{PAGE_PORT}").split() == ["200", "404", "404"]
