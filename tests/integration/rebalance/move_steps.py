@@ -32,6 +32,10 @@ MODE, MOVING = 0o2666, 0o3666
 """The mode of the file, and of its source during the move."""
 ACL = struct.pack("<I" + "HHi" * 5, 2, *(1, 6, -1), *(2, 4, 7), *(4, 0, -1), *(16, 4, -1), *(32, 0, -1))
 """Lets user 7 read."""
+WRITER_ACL = struct.pack(
+    "<I" + "HHi" * 5, 2, *(1, 6, -1), *(2, 6, 7), *(4, 0, -1), *(16, 6, -1), *(32, 0, -1)
+)
+"""Lets user 7 write, which its mode 660 alone does not."""
 STEPS = {
     "the source is marked": (MOVING, LINK_FILE),
     "the copy is finished": (MOVING, MODE),
@@ -59,8 +63,9 @@ def misplaced(pool: Pool, name: str, create: str) -> Folder:
 
 def after(folder: Folder, step: str) -> Callable[[], bool]:
     files = [folder.on(node) / folder.file for node in NODES]
-    source, copy = STEPS[step]
-    return lambda: [stat.S_IMODE(file.stat().st_mode) for file in files] == [source, source, copy, copy]
+    bits = 0o7770  # a test may take the others' rights away
+    source, copy = (mode & bits for mode in STEPS[step])
+    return lambda: [file.stat().st_mode & bits for file in files] == [source, source, copy, copy]
 
 
 def movers_on(machines: Iterable[Path]) -> list[Path]:

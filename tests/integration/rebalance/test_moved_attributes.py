@@ -1,7 +1,7 @@
 """A growth or shrink keeps all attributes, also those that change while it runs.
 
-The tests fail without patches/rebalance-attributes.patch, rebalance-shown-modes.patch or
-dht-moved-descriptors.patch.
+The tests fail without patches/rebalance-attributes.patch, rebalance-shown-modes.patch,
+dht-moved-descriptors.patch or kernel-permissions.patch.
 """
 
 import fcntl
@@ -30,6 +30,7 @@ from tests.integration.rebalance.move_steps import (
     MOVER,
     SOURCE,
     STEPS,
+    WRITER_ACL,
     after,
     misplaced,
     movers_on,
@@ -110,6 +111,21 @@ def test_a_change_during_a_move_is_kept(pool, name, way, change):
             wait_for("the call has ended, or waits", lambda: call.done() or has_waiter(pool))
         call.result()
     assert attributes(with_acls(pool, CLIENT) / name / folder.file) == attributes(on_ext4)
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_an_ordinary_user_may_overwrite_a_moving_file(pool, name, step):
+    """Only the ACL lets this user write, and the copy gets that after its mode."""
+    folder = misplaced(pool, name, CREATE)
+    os.setxattr(with_acls(pool, CLIENT) / name / folder.file, ACCESS, WRITER_ACL)
+    file = f"{name}/{folder.file}"
+    overwrite = f"setpriv --reuid=7 --regid=7 --clear-groups sh -c 'echo new > /acl/{file}'"
+    with ThreadPoolExecutor() as threads:
+        with stopped_move(folder, MOVER, after(folder, step), signal.SIGCONT):
+            call = threads.submit(pool.shell, CLIENT, overwrite)
+            wait_for("the call has ended, or waits", lambda: call.done() or has_waiter(pool))
+        call.result()
+    assert (with_acls(pool, CLIENT) / file).read_text() == "new\n"
 
 
 @pytest.fixture
