@@ -153,11 +153,13 @@ def test_each_charge_counts_once_while_the_meter_moves(pool, claim, size):
     source, copy = (meter.Meter(claim.on(one[0])) for one in (SOURCE, COPY))
     (data / "0").mkdir()
     wait_for("the meter has counters", source.used)
-    with stopped_batch(claim, "the source is marked", signal.SIGCONT):
+    calls = []
+    with ThreadPoolExecutor() as threads, stopped_batch(claim, "the source is marked", signal.SIGCONT):
         movers = movers_on(map(pool.files, SOURCE))
         for names in itertools.count(2):
             before = copy.used()
-            (data / str(names)).mkdir()
+            # A stopped mover may hold the lock on the folder's layout.
+            calls.append(threads.submit((data / str(names)).mkdir))
             wait_for("it has arrived, or waits", lambda old=before: copy.used() != old or has_waiter(pool))
             if not is_link_file(copy.folder / claim.file):
                 break
@@ -165,6 +167,8 @@ def test_each_charge_counts_once_while_the_meter_moves(pool, claim, size):
             time.sleep(DELAY / 2)
             signal_movers(movers, signal.SIGSTOP)
             time.sleep(DELAY)
+    for call in calls:
+        call.result()
     (data / "0").rmdir()
     wait_for("the last charge has arrived", lambda: copy.counters().freed)
     assert copy.counters() == meter.Counters(names * meter.NAME_BYTES, meter.NAME_BYTES)
