@@ -133,12 +133,14 @@ def unknown_disks(project: Project) -> set[str]:
 def settle(project: Project, flags: tuple[str, ...], blank: set[str]) -> None:
     """Recovers as docs/how-to/pulumi-killed.md describes. `blank` is the result of `unknown_disks`."""
     done = patient(project, *flags)
+    if flags:  # it relied on stale state, and its Ctrl-C may have left an unrecorded object too
+        done = project.go()
     if done.status and "disks/" in done.text and "already exists" in done.text:
         delete_disks(project, blank)
         done = project.go()
     if done.status and "already exists" in done.text:
         take_over(project, may_differ=True)
-    if done.status or flags:  # an `up` without a refresh relied on stale state
+    if done.status:
         project.go().ok()
 
 
