@@ -135,6 +135,7 @@ def settle(project: Project, flags: tuple[str, ...], blank: set[str]) -> None:
     done = patient(project, *flags)
     if flags:  # it relied on stale state, and its Ctrl-C may have left an unrecorded object too
         done = project.go()
+        assert not done.status or "already exists" in done.text, done.text
     if done.status and "disks/" in done.text and "already exists" in done.text:
         delete_disks(project, blank)
         done = project.go()
