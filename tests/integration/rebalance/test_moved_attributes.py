@@ -113,19 +113,33 @@ def test_a_change_during_a_move_is_kept(pool, name, way, change):
     assert attributes(with_acls(pool, CLIENT) / name / folder.file) == attributes(on_ext4)
 
 
-@pytest.mark.parametrize("step", STEPS)
-def test_an_ordinary_user_may_overwrite_a_moving_file(pool, name, step):
-    """Only the ACL lets this user write, and the copy gets that after its mode."""
-    folder = misplaced(pool, name, CREATE)
-    os.setxattr(with_acls(pool, CLIENT) / name / folder.file, ACCESS, WRITER_ACL)
-    file = f"{name}/{folder.file}"
-    overwrite = f"setpriv --reuid=7 --regid=7 --clear-groups sh -c 'echo new > /acl/{file}'"
+def overwrite(pool, folder, step, user, group, is_cached):
+    """Returns what that user is told for an overwrite after that step, and the file's contents in the end."""
+    file = f"{folder.name}/{folder.file}"
+    os.setxattr(with_acls(pool, CLIENT) / file, ACCESS, WRITER_ACL)
+    if not is_cached:
+        with_acls(pool, CLIENT)
+    as_user = f"setpriv --reuid={user} --regid={group} --clear-groups"
+    script = f"cd / && {as_user} sh -c 'echo new > /acl/{file}' 2>&1 || true"
     with ThreadPoolExecutor() as threads:
         with stopped_move(folder, MOVER, after(folder, step), signal.SIGCONT):
-            call = threads.submit(pool.shell, CLIENT, overwrite)
+            call = threads.submit(pool.shell, CLIENT, script)
             wait_for("the call has ended, or waits", lambda: call.done() or has_waiter(pool))
-        call.result()
-    assert (with_acls(pool, CLIENT) / file).read_text() == "new\n"
+        return call.result(), (with_acls(pool, CLIENT) / file).read_text()
+
+
+@pytest.mark.parametrize("is_cached", [True, False], ids=["cached", "new"])
+@pytest.mark.parametrize("step", STEPS)
+def test_an_ordinary_user_may_overwrite_a_moving_file(pool, name, step, is_cached):
+    """Only the ACL lets this user write. A client that does not know the file may find its copy."""
+    assert overwrite(pool, misplaced(pool, name, CREATE), step, 7, 7, is_cached) == ("", "new\n")
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_the_acl_of_a_moving_file_keeps_its_group_out(pool, name, step):
+    """Without the ACL, its mask in the mode would count as the group's rights."""
+    said, contents = overwrite(pool, misplaced(pool, name, CREATE), step, 8, 0, is_cached=False)
+    assert ("Permission denied" in said, contents) == (True, "data\n")
 
 
 @pytest.fixture

@@ -193,12 +193,37 @@ posix_move_clear(int fd, struct stat *seen)
     return !seen->st_size || !sys_ftruncate(fd, 0);
 }
 
-/* An ACL would give the copy a mode too early. */
+/* Gives a link file an ACL without the rights that a mode holds, so that it
+ * stays a link file. The chmod that publishes a copy then completes its ACL,
+ * and no client finds a mode without the ACL. Takes the path, or else fd. */
+int
+posix_prepare_acl(const char *path, int fd, data_t *acl)
+{
+    ssize_t count = posix_acl_xattr_count(acl->len);
+    posix_acl_xattr_header *masked = NULL;
+    int ret = 0;
+
+    if (count <= POSIX_ACL_MINIMAL_ACE_COUNT) /* it says no more than a mode */
+        return 0;
+    if (!(masked = gf_memdup(acl->data, acl->len)))
+        return -ENOMEM;
+    while (count--) {
+        if (le16toh(masked->entries[count].tag) &
+            (POSIX_ACL_USER_OBJ | POSIX_ACL_MASK | POSIX_ACL_OTHER))
+            masked->entries[count].perm = 0;
+    }
+    if (path ? sys_lsetxattr(path, POSIX_ACL_ACCESS_XATTR, masked, acl->len, 0)
+             : sys_fsetxattr(fd, POSIX_ACL_ACCESS_XATTR, masked, acl->len, 0))
+        ret = -errno;
+    GF_FREE(masked);
+    return ret;
+}
+
 static int
 posix_move_set_xattr(dict_t *xattrs, char *key, data_t *value, void *fd)
 {
     if (!strcmp(key, POSIX_ACL_ACCESS_XATTR))
-        return 0;
+        return posix_prepare_acl(NULL, *(int *)fd, value);
     return sys_fsetxattr(*(int *)fd, key, value->data, value->len, 0);
 }
 
@@ -253,16 +278,6 @@ posix_move_fill(request_t *request, posix_gate_t *gate, data_t *record,
 }
 
 static gf_boolean_t
-posix_move_publish(posix_gate_t *gate)
-{
-    data_t *acl = dict_get_sizen(gate->xattrs, POSIX_ACL_ACCESS_XATTR);
-
-    return !sys_fchmod(gate->fd, gate->mode) &&
-           (!acl || !sys_fsetxattr(gate->fd, POSIX_ACL_ACCESS_XATTR, acl->data,
-                                   acl->len, 0));
-}
-
-static gf_boolean_t
 posix_move_step(request_t *request, posix_gate_t *gate, data_t *record)
 {
     xlator_t *this = request->frame->this;
@@ -284,7 +299,7 @@ posix_move_step(request_t *request, posix_gate_t *gate, data_t *record)
             return posix_move_mark(request, gate, "source") &&
                    !sys_fchmod(gate->fd, gate->mode | S_ISVTX | S_ISGID);
         case GF_MOVE_PUBLISH:
-            return posix_move_publish(gate);
+            return !sys_fchmod(gate->fd, gate->mode);
         case GF_MOVE_RETIRE:
             posix_file_departs(gate->fd);
             return (seen.st_mode & S_ISVTX) && !sys_fchmod(gate->fd, S_ISVTX);

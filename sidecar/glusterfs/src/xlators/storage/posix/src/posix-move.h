@@ -55,6 +55,9 @@ void
 posix_note_demand(call_frame_t *frame);
 
 int
+posix_prepare_acl(const char *path, int fd, data_t *acl);
+
+int
 posix_move(call_frame_t *frame, inode_table_t *table, dict_t *xdata,
            dict_t *reply);
 
