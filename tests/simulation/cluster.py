@@ -100,7 +100,7 @@ class SimulatedCluster(Looks):
 
     def _carry_out(self, node: Node, decision: planner.Decision) -> bool:
         self.said[node.number] = decision
-        done = False
+        done, is_stale = False, self._has_missed_notes(node)
         for step in decision.steps:
             if isinstance(step, do.Wait):
                 continue
@@ -108,6 +108,8 @@ class SimulatedCluster(Looks):
                 node.sidecar = Sidecar()
                 return True
             try:
+                if is_stale and isinstance(step, do.Note):  # as `StatusWriter` refuses it
+                    raise Refused("the notes have changed since they were observed")
                 self._apply(node, step)
             except Refused as refusal:
                 self.log.append(f"node {node.number} {decision.rule} {step} REFUSED {refusal}")
@@ -118,6 +120,11 @@ class SimulatedCluster(Looks):
             self.steps += 1
             done = True
         return done
+
+    def _has_missed_notes(self, node: Node) -> bool:
+        """The leader's report changes `peers` and `watch` in the same cycle."""
+        seen = self.told[node.number].notes
+        return replace(seen, peers=self.notes.peers, watch=self.notes.watch) != self.notes
 
     def _apply(self, node: Node, step: do.Action) -> None:
         match step:
