@@ -98,10 +98,11 @@ def test_a_killed_job_leaves_a_lock_that_the_next_removes(stack, team):
         pod = json.loads(stack.data("gluster-backup", "report"))["running"]["pod"]
         assert "Too many levels" in stack.kubectl("exec", pod, "--", "sh", "-c", THROUGH_A_LINK)
         machine = stack.machine(pod)
-        commands = stack.lab.node_exec(machine, ["pgrep", "-af", "^restic |gluster_sidecar.backup"])
+        programs = "^restic |gluster_sidecar.backup"
+        commands = stack.lab.node_exec(machine, ["pgrep", "-af", programs])
         assert "--limit-upload=1953" in commands
         assert not [secret for secret in (PASSWORD, *s3.KEYS.values()) if secret in commands]
-        stack.lab.node_exec(machine, ["kill", "-9", *(line.split()[0] for line in commands.splitlines())])
+        stack.lab.node_exec(machine, ["pkill", "-9", "-f", programs])  # some end with the first
         await_line(process, "the job was killed")
     assert reported(stack)["runningSeconds"] is not None
     said = backup(stack, "now")
