@@ -42,6 +42,7 @@ class Informer:
         self._changed = changed
         self._keep = keep
         self._retry_seconds = retry_seconds
+        self._jitter = random.Random()  # its thread must not disturb a seeded test
         self._objects: dict[str, Object] = {}
         self._error: str | None = "not listed yet"
         self._lock = threading.Lock()
@@ -90,7 +91,7 @@ class Informer:
                 log.exception("watch of %s", self._path)
                 self._distrust(f"{type(error).__name__}: {error}")
             # Wait with jitter: thousands of sidecars may have lost the same server.
-            self._stop.wait(self._retry_seconds * (0.5 + random.random()))
+            self._stop.wait(self._retry_seconds * self._jitter.uniform(0.5, 1.5))
 
     def _distrust(self, why: str) -> None:
         with self._lock:
