@@ -96,9 +96,7 @@ def test_a_final_import_follows_a_large_rename_with_a_quarter_to_spare(team, tar
 
 
 def test_on_full_disks_a_discard_makes_room_for_a_revert(team, target, lab):
-    for identity in team.listed("trash"):  # it would give way
-        team.stack.command("claims", "discard", identity, "--yes")
-    wait_for("the trash is empty", lambda: not team.listed("trash"))
+    empty_trash(team)  # it would give way
     team.apply(claim("files", "2Gi"))
     target.start_reader()
     with target.application():
@@ -120,6 +118,21 @@ def test_on_full_disks_a_discard_makes_room_for_a_revert(team, target, lab):
         target.discard(aside_of(target.revert("monday", "--yes")))
         assert target.described() == monday
     target.assert_nothing_is_left()
+
+
+def empty_trash(team):
+    """The PVCs of earlier tests may still be on their way there."""
+    discarded = set()
+
+    def is_empty():
+        is_on_its_way = "Released" in team.stack.kubectl("get", "pv", "-o", "jsonpath={..status.phase}")
+        listed = team.listed("trash")
+        for identity in listed.keys() - discarded:
+            team.stack.command("claims", "discard", identity, "--yes")
+            discarded.add(identity)
+        return not is_on_its_way and not listed
+
+    wait_for("the trash is empty", is_empty)
 
 
 def can_write(stack):
