@@ -10,7 +10,7 @@ BOUNDS: Final = (
     mutant(
         "bounds: all list again at once",
         "kube/informer",
-        " * (0.5 + random.random())",
+        " * self._jitter.uniform(0.5, 1.5)",
         "",
         "kube/test_informer.py::test_retries_after_an_error_event_have_jitter",
     ),
