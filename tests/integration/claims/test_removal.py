@@ -20,7 +20,8 @@ from tests.simulation.pool import host
 
 pytestmark = pytest.mark.lab
 NODES = (1, 2, 3, 4)
-HANDLES = "find /data/brick/.glusterfs/?? -mindepth 2 ! -type d"
+HANDLES = "find /data/brick/.glusterfs/?? -mindepth 2 ! -type d ! -lname '*/.glusterfs-anonymous-inode-*'"
+"""Leaves out the folder that the heal daemon creates for itself, some time after its start."""
 
 
 @pytest.fixture(scope="module")
