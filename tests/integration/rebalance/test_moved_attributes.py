@@ -1,4 +1,4 @@
-"""A growth or shrink keeps all attributes, also those that change while it runs.
+"""A growth or shrink keeps all attributes of a file, also those that change while it runs.
 
 The tests fail without patches/rebalance-attributes.patch, rebalance-shown-modes.patch,
 dht-moved-descriptors.patch or kernel-permissions.patch.
@@ -12,16 +12,15 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import replace
-from functools import partial
 
 import pytest
 from gluster_sidecar.claims import meter
 from gluster_sidecar.contract.claims import DATA, FOLDER, directory
-from gluster_sidecar.contract.volume_options import COMMON
 
-from tests.integration.bare import await_bricks, bare, become_peers, remount, slow_disk, start_volume
+from tests.integration.bare import remount, slow_disk
 from tests.integration.claims.provisioned import MIB, mount_for
 from tests.integration.commands import wait_for
+from tests.integration.rebalance.attributes import ACCESS, DEFAULT, attributes, with_acls
 from tests.integration.rebalance.move_steps import (
     ACL,
     CLIENT,
@@ -47,10 +46,8 @@ from tests.integration.rebalance.moves import (
     two_sets,
 )
 from tests.integration.sharing.pools import DUMP
-from tests.simulation.pool import host
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
-ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
 DELAY = 0.2
 CHANGES = {
     "utime": lambda file: os.utime(file, (1000, 2000)),
@@ -59,18 +56,6 @@ CHANGES = {
     "acl": lambda file: os.setxattr(file, ACCESS, ACL),
 }
 CREATE = f"echo data > $F && chmod {MODE:o} $F && setfattr -n user.old -v old $F && touch -d @5 $F"
-
-
-def with_acls(pool, client):
-    """Returns a new mount, which has nothing cached."""
-    pool.shell(client, f"umount -l /acl; mkdir -p /acl && mount -t glusterfs -o acl {host(1)}:/data /acl")
-    return pool.files(client) / "acl"
-
-
-def attributes(path):
-    status = path.lstat()
-    xattrs = {key: os.getxattr(path, key) for key in os.listxattr(path) if "glusterfs" not in key}
-    return status.st_mode, status.st_uid, status.st_atime_ns, status.st_mtime_ns, xattrs
 
 
 def has_waiter(pool):
@@ -283,50 +268,3 @@ def test_a_write_at_the_end_of_a_move_keeps_its_time(tmp_path):
             os.fsync(file)
             written = os.fstat(file.fileno()).st_mtime
         assert (with_acls(pool, CLIENT) / folder.name / folder.file).stat().st_mtime >= written > 5
-
-
-def test_folders_keep_their_attributes_through_a_shrink_and_a_growth(tmp_path):
-    with two_sets(tmp_path, {}) as pool:
-        top, gluster = with_acls(pool, CLIENT) / "top", partial(pool.gluster, 1)
-        for folder in (folders := [top / str(number) for number in range(20)]):
-            folder.mkdir(parents=True)
-            os.setxattr(folder, "security.a", b"a")
-            (folder / "only on one set").touch()
-        os.setxattr(top, DEFAULT, ACL)
-
-        def look():
-            with_acls(pool, CLIENT)
-            return [attributes(folder) for folder in folders]
-
-        before = look()
-        for leaving in (COPY, SOURCE):
-            if leaving == SOURCE:
-                gluster("volume", "add-brick", "data", *(f"{host(node)}:/data/new" for node in COPY), "force")
-                run_to_end(pool, REBALANCE)
-                assert look() == before
-            removal = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/brick" for node in leaving))
-            run_to_end(pool, removal)
-            gluster(*removal, "commit")
-            await_bricks(pool, CLIENT, 2)
-            assert look() == before
-
-
-def test_a_new_set_gets_the_attributes_of_folders_whose_first_set_has_left(tmp_path):
-    """A folder's attributes are copied from one set. If that has left, the new one can take its place."""
-
-    def bricks(name):
-        return [f"{host(node)}:/data/{name}" for node in SOURCE]
-
-    with bare(tmp_path, *SOURCE, CLIENT) as pool:
-        become_peers(pool, *SOURCE)
-        start_volume(pool, *SOURCE, options=COMMON, copies=2, folders=("brick", "kept", "leaving"))
-        top, gluster = with_acls(pool, CLIENT), partial(pool.gluster, 1)
-        for folder in (folders := [top / f"{parent}/{child}" for parent in range(12) for child in range(12)]):
-            folder.mkdir(parents=True)
-            os.setxattr(folder, "security.a", b"a")
-        run_to_end(pool, removal := ("volume", "remove-brick", "data", *bricks("leaving")))
-        gluster(*removal, "commit")
-        gluster("volume", "add-brick", "data", *bricks("new"), "force")
-        run_to_end(pool, REBALANCE)
-        with_acls(pool, CLIENT)
-        assert [folder for folder in folders if "security.a" not in os.listxattr(folder)] == []
