@@ -1,7 +1,7 @@
 # Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
 .PHONY: host checked-host lab-venv
 .PHONY: up down status env shell check lint types layers unit test rest-of-check rest-of-unit real ci
-.PHONY: supply prepare thorough source rebuild series chaos browser mutants bench posix reference format help venv
+.PHONY: supply prepare thorough source rebuild series chaos browser bench posix reference format help venv
 .PHONY: site serve site-tools
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
@@ -99,9 +99,6 @@ chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (docs/chaos.md)
 
 browser: venv ## The status page in Debian's chromium, or in what CHROMIUM names
 	$(PYTHON) -m pytest -m browser tests/sidecar
-
-mutants: venv ## Puts known mistakes into the code; a test must fail for each
-	@$(PYTHON) -m tests.mutations
 
 bench: venv ## Measures speed, and judges nothing (docs/performance.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m bench

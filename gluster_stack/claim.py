@@ -17,7 +17,6 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.admission.deletion import allow_volume_release
 from gluster_stack.args import GlusterClaimArgs
-from gluster_stack.compat import also_with_cluster_args, deprecated
 from gluster_stack.resources.membership import wait_for
 from gluster_stack.resources.rbac import allow_events
 from gluster_stack.values.outputs import when_known
@@ -44,7 +43,6 @@ class GlusterClaim(pulumi.ComponentResource):
     namespace: pulumi.Output[str]
     """Namespace of the claim."""
 
-    @also_with_cluster_args
     def __init__(self, name: str, args: GlusterClaimArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         """Raises RunError with one line for an invalid value, or for a change of what the claim shows, as
         soon as that is known."""
@@ -125,11 +123,6 @@ class GlusterClaim(pulumi.ComponentResource):
         )
         self.claim, self.namespace = pulumi.Output.from_input(claim), pulumi.Output.from_input(namespace)
         self.register_outputs({"claim": self.claim, "namespace": self.namespace})
-
-    @property
-    def volume(self) -> core.PersistentVolume:
-        deprecated("GlusterClaim.volume", "persistent_volume")
-        return self.persistent_volume
 
 
 def own_claim(name: str, args: GlusterClaimArgs, opts: pulumi.ResourceOptions) -> core.PersistentVolumeClaim:

@@ -10,7 +10,6 @@ import pulumi
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.compat import deprecated
 from gluster_stack.values.problems import Problem
 from gluster_stack.values.validators import Check
 
@@ -32,15 +31,6 @@ class Disk:
     """Resources that must exist while the node is a member."""
     resource: pulumi.CustomResource | None = None
     """The disk at its cloud, or None if a StorageClass provides it."""
-
-    if not TYPE_CHECKING:
-
-        def __getattr__(self, name):
-            """In the first release, a node's disk was `resource` itself."""
-            if name.startswith("_") or name == "resource" or not hasattr(self.resource, name):
-                raise AttributeError(f"a storage node's disk has no attribute {name!r}")
-            deprecated(f"disk.{name}", f"disk.resource.{name}")
-            return getattr(self.resource, name)
 
 
 class Disks(Protocol):

@@ -1,10 +1,4 @@
 """The programs that run in the image, and `kubectl gluster`. docs/architecture.md lists them."""
 
-import sys
-
-from .moved import Forwarder
-
 __version__ = "0.4.0"
 """The version of the whole project. A test keeps the Dockerfile's default equal to it."""
-
-sys.meta_path.insert(0, Forwarder())

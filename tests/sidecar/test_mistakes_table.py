@@ -6,10 +6,6 @@ import ast
 import re
 from pathlib import Path
 
-from tests.mutations import ALL
-from tests.mutations.mistakes import MISTAKES
-from tests.mutations.mutant import ROOT, file_of
-
 TESTS = Path(__file__).parents[1]
 ROWS = [line for line in (TESTS / "MISTAKES.md").read_text().splitlines() if line.startswith("| ")]
 
@@ -30,13 +26,3 @@ def test_every_mistake_has_its_row_with_a_test_or_says_what_is_missing() -> None
     assert numbered == list(range(1, 29))
     rows = [row for row in ROWS if not row.startswith(("| # |", "| scenario |"))]
     assert [row for row in rows if "::" not in row and "missing:" not in row] == []
-
-
-def test_each_mistake_is_put_into_the_code_by_make_mutants() -> None:
-    firsts = {m[1]: m[2] for row in ROWS if (m := re.match(r"\| (\d+) \|[^`]*`([\w/]+\.py::\w+)`", row))}
-    assert {one.row: one.test for one in MISTAKES} == firsts
-
-
-def test_every_mutants_text_exists_in_the_code() -> None:
-    for one in ALL:
-        assert isinstance(file_of(one, ROOT), Path), one.row

@@ -91,50 +91,6 @@ def test_the_first_program_in_its_docs_runs(release: str, tmp_path: Path) -> Non
     assert of_file(program, defaults(source(release)), args=arguments()).of(VOLUME)
 
 
-def test_the_first_form_of_a_claim_declares_the_same() -> None:
-    args = arguments(namespace="storage", cluster_name="files", volume_name="shared")
-
-    def first() -> None:
-        before = pulumi.ComponentResource("test:index:Before", "before")
-        fields = {"directory": "teams/a", "make_directory": True, "mount_options": ["acl"]}
-        opts = pulumi.ResourceOptions(protect=True)
-        GlusterClaim("a", args, "files", "team-a", **fields, read_only=False, after=[before], opts=opts)
-
-    def today() -> None:
-        before = pulumi.ComponentResource("test:index:Before", "before")
-        cluster = ClusterReference(namespace="storage", cluster_name="files", volume_name="shared")
-        claim = GlusterClaimArgs(
-            namespace="team-a", claim="files", directory="teams/a", make_directory=True, mount_options=["acl"]
-        )
-        claim = replace(claim, cluster=replace(cluster, after=[before]))
-        GlusterClaim("a", claim, pulumi.ResourceOptions(protect=True))
-
-    old, new = run(first), run(today)
-    assert old.of(VOLUME)
-    assert {urn: one.whole for urn, one in old.requests.items()} == {
-        urn: one.whole for urn, one in new.requests.items()
-    }
-    assert old.warnings == ("GlusterClaim a with GlusterClusterArgs is deprecated: use GlusterClaimArgs",)
-    assert new.warnings == ()
-
-
-def test_the_first_releases_attributes_are_there() -> None:
-    args = arguments(replication=3, node_count=3, cluster_domain="example.internal")
-
-    def program() -> None:
-        cluster = GlusterCluster("gluster", args)
-        disk = cluster.nodes[0].disk
-        pulumi.export("volume", cluster.claim.volume.metadata["name"])
-        pulumi.export("size", disk.size)
-        assert disk.self_link is disk.resource.self_link
-        assert not hasattr(disk, "colour")
-
-    found = run(program)
-    assert found.outputs == {"volume": "default-glusterfs-cluster", "size": 1000}
-    assert "disk.self_link is deprecated: use disk.resource.self_link" in found.warnings
-    assert args.nodes()[0].host == "gluster-1.default.svc.example.internal"
-
-
 @pytest.mark.parametrize("release", RELEASES)
 def test_its_metrics_are_there(release: str) -> None:
     prefix = "gluster_sidecar_" if release == FIRST else ""

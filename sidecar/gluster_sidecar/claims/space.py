@@ -54,8 +54,6 @@ class Space:
     recount: Recount
     announce: Callable[[Record, str, str], None]
     keeps_trash: bool = False
-    _demands: object = None
-    """Unused. The constructor of 0.3.0 took it."""
     _terms: dict[str, dict[str, int]] = field(default_factory=dict)
     _purger: Purger = field(init=False)
 

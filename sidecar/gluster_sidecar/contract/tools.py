@@ -1,7 +1,4 @@
-"""The programs that `kubectl gluster` runs on a node. Pure.
-
-These are the names that the images of all releases know. `moved` leads from them to the modules.
-"""
+"""The programs that `kubectl gluster` runs on a node. Pure."""
 
 from __future__ import annotations
 
@@ -19,10 +16,10 @@ class Done:
 
 TOGETHER: Final = ("sh", "-c", '"$@" 2>&1; true', "sh")
 """Turns a command's error messages into normal output. Otherwise kubectl reports only the exit status."""
-INVENTORY: Final = "world.inventory"
+INVENTORY: Final = "tools.inventory"
 """The module that lists a brick. Its arguments are the brick's path and a question."""
-VERSIONS: Final = "world.versions"
-STATEDUMPS: Final = "world.statedumps"
+VERSIONS: Final = "tools.versions"
+STATEDUMPS: Final = "tools.statedumps"
 BLAME: Final = "daemon.blame"
 
 

@@ -40,8 +40,8 @@ class Nodes:
         assert container == "glusterd"
         if node in self.silent:
             raise Unavailable("kubectl has not answered for 30 s")
-        if "gluster_sidecar.world.versions" in words:
-            question, path, *rest = words[words.index("gluster_sidecar.world.versions") + 1 :]
+        if "gluster_sidecar.tools.versions" in words:
+            question, path, *rest = words[words.index("gluster_sidecar.tools.versions") + 1 :]
             disk = str(self.disks / str(node))
             answer = json.dumps(encode(versions.main([question, path.replace("/data", disk), *rest])))
             return answer.replace(disk, "/data")

@@ -60,7 +60,7 @@ class Copies(Nodes):
         if "gluster_sidecar.daemon.blame" in words:
             self.blamed.append((node, *words[words.index("gluster_sidecar.daemon.blame") + 1 :]))
             return "{}"
-        if "gluster_sidecar.world.inventory" not in words:
+        if "gluster_sidecar.tools.inventory" not in words:
             return super().execute(pod, container, words, seconds)
         if int(node) in self.silent:
             raise Unavailable("kubectl has not answered for 30 s")

@@ -163,6 +163,6 @@ def test_a_file_that_is_too_large_to_be_read_in_time_is_shown_without_its_sum(no
 
 
 def test_an_outdated_image_is_reported(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
-    said = "/usr/bin/python3: No module named gluster_sidecar.world.versions\n"
+    said = "/usr/bin/python3: No module named gluster_sidecar.tools.versions\n"
     monkeypatch.setattr(json, "dumps", lambda value: said)
     assert f"not known: {said.strip()}" in shown(nodes, "/a/report")
