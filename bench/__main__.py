@@ -59,7 +59,7 @@ VOLUME_ROUNDS: Final = 3
 DRIVER_ROUNDS: Final = 12
 
 RESIDENT = """
-import gluster_sidecar.controller.main
+import gluster_sidecar.storage_node.controller.main
 with open("/proc/self/status") as status:
     print(next(int(line.split()[1]) for line in status if line.startswith("VmRSS")))
 """

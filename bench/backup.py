@@ -14,10 +14,10 @@ from pathlib import Path
 from typing import Final
 from unittest.mock import patch
 
-from gluster_sidecar.backup.staging import Upload
-from gluster_sidecar.claims.bricks import Bricks
-from gluster_sidecar.claims.copy_engine.writer import Writer
 from gluster_sidecar.contract.claims import DATA
+from gluster_sidecar.csi.claims.bricks import Bricks
+from gluster_sidecar.csi.claims.copy_engine.writer import Writer
+from gluster_sidecar.operations.backup.staging import Upload
 
 from bench.comparison import source_tree
 from bench.sidecars import scratch

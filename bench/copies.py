@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims.copy_engine import files
+from gluster_sidecar.csi.claims.copy_engine import files
 
 from bench.pool import ROOT
 from bench.sidecars import scratch
@@ -31,10 +31,10 @@ CONTROLLER: Final = """
 import json, os, sys, time
 from datetime import UTC, datetime
 from pathlib import Path
-from gluster_sidecar.claims.copies import Copies
-from gluster_sidecar.claims.provisioner import Provisioner
-from gluster_sidecar.claims.records import Record
-from gluster_sidecar.claims.store import Store
+from gluster_sidecar.csi.claims.copies import Copies
+from gluster_sidecar.csi.claims.provisioner import Provisioner
+from gluster_sidecar.csi.claims.records import Record
+from gluster_sidecar.csi.claims.store import Store
 
 (store := Store(Path(sys.argv[1]))).load()
 now, began, read, pread = lambda: datetime.now(UTC), time.monotonic(), [], os.pread

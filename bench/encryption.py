@@ -7,9 +7,9 @@ import json
 from collections.abc import Callable
 from typing import Final
 
+from gluster_sidecar.common.firewall.rules import for_machines, parse, removal
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.contract.volume_options import COMMON
-from gluster_sidecar.firewall.rules import for_machines, parse, removal
 
 from bench import table
 from bench.machines import CLIENT, SERVERS
@@ -19,7 +19,7 @@ from bench.profiles import large_files, small_files
 VOLUME: Final = "data"
 KEYS: Final = """
 import json
-from gluster_sidecar.tls.certificates import new_authority, new_certificate
+from gluster_sidecar.common.tls.certificates import new_authority, new_certificate
 
 authority = new_authority("bench")
 print(json.dumps([authority.certificate, "".join(new_certificate(authority, "machine"))]))

@@ -14,8 +14,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.claims import recount
 from gluster_sidecar.contract.amounts import count, size
+from gluster_sidecar.csi.claims import recount
 
 from bench import table
 from tests.integration.claims import provisioned as harness

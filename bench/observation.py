@@ -8,9 +8,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from gluster_sidecar import planner
 from gluster_sidecar.contract import MemberKey, member_name
-from gluster_sidecar.controller.loop import Loop
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.controller.loop import Loop
 
 from bench.sidecars import scratch
 from tests.sidecar.large import Stored, large_pool

@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.system.run_files import START_FILE
+from gluster_sidecar.common.system.run_files import START_FILE
 
 from bench.machines import CLIENT, IDLE, Machines, wait_for
 

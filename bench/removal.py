@@ -9,10 +9,10 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from gluster_sidecar.claims import housekeeping
-from gluster_sidecar.claims.removal import Removals
 from gluster_sidecar.contract.claims import DATA, OnDelete, Parameters
 from gluster_sidecar.contract.volume_options import DURABILITY
+from gluster_sidecar.csi.claims import housekeeping
+from gluster_sidecar.csi.claims.removal import Removals
 
 from bench.sidecars import scratch
 from lab import releases
@@ -26,7 +26,7 @@ RELEASED_SECONDS: Final = 180
 RELEASED: Final = """
 import sys, time
 from pathlib import Path
-from gluster_sidecar.claims.store import Store
+from gluster_sidecar.csi.claims.store import Store
 
 (store := Store(Path(sys.argv[1]))).load()
 began = time.monotonic()

@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.daemon.checkpoint import EVERY_SECONDS
-from gluster_sidecar.daemon.dirty_marking import MARGIN_SECONDS
+from gluster_sidecar.storage_node.daemon.checkpoint import EVERY_SECONDS
+from gluster_sidecar.storage_node.daemon.dirty_marking import MARGIN_SECONDS
 
 from bench import table
 from bench.sidecars import AS_SHIPPED, scratch

@@ -15,8 +15,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.daemon import change_log, dirty_marking
-from gluster_sidecar.gluster.gfid import GFID, gfid_at, handle_of
+from gluster_sidecar.common.gluster.gfid import GFID, gfid_at, handle_of
+from gluster_sidecar.storage_node.daemon import change_log, dirty_marking
 
 SIZES: Final = (10_000, 100_000, 300_000)
 IN_A_FOLDER: Final = 100

@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from gluster_sidecar.common.gluster import xml
 from gluster_sidecar.contract import volume_options
-from gluster_sidecar.gluster import xml
 
 from tests.integration.bare import NodeGluster, bare
 from tests.integration.commands import wait_for

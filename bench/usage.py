@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from gluster_sidecar.claims.recount import Recount
+from gluster_sidecar.csi.claims.recount import Recount
 
 from bench.sidecars import scratch
 from tests.integration.claims import provisioned as harness

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from xml.etree.ElementTree import Element
 
-from gluster_sidecar.page.html import Child, html, tag
+from gluster_sidecar.cli.page.html import Child, html, tag
 
 from chaos.check import Checked
 from chaos.journal import Event, pauses, succeeded

@@ -23,8 +23,8 @@ pytest.register_assert_rewrite(
     "tests.sharing",
     "tests.sidecar.cli.fakes",
     "tests.sidecar.csi.kubelet",
-    "tests.sidecar.planner.hung_parts",
-    "tests.sidecar.planner.pictures",
+    "tests.sidecar.storage_node.planner.hung_parts",
+    "tests.sidecar.storage_node.planner.pictures",
     "tests.stack.config.loading",
 )
 

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Final
 from urllib.parse import urlencode
 
-from gluster_sidecar.kube.kubectl import RawRequests, run_kubectl
+from gluster_sidecar.common.kube.kubectl import RawRequests, run_kubectl
 
 from gluster_stack.connection import Object
 from gluster_stack.connection.target import Target

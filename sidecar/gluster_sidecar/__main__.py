@@ -2,7 +2,7 @@
 
 import sys
 
-from .controller.main import main
+from .storage_node.controller.main import main
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -17,8 +17,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
-from .system import filesystem
-from .system.mount_table import mount_type
+from .common.system import filesystem
+from .common.system.mount_table import mount_type
 
 log = logging.getLogger("gluster_sidecar.sample_app")
 

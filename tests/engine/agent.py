@@ -21,9 +21,9 @@ from typing import Any, Final
 
 import urllib3
 from gluster_sidecar import contract
+from gluster_sidecar.common.kube import parse
+from gluster_sidecar.common.model import Guarded, Member, Plan
 from gluster_sidecar.contract import BRICKS_ANNOTATION, Kind, MemberKey, SettledKey
-from gluster_sidecar.kube import parse
-from gluster_sidecar.model import Guarded, Member, Plan
 
 from lab.waiting import looks
 

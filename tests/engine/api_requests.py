@@ -23,24 +23,24 @@ from pathlib import Path
 from typing import Any
 
 from gluster_sidecar import contract
+from gluster_sidecar.common.gluster.cli import Cli
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.election import Lease
+from gluster_sidecar.common.kube.event_recorder import EventRecorder
+from gluster_sidecar.common.kube.events import Events
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse.workloads import workload_pod
 from gluster_sidecar.contract import Kind, MemberKey
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.controller.clock_watcher import ClockWatcher
-from gluster_sidecar.controller.execute import Executor
-from gluster_sidecar.controller.job_watcher import JobWatcher
-from gluster_sidecar.controller.publish.writer import Writer
-from gluster_sidecar.controller.workload_watcher import bind
 from gluster_sidecar.csi.holder.hosts_file import watch_members
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.gluster.cli import Cli
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import EventRecorder
-from gluster_sidecar.kube.events import Events
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse.workloads import workload_pod
-from gluster_sidecar.planner.actions import DeletePod, LiftFinalizer, NoteBalanced, RemakeMember
+from gluster_sidecar.storage_node.controller.clock_watcher import ClockWatcher
+from gluster_sidecar.storage_node.controller.execute import Executor
+from gluster_sidecar.storage_node.controller.job_watcher import JobWatcher
+from gluster_sidecar.storage_node.controller.publish.writer import Writer
+from gluster_sidecar.storage_node.controller.workload_watcher import bind
+from gluster_sidecar.storage_node.planner.actions import DeletePod, LiftFinalizer, NoteBalanced, RemakeMember
 
 from gluster_stack.resources import csi_driver, rbac
 from tests.sidecar.world import World

@@ -6,8 +6,8 @@ import os
 import threading
 from contextlib import contextmanager, suppress
 
+from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.client import Api
 
 from gluster_stack.layout import HOSTNAME_KEY
 from lab.addresses import API_PORT

@@ -12,6 +12,8 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.common.kube.attachments import Attachments
+from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
 from gluster_sidecar.contract.attachments import OUT_OF_SERVICE
 from gluster_sidecar.contract.refusal import Refusal
@@ -20,8 +22,6 @@ from gluster_sidecar.csi.controller.detacher import Detacher
 from gluster_sidecar.csi.plugin.attacher import Attacher
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import Conflict
-from gluster_sidecar.kube.attachments import Attachments
-from gluster_sidecar.kube.client import Api
 
 from lab.addresses import API_PORT
 from tests.e2e.claims.teams import claim, pod

@@ -12,8 +12,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from cryptography import x509
-from gluster_sidecar.kube.access import Kubectl
-from gluster_sidecar.kube.kubectl import RawRequests
+from gluster_sidecar.common.kube.access import Kubectl
+from gluster_sidecar.common.kube.kubectl import RawRequests
 
 from gluster_stack.connection import kubectl as stack
 from gluster_stack.connection.target import Target

@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from gluster_sidecar.common.firewall.rules import table_name
+from gluster_sidecar.common.gluster.cli import READ_SECONDS
+from gluster_sidecar.common.system.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
 from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.errors import ActionError
-from gluster_sidecar.firewall.rules import table_name
-from gluster_sidecar.gluster.cli import READ_SECONDS
-from gluster_sidecar.system.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
 
 from tests.integration.commands import once_unlocked, wait_for
 from tests.integration.machines import DISK_SIZE, LOCAL_HOSTS, address

@@ -9,7 +9,7 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from gluster_sidecar.gluster.gfid import ELSEWHERE, GFID, MARK
+from gluster_sidecar.common.gluster.gfid import ELSEWHERE, GFID, MARK
 
 from lab.waiting import wait_for
 from tests.integration.observations import bricks

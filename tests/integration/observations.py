@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 import subprocess
 
+from gluster_sidecar.common.gluster.pending_index import Scan, scan
 from gluster_sidecar.contract import HEALTH_PORT
 from gluster_sidecar.contract.lists import brick_lines, parse_bricks
-from gluster_sidecar.gluster.pending_index import Scan, scan
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
@@ -158,7 +158,7 @@ def changes(pool: Pool, nodes: tuple[int, ...]) -> int:
     `heal` does not count: it only wakes the heal daemons periodically while entries are pending.
     """
     lines = [line for node in nodes for line in pool.log(node).splitlines()]
-    commands = [line for line in lines if "gluster_sidecar.gluster.cli gluster" in line]
+    commands = [line for line in lines if "gluster_sidecar.common.gluster.cli gluster" in line]
     return sum(not line.endswith(" volume heal data") for line in commands)
 
 

@@ -13,7 +13,7 @@ from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS
 from tests.monitoring import promtool
 from tests.monitoring.timeline import Timeline
-from tests.sidecar.planner.worlds import formed
+from tests.sidecar.storage_node.planner.worlds import formed
 from tests.sidecar.world import World
 
 MINUTES: Final = 210

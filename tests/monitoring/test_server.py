@@ -1,10 +1,10 @@
 """A real Prometheus scrapes the controller's metrics, and evaluates the dashboard and an alert."""
 
 import pytest
+from gluster_sidecar.common.system import exposition
+from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.contract.claims import Entry, Report, State
 from gluster_sidecar.csi.controller import report
-from gluster_sidecar.system import exposition
-from gluster_sidecar.system.http_server import serve_text
 
 from tests.monitoring import server
 from tests.sidecar.csi.traffic_parts import connected

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.report.trouble import Kind
+from gluster_sidecar.storage_node.report.trouble import Kind
 
 from gluster_stack.monitoring.alerts import ALERTS
 from reference.pages import ROOT, pages

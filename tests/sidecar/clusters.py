@@ -5,10 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 
-from gluster_sidecar import planner
-from gluster_sidecar.contract import MemberState
-from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.model import (
+from gluster_sidecar.common.model import (
     Blame,
     Brick,
     Cluster,
@@ -25,7 +22,10 @@ from gluster_sidecar.model import (
     TaskState,
     Volume,
 )
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.contract import MemberState
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.planner import actions as do
 from hypothesis import strategies as st
 
 from tests.sidecar.notes import noted

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 
-from gluster_sidecar import planner
-from gluster_sidecar.model import Brick, Cluster, TaskState, Volume
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.common.model import Brick, Cluster, TaskState, Volume
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.planner import actions as do
 
 
 def holds(cluster: Cluster, decision: planner.Decision) -> str:

@@ -18,24 +18,24 @@ from unittest.mock import patch
 from uuid import uuid4
 
 from gluster_sidecar import contract
+from gluster_sidecar.common.gluster.cli import Cli
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.election import Lease
+from gluster_sidecar.common.kube.event_recorder import EventRecorder
+from gluster_sidecar.common.kube.events import Events
+from gluster_sidecar.common.system import brick_folders, hosts
 from gluster_sidecar.contract import Kind
 from gluster_sidecar.contract.lists import format_bricks, format_ranges
 from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.contract.volume_options import common
-from gluster_sidecar.controller.execute import Executor
-from gluster_sidecar.controller.loop import Loop
-from gluster_sidecar.controller.observe.observer import Observer
-from gluster_sidecar.controller.probes import Health
-from gluster_sidecar.controller.publish.announcer import Announcer
-from gluster_sidecar.controller.publish.writer import Writer
-from gluster_sidecar.gluster.cli import Cli
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.election import Lease
-from gluster_sidecar.kube.event_recorder import EventRecorder
-from gluster_sidecar.kube.events import Events
-from gluster_sidecar.system import brick_folders, hosts
+from gluster_sidecar.storage_node.controller.execute import Executor
+from gluster_sidecar.storage_node.controller.loop import Loop
+from gluster_sidecar.storage_node.controller.observe.observer import Observer
+from gluster_sidecar.storage_node.controller.probes import Health
+from gluster_sidecar.storage_node.controller.publish.announcer import Announcer
+from gluster_sidecar.storage_node.controller.publish.writer import Writer
 
-from tests.sidecar.kube.fakes import OneLease
+from tests.sidecar.common.kube.fakes import OneLease
 from tests.sidecar.world import START, brick, host, process
 
 RECORDED = Path(__file__).with_name("recorded") / "glusterfs-11.1"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from gluster_sidecar.model import Notes
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.common.model import Notes
+from gluster_sidecar.storage_node.planner import actions as do
 
 
 def noted(notes: Notes, step: do.Note) -> Notes:

@@ -10,7 +10,8 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any
 
-from gluster_sidecar import report
+from gluster_sidecar.common.model import Cluster, Notes, Own, Service
+from gluster_sidecar.common.model.disk_usage import Usage
 from gluster_sidecar.contract import (
     KIND_LABEL,
     NODE_LABEL,
@@ -25,10 +26,9 @@ from gluster_sidecar.contract import (
     member_name,
     settled_mark,
 )
-from gluster_sidecar.model import Cluster, Notes, Own, Service
-from gluster_sidecar.model.disk_usage import Usage
-from gluster_sidecar.report.trouble import by_kind
-from gluster_sidecar.status.objects import Objects
+from gluster_sidecar.storage_node import report
+from gluster_sidecar.storage_node.report.trouble import by_kind
+from gluster_sidecar.storage_node.status.objects import Objects
 
 from tests.sidecar.world import NAMESPACE, World, brick, process
 

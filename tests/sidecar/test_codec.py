@@ -12,9 +12,9 @@ from typing import Any, get_args, get_type_hints
 
 import pytest
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.model import Cluster, Notes, Pod
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.model import Cluster, Notes, Pod
-from gluster_sidecar.report.observed import Observation
+from gluster_sidecar.storage_node.report.observed import Observation
 from hypothesis import given, settings
 
 from tests.sidecar.clusters import clusters

@@ -9,10 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from gluster_sidecar import planner
-from gluster_sidecar.contract import MemberState, Stage, format_nodes, host_name
-from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.model import (
+from gluster_sidecar.common.model import (
     Blame,
     Brick,
     Cluster,
@@ -28,8 +25,11 @@ from gluster_sidecar.model import (
     TaskState,
     Volume,
 )
-from gluster_sidecar.planner import actions as do
-from gluster_sidecar.planner.shrink import with_found
+from gluster_sidecar.contract import MemberState, Stage, format_nodes, host_name
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.planner import actions as do
+from gluster_sidecar.storage_node.planner.shrink import with_found
 
 from tests.sidecar.notes import noted
 

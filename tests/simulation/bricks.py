@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 
-from gluster_sidecar.model import Brick, Peer, Volume
+from gluster_sidecar.common.model import Brick, Peer, Volume
 
 from tests.simulation.node import Node, Shared, host, node_of
 

@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from gluster_sidecar import planner, report
+from gluster_sidecar.common.kube import parse
+from gluster_sidecar.common.model import Cluster, TaskState
+from gluster_sidecar.common.model.disk_usage import Usage
 from gluster_sidecar.contract import MemberKey
-from gluster_sidecar.kube import parse
-from gluster_sidecar.model import Cluster, TaskState
-from gluster_sidecar.model.disk_usage import Usage
-from gluster_sidecar.planner import actions as do
-from gluster_sidecar.report import trouble
+from gluster_sidecar.storage_node import planner, report
+from gluster_sidecar.storage_node.planner import actions as do
+from gluster_sidecar.storage_node.report import trouble
 
 from tests.sidecar.notes import noted
 from tests.simulation.looks import Looks

@@ -6,11 +6,11 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar import planner
-from gluster_sidecar.gluster import pending_index
-from gluster_sidecar.model import Blame, Cluster, Own, Pool, Service, Task, TaskState, Volume
-from gluster_sidecar.planner.heal import entries_waiting
-from gluster_sidecar.planner.shrink import with_found
+from gluster_sidecar.common.gluster import pending_index
+from gluster_sidecar.common.model import Blame, Cluster, Own, Pool, Service, Task, TaskState, Volume
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.planner.heal import entries_waiting
+from gluster_sidecar.storage_node.planner.shrink import with_found
 
 from tests.simulation.node import Hung
 from tests.simulation.objects import Objects, PodEventRecorder

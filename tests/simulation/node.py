@@ -7,11 +7,11 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from functools import cache
 
+from gluster_sidecar.common.model import Brick, Volume
 from gluster_sidecar.contract import host_name, node_of_host
-from gluster_sidecar.controller.memory import Memory
-from gluster_sidecar.controller.observe.blames import Blames
-from gluster_sidecar.controller.observe.local import OwnNode
-from gluster_sidecar.model import Brick, Volume
+from gluster_sidecar.storage_node.controller.memory import Memory
+from gluster_sidecar.storage_node.controller.observe.blames import Blames
+from gluster_sidecar.storage_node.controller.observe.local import OwnNode
 
 NAMESPACE = "default"
 LOOKS_APART = timedelta(seconds=100)

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from gluster_sidecar import planner
+from gluster_sidecar.common.kube import parse
+from gluster_sidecar.common.model import Guarded, Member, Notes, Plan, Pod
 from gluster_sidecar.contract import (
     DRAIN_FINALIZER,
     KIND_LABEL,
@@ -17,8 +18,7 @@ from gluster_sidecar.contract import (
     member_name,
 )
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.kube import parse
-from gluster_sidecar.model import Guarded, Member, Notes, Plan, Pod
+from gluster_sidecar.storage_node import planner
 
 from tests.simulation.pool import GlusterPool
 

@@ -27,10 +27,10 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
+from gluster_sidecar.common.formats.recovery import LOST_BRICK_OPTION
+from gluster_sidecar.common.model import Brick, Task, TaskState, Volume
 from gluster_sidecar.contract import node_of_host
-from gluster_sidecar.contract.recovery import LOST_BRICK_OPTION
-from gluster_sidecar.model import Brick, Task, TaskState, Volume
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.simulation.machines import Machines
 from tests.simulation.node import NAMESPACE, Node, Shared, host, node_of

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from gluster_sidecar.cli.commands.recover import proposal
-from gluster_sidecar.contract.recovery import Phase
+from gluster_sidecar.common.formats.recovery import Phase
 
 from tests.simulation.history import History
 from tests.simulation.node import node_of

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import datetime
 
+from gluster_sidecar.common.model import Brick, TaskState
 from gluster_sidecar.contract.third_copy import CLOSED, Phase
-from gluster_sidecar.model import Brick, TaskState
 
 from tests.simulation.bricks import Bricks
 from tests.simulation.node import Shared, node_of

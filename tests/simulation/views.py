@@ -17,10 +17,10 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from gluster_sidecar import planner, report
+from gluster_sidecar.common.model import Guarded, Plan
 from gluster_sidecar.contract import format_nodes
-from gluster_sidecar.model import Guarded, Plan
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.storage_node import planner, report
+from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.sidecar.world import World
 

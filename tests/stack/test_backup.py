@@ -3,8 +3,8 @@
 import json
 
 import pytest
+from gluster_sidecar.common.kube.parse.backup import backup_state
 from gluster_sidecar.contract import BACKUP, REHEARSAL
-from gluster_sidecar.kube.parse.backup import backup_state
 
 from tests.stack.config.loading import complaints
 from tests.stack.recording import CLAIM, CONTROLLER, CRON_JOB, MAP, SECRET, record, settings

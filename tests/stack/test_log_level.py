@@ -38,7 +38,7 @@ def test_usual_spellings_are_accepted(typed: str) -> None:
 
 @pytest.mark.parametrize(("level", "lines"), [("debug", 3), ("", 2), ("warning", 1), ("loud", 2)])
 def test_lower_levels_are_not_logged(level: str, lines: int) -> None:
-    code = "import logging; from gluster_sidecar.system import logs; logs.configure();"
+    code = "import logging; from gluster_sidecar.common.system import logs; logs.configure();"
     code += "logging.debug('a'); logging.info('b'); logging.warning('c')"
     done = subprocess.run(
         [sys.executable, "-c", code],

@@ -1,9 +1,9 @@
 """The PVC and the pod template of the maintenance Jobs."""
 
 import pytest
+from gluster_sidecar.common.kube.parse.claims import claims
 from gluster_sidecar.contract import backup
 from gluster_sidecar.contract.changes import COMMAND, MAINTENANCE
-from gluster_sidecar.kube.parse.claims import claims
 
 from tests.stack.recording import CLAIM, MAP, POD_TEMPLATE, VOLUME, record
 

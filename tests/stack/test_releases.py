@@ -7,16 +7,13 @@ import re
 import runpy
 import signal
 import sys
-from dataclasses import replace
 from pathlib import Path
 
-import pulumi
 import pytest
 import yaml
 from gluster_sidecar.contract.metrics import METRICS
 
 import gluster_stack
-from gluster_stack import ClusterReference, GlusterClaim, GlusterClaimArgs, GlusterCluster
 from gluster_stack.component_provider import host
 from lab.releases import FIRST, RELEASES, V0_1_0
 from tests.releases import source

@@ -7,10 +7,10 @@ import json
 from typing import Final, Protocol, TypeVar
 
 from gluster_sidecar.codec import decode
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DATA_CONTAINER
 from gluster_sidecar.contract.tools import TOGETHER, module_command
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.status.view import Copy, View
+from gluster_sidecar.storage_node.status.view import Copy, View
 
 MARGIN_SECONDS: Final = 10
 """The extra time that a command gets beyond its own timeout."""

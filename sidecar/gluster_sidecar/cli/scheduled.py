@@ -10,16 +10,16 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from gluster_sidecar.common.kube.access import InPod
+from gluster_sidecar.common.kube.event_recorder import EventRecorder
+from gluster_sidecar.common.kube.events import Events
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.kube.access import InPod
-from gluster_sidecar.kube.event_recorder import EventRecorder
-from gluster_sidecar.kube.events import Events
-from gluster_sidecar.status.overview import status
-from gluster_sidecar.status.reader import Reader
-from gluster_sidecar.tools.inventory import InventoryRequest
+from gluster_sidecar.storage_node.status.overview import status
+from gluster_sidecar.storage_node.status.reader import Reader
+from gluster_sidecar.storage_node.tools.inventory import InventoryRequest
 
 from .commands.scrub.repair import Repair
 

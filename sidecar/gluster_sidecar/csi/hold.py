@@ -15,6 +15,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.clock_reporter import ClockReporter
+from gluster_sidecar.common.kube.event_recorder import USERS_SECONDS, EventRecorder
+from gluster_sidecar.common.system import logs, signals
+from gluster_sidecar.common.system.threads import keep_on
+from gluster_sidecar.common.tls.secrets import ClientKeys
+from gluster_sidecar.common.tls.stage import Encryption
 from gluster_sidecar.contract import (
     CLIENT_CERTIFICATE,
     CLIENT_FOLDER,
@@ -27,13 +34,6 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError, SettingsError
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.clock_reporter import ClockReporter
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, EventRecorder
-from gluster_sidecar.system import logs, signals
-from gluster_sidecar.system.threads import keep_on
-from gluster_sidecar.tls.secrets import ClientKeys
-from gluster_sidecar.tls.stage import Encryption
 
 from . import leftovers
 from .holder import mounts, pod_filter, succession

@@ -8,9 +8,9 @@ import threading
 from pathlib import Path
 from typing import Any, TypeVar
 
+from gluster_sidecar.common.system.atomic import atomic_write
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.system.atomic import atomic_write
 
 log = logging.getLogger(__name__)
 

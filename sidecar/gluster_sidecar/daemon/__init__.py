@@ -1,1 +1,1 @@
-"""Runs glusterd on a node's disk, and reports to the sidecar what only glusterd's container can see."""
+"""Entry points only. The code is in `storage_node.daemon`."""

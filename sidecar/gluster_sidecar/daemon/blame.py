@@ -1,104 +1,10 @@
-"""Makes this copy blame others, by setting the marks of a write that never reached them.
-
-GlusterFS heals only marked entries, so an unmarked difference stays forever. `kubectl gluster scrub`
-therefore runs this in the `glusterd` container of a node that has the good copy of an entry:
-
-    python3 -m gluster_sidecar.daemon.blame VOLUME BRICK PATH OPERATION OTHER_BRICK...
-
-OPERATION is `contents`, `attributes` or `names` (the names in a folder). It prints `Done` as JSON.
-`gluster.pending_index` describes the marks; GlusterFS's guide to resolving split-brain also sets them by
-hand.
-"""
-
-from __future__ import annotations
+"""The entry point of `python3 -m gluster_sidecar.daemon.blame`."""
 
 import json
-import os
-import struct
 import sys
-import uuid
-from collections.abc import Sequence
-from contextlib import suppress
-from operator import or_
-from pathlib import Path
-from typing import Final
 
 from gluster_sidecar.codec import encode
-from gluster_sidecar.contract.tools import Done
-from gluster_sidecar.errors import ActionError, SidecarError
-from gluster_sidecar.gluster.gfid import GFID, MARK
-from gluster_sidecar.gluster.pending_index import INDEX
-
-from .glusterd_files import clients
-from .own_disk import STATE
-
-COUNTERS: Final = struct.Struct(">3I")
-"""The numbers of data, metadata and entry operations that another copy lacks. On a folder, the first makes
-AFR compare all names, not only the recorded ones (`afr_need_full_heal`)."""
-Counters = tuple[int, int, int]
-DOUBT: Final = 1 << 29
-"""The bit of a counter that stands for a doubt (patches/afr-doubts.patch)."""
-LACKS: Final[dict[str, Counters]] = {"contents": (1, 1, 0), "attributes": (0, 1, 0), "names": (1, 0, 1)}
-
-
-def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:
-    """Marks that the copies with these client names lack operations on an entry, and indexes it for healing.
-
-    Sets the marks first, because the heal daemon drops an unmarked entry from the index. Raises OSError.
-    """
-    for name in names:
-        _mark(f"{brick}{path}", MARK + name, lacks)
-    _list(brick, path)
-
-
-def as_doubt(operations: Counters) -> Counters:
-    """Returns counters for `blame` that count only where no real mark decides."""
-    data, attributes, entries = (DOUBT * count for count in operations)
-    return data, attributes, entries
-
-
-def _mark(entry: str, mark: str, operations: Counters) -> None:
-    before = _counters(entry, mark)
-    if (after := tuple(map(or_, before, operations))) != before:
-        os.setxattr(entry, mark, COUNTERS.pack(*after), follow_symlinks=False)
-
-
-def _list(brick: str, path: str) -> None:
-    index = Path(brick, INDEX)
-    index.mkdir(parents=True, exist_ok=True)
-    listed = index / str(uuid.UUID(bytes=os.getxattr(f"{brick}{path}", GFID, follow_symlinks=False)))
-    # Entries are hard links, as the brick makes them. They share 256 files, because ext4 allows 65,000 links
-    # to one. The brick deletes such a file whenever it has no links.
-    base = index / f"{index.name}-{uuid.UUID(listed.name[:2].ljust(32, 'f'))}"
-    while not os.path.lexists(listed):
-        base.touch()
-        with suppress(FileNotFoundError, FileExistsError):
-            listed.hardlink_to(base)
-
-
-def _counters(entry: str, mark: str) -> Counters:
-    if mark not in os.listxattr(entry, follow_symlinks=False):
-        return 0, 0, 0
-    data, attributes, entries = COUNTERS.unpack(os.getxattr(entry, mark, follow_symlinks=False))
-    return data, attributes, entries
-
-
-def names_of(volume: str, bricks: Sequence[str], state: Path = STATE) -> list[str]:
-    """Returns the client names that identify these bricks in marks. Raises ActionError."""
-    known = clients(state, volume)
-    if unknown := [brick for brick in bricks if brick not in known]:
-        raise ActionError(f"{', '.join(unknown)} is not in volume {volume}")
-    return [known[brick] for brick in bricks]
-
-
-def main(words: Sequence[str]) -> Done:
-    try:
-        volume, brick, path, operation, *others = words
-        blame(os.path.realpath(brick), path, LACKS[operation], names_of(volume, others))
-    except (SidecarError, OSError, KeyError, ValueError) as error:
-        return Done(str(error))
-    return Done()
-
+from gluster_sidecar.storage_node.daemon.blame import main
 
 if __name__ == "__main__":
     print(json.dumps(encode(main(sys.argv[1:]))))

@@ -1,1 +1,1 @@
-"""Programs that `kubectl gluster` runs on a node. `contract.tools` has the names by which it calls them."""
+"""Entry points only. The code is in `storage_node.tools`."""

@@ -7,7 +7,7 @@ import pytest
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands.check.manifests import LABEL
 from gluster_sidecar.cli.commands.check.trial import CHECKS
-from gluster_sidecar.kube.access import Kubectl
+from gluster_sidecar.common.kube.access import Kubectl
 
 from tests.e2e.claims.teams import folders
 from tests.e2e.full_machines import full

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.cli.__main__ import main
-from gluster_sidecar.kube.access import Kubectl
+from gluster_sidecar.common.kube.access import Kubectl
 
 from lab import classes, stock
 from lab.addresses import HUB

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from gluster_sidecar.common.firewall.rules import pods_table_name
 from gluster_sidecar.contract.scrub import SCRUB
-from gluster_sidecar.firewall.rules import pods_table_name
 
 from lab import classes
 from lab.cluster import Lab

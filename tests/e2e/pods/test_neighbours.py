@@ -10,6 +10,7 @@ import json
 from typing import Any
 
 import pytest
+from gluster_sidecar.common.system.http_server import MOST_CALLERS
 from gluster_sidecar.contract import (
     BRICK_PORT_FIRST,
     CLUSTER_LABEL,
@@ -22,7 +23,6 @@ from gluster_sidecar.contract import (
     Kind,
     volume_name,
 )
-from gluster_sidecar.system.http_server import MOST_CALLERS
 
 from gluster_stack.admission import sidecar_limits
 from lab.addresses import node_address

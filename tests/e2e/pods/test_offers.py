@@ -6,8 +6,8 @@ import json
 from urllib.request import urlopen
 
 import pytest
+from gluster_sidecar.common.firewall.rules import pods_table_name, table_name
 from gluster_sidecar.contract import GLUSTERD_PORT, HEALTH_PORT, PAGE_PORT
-from gluster_sidecar.firewall.rules import pods_table_name, table_name
 
 from lab.addresses import node_address
 from lab.images import PRODUCT

@@ -11,7 +11,7 @@ ALLOWED = "allowed"
 ATTEMPTS = f"""
 import json, os, sys
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.common.kube.client import Api
 api = Api.in_cluster(os.environ)
 for method, path, body, _ in json.loads(sys.argv[1]):
     content = "application/merge-patch+json" if method == "PATCH" else "application/json"

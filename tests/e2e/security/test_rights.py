@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from functools import partial
 
 import pytest
+from gluster_sidecar.common.firewall.rules import pods_table_name, removal
 from gluster_sidecar.contract import (
     CLUSTER_LABEL,
     FILTER_ONLY,
@@ -18,7 +19,6 @@ from gluster_sidecar.contract import (
     SPARE_ANNOTATION,
     member_name,
 )
-from gluster_sidecar.firewall.rules import pods_table_name, removal
 
 from gluster_stack.admission import sidecar_limits
 from gluster_stack.resources.csi_driver import HOLDER

@@ -7,8 +7,8 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 import pytest
+from gluster_sidecar.common.tls.secrets import TURN_SECONDS
 from gluster_sidecar.contract import AUTHORITY, CERTIFICATE, ENCRYPTION_FOLDER, KEY, SINCE
-from gluster_sidecar.tls.secrets import TURN_SECONDS
 
 from chaos.journal import LEAST_PAUSE
 from chaos.lanes import Happened

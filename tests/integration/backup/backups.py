@@ -10,18 +10,18 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from gluster_sidecar.backup import catalog
-from gluster_sidecar.backup.cluster import LiveClaim
-from gluster_sidecar.backup.rehearsal import Rehearsal
-from gluster_sidecar.backup.repository import Repository
-from gluster_sidecar.backup.restic import Restic
-from gluster_sidecar.backup.restore import Item, Restore
-from gluster_sidecar.backup.run import Request, Run
-from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.backup import MOUNT_OPTIONS, MOUNT_POINT
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.mount_options import normal
+from gluster_sidecar.csi.claims.volume import Volume
+from gluster_sidecar.operations.backup import catalog
+from gluster_sidecar.operations.backup.cluster import LiveClaim
+from gluster_sidecar.operations.backup.rehearsal import Rehearsal
+from gluster_sidecar.operations.backup.repository import Repository
+from gluster_sidecar.operations.backup.restic import Restic
+from gluster_sidecar.operations.backup.restore import Item, Restore
+from gluster_sidecar.operations.backup.run import Request, Run
 
 from lab import rootfs, s3
 from lab.namespaces import BRIDGE

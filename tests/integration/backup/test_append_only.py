@@ -8,9 +8,9 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.backup import catalog
-from gluster_sidecar.backup.restic import DeletionRefused, Locked
 from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
+from gluster_sidecar.operations.backup import catalog
+from gluster_sidecar.operations.backup.restic import DeletionRefused, Locked
 
 from lab.tools import apt
 from tests.integration.backup.backups import PASSWORD

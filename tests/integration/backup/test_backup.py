@@ -9,10 +9,10 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.backup import catalog, portions
-from gluster_sidecar.backup.cluster import LiveClaim
-from gluster_sidecar.backup.restic import Failed
-from gluster_sidecar.changes import merge
+from gluster_sidecar.operations.backup import catalog, portions
+from gluster_sidecar.operations.backup.cluster import LiveClaim
+from gluster_sidecar.operations.backup.restic import Failed
+from gluster_sidecar.operations.changes import merge
 
 from lab.releases import RELEASES
 from tests.files import ODD_NAMES, described, fill

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.operations.backup.restic import Failed
 
 from lab import s3
 from tests.integration.backup.backups import PASSWORD, site_on
@@ -91,7 +91,7 @@ def test_another_storage_adds_nothing_until_it_takes_over(backups):
 
 
 def test_a_store_that_hangs(site, backups, monkeypatch):
-    monkeypatch.setattr("gluster_sidecar.backup.repository.CONTACT_SECONDS", 3)
+    monkeypatch.setattr("gluster_sidecar.operations.backup.repository.CONTACT_SECONDS", 3)
     os.kill(site.server.process.pid, signal.SIGSTOP)
     try:
         assert "cannot be used: it does not answer" in refusal(backups)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.operations.backup.restic import Failed
 
 from tests.integration.backup.rest_store import add_backup, add_pvc, backups_in
 from tests.integration.claims.provisioned import now

@@ -4,7 +4,7 @@ import os
 from contextlib import contextmanager
 
 import pytest
-from gluster_sidecar.backup.restic import Failed
+from gluster_sidecar.operations.backup.restic import Failed
 
 from tests.integration.backup.backups import site_on
 from tests.integration.bare import slow_disk

@@ -6,22 +6,22 @@ import shutil
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.backup import catalog, portions
-from gluster_sidecar.backup.cluster import LiveClaim
-from gluster_sidecar.backup.repository import Repository
-from gluster_sidecar.backup.restic import Restic
-from gluster_sidecar.backup.restore import Item, Restore
-from gluster_sidecar.changes.errors import Refused
-from gluster_sidecar.changes.job import Gate
-from gluster_sidecar.claims import room
-from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.contract.claims import directory
-from gluster_sidecar.contract.orders import Terms
+from gluster_sidecar.csi.claims import room
+from gluster_sidecar.csi.claims.volume import Volume
+from gluster_sidecar.operations.backup import catalog, portions
+from gluster_sidecar.operations.backup.cluster import LiveClaim
+from gluster_sidecar.operations.backup.repository import Repository
+from gluster_sidecar.operations.backup.restic import Restic
+from gluster_sidecar.operations.backup.restore import Item, Restore
+from gluster_sidecar.operations.changes.errors import Refused
+from gluster_sidecar.operations.changes.job import Gate
+from gluster_sidecar.operations.orders import Terms
 
 from lab import rootfs
 from tests.files import described, fill
-from tests.sidecar.changes.trees import put, rewrite_unseen, shuffle, texts
+from tests.sidecar.operations.changes.trees import put, rewrite_unseen, shuffle, texts
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 

@@ -7,12 +7,12 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.backup import catalog, restic
-from gluster_sidecar.backup.repository import Repository
-from gluster_sidecar.claims import housekeeping
-from gluster_sidecar.claims.copy_engine.manifest import Manifest
 from gluster_sidecar.cli.commands.backup import select_all_backups
 from gluster_sidecar.contract.claims import DATA, directory
+from gluster_sidecar.csi.claims import housekeeping
+from gluster_sidecar.csi.claims.copy_engine.manifest import Manifest
+from gluster_sidecar.operations.backup import catalog, restic
+from gluster_sidecar.operations.backup.repository import Repository
 
 from tests.files import fill
 from tests.integration.backup.backups import site_on

@@ -1,8 +1,8 @@
 """A restore beside one nearly full replica set, as after the loss of the other."""
 
 import pytest
-from gluster_sidecar.backup import catalog
-from gluster_sidecar.claims.bricks import Bricks
+from gluster_sidecar.csi.claims.bricks import Bricks
+from gluster_sidecar.operations.backup import catalog
 
 from tests.integration.backup.backups import site_on
 from tests.integration.claims.provisioned import MIB, fill_set

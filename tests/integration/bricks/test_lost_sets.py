@@ -8,11 +8,11 @@ import os
 from datetime import UTC, datetime
 
 import pytest
-from gluster_sidecar.claims import folder_notes, tree
-from gluster_sidecar.claims.meter import Meter
-from gluster_sidecar.claims.records import Record
-from gluster_sidecar.claims.store import Store
 from gluster_sidecar.contract.claims import DATA, FOLDER, State
+from gluster_sidecar.csi.claims import folder_notes, tree
+from gluster_sidecar.csi.claims.meter import Meter
+from gluster_sidecar.csi.claims.records import Record
+from gluster_sidecar.csi.claims.store import Store
 
 from tests import files
 from tests.integration.command import kubectl_gluster

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.daemon.stranded import OWN_NAME
+from gluster_sidecar.storage_node.daemon.stranded import OWN_NAME
 
 from tests.integration.bare import bare, become_peers, start_volume
 from tests.integration.commands import wait_for

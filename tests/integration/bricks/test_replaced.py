@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from gluster_sidecar.system.run_files import REPLACED_FILE
+from gluster_sidecar.common.system.run_files import REPLACED_FILE
 
 from tests.integration.bare import connected_bricks
 from tests.integration.commands import wait_for

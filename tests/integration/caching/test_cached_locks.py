@@ -9,8 +9,8 @@ import signal
 from functools import partial
 
 import pytest
-from gluster_sidecar.daemon.blame import COUNTERS
-from gluster_sidecar.gluster.pending_index import DIRTY
+from gluster_sidecar.common.gluster.pending_index import DIRTY
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.integration.bare import await_bricks, bricks_away, heal, mount
 from tests.integration.commands import wait_for

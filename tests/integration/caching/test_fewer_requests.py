@@ -5,8 +5,8 @@ import os
 from collections import Counter
 
 import pytest
-from gluster_sidecar.daemon.blame import LACKS, blame
-from gluster_sidecar.gluster.pending_index import DIRTY
+from gluster_sidecar.common.gluster.pending_index import DIRTY
+from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bricks_away, heal
 from tests.integration.commands import wait_for

@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from gluster_sidecar.claims import housekeeping
+from gluster_sidecar.csi.claims import housekeeping
 
 from tests.integration.claims.provisioned import A, B, claims_on
 from tests.postgres import (

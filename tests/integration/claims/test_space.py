@@ -6,11 +6,11 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from gluster_sidecar.claims import housekeeping, room, room_requests, space
-from gluster_sidecar.claims.bricks import Bricks
-from gluster_sidecar.claims.recount import Recount
-from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.claims import State
+from gluster_sidecar.csi.claims import housekeeping, room, room_requests, space
+from gluster_sidecar.csi.claims.bricks import Bricks
+from gluster_sidecar.csi.claims.recount import Recount
+from gluster_sidecar.csi.claims.volume import Volume
 
 from tests.integration.claims.provisioned import MIB, B, claims_on, fill_set
 from tests.integration.commands import wait_for

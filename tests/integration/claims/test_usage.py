@@ -4,13 +4,13 @@ import subprocess
 from unittest.mock import patch
 
 import pytest
-from gluster_sidecar.changes.site import VolumeSite
-from gluster_sidecar.claims import auditor, tree
-from gluster_sidecar.claims.meter import NAME_BYTES, Meter
-from gluster_sidecar.claims.recount import Recount
-from gluster_sidecar.claims.volume import Volume
 from gluster_sidecar.contract.changes import SetAside
 from gluster_sidecar.contract.claims import DATA, directory
+from gluster_sidecar.csi.claims import auditor, tree
+from gluster_sidecar.csi.claims.meter import NAME_BYTES, Meter
+from gluster_sidecar.csi.claims.recount import Recount
+from gluster_sidecar.csi.claims.volume import Volume
+from gluster_sidecar.operations.changes.site import VolumeSite
 
 from tests.integration.bare import bricks_away
 from tests.integration.claims.provisioned import MIB, A, B, claims_on

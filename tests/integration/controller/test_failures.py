@@ -53,7 +53,7 @@ def test_a_glusterd_that_was_killed_is_started_again(pool: Pool, unharmed: None)
 def test_a_long_log_is_rotated_while_its_brick_writes(pool: Pool, unharmed: None) -> None:
     """A program that does not append would leave a hole of the old length before its next line."""
     log = "/var/log/glusterfs/bricks/data-brick.log"
-    bound = "from gluster_sidecar.system import logs; print(logs.rotate(most=100))"
+    bound = "from gluster_sidecar.common.system import logs; print(logs.rotate(most=100))"
     assert "data-brick.log" in pool.shell(3, f'python3 -c "{bound}"')
     pool.shell(3, "kill -9 $(pidof glusterd)")  # the brick notices this and logs it
     wait_for("the brick says something", lambda: pool.shell(3, f"test -s {log} && echo x || true") != "")

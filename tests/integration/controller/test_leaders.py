@@ -6,8 +6,8 @@ import signal
 from collections.abc import Iterator
 
 import pytest
+from gluster_sidecar.common.kube.election import DURATION_SECONDS, RENEW_SECONDS
 from gluster_sidecar.contract import LEASE_NAME
-from gluster_sidecar.kube.election import DURATION_SECONDS, RENEW_SECONDS
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike

@@ -11,13 +11,13 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import cast
 
+from gluster_sidecar.common.gluster import xml
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.model import Peer, TaskState, Volume
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.controller.execute import Executor
 from gluster_sidecar.errors import ActionError
-from gluster_sidecar.gluster import xml
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.model import Peer, TaskState, Volume
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.storage_node.controller.execute import Executor
+from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.integration.bare import KNOWN_FILE, NodeGluster, power_on
 from tests.integration.commands import wait_for

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.integration.bare import bare
 from tests.integration.glusterd.lockstep import Twin

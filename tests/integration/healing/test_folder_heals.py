@@ -8,9 +8,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
-from gluster_sidecar.daemon.blame import COUNTERS, LACKS, blame
-from gluster_sidecar.gluster.pending_index import DIRTY
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS, LACKS, blame
 
 from tests.integration.bare import (
     await_peers,

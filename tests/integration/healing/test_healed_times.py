@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from gluster_sidecar.gluster.file_times import XATTR as TIMES
+from gluster_sidecar.common.gluster.file_times import XATTR as TIMES
 
 from tests.integration.bare import bricks_away, heal, slow_disk
 from tests.integration.commands import wait_for

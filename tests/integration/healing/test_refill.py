@@ -8,9 +8,9 @@ import struct
 from uuid import UUID
 
 import pytest
+from gluster_sidecar.common.gluster.gfid import handle_of
+from gluster_sidecar.common.system.handle_sample import count_files
 from gluster_sidecar.contract.volume_options import common
-from gluster_sidecar.gluster.gfid import handle_of
-from gluster_sidecar.system.handle_sample import count_files
 
 from tests.integration.bare import await_bricks, bare, become_peers, heal, mount, power_on, slow_disk
 from tests.integration.commands import run, wait_for

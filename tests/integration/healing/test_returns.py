@@ -13,9 +13,9 @@ from pathlib import Path
 from uuid import UUID
 
 import pytest
-from gluster_sidecar.daemon.blame import COUNTERS, DOUBT
-from gluster_sidecar.gluster.file_times import XATTR as TIMES
-from gluster_sidecar.gluster.gfid import handle_of
+from gluster_sidecar.common.gluster.file_times import XATTR as TIMES
+from gluster_sidecar.common.gluster.gfid import handle_of
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS, DOUBT
 
 from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, heal, start_volume
 from tests.integration.observations import blame

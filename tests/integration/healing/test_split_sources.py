@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON
-from gluster_sidecar.daemon.blame import COUNTERS, as_doubt
-from gluster_sidecar.daemon.dirty_marking import FILE, FOLDER
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS, as_doubt
+from gluster_sidecar.storage_node.daemon.dirty_marking import FILE, FOLDER
 
 from tests.integration.bare import bare, become_peers, bricks_away, heal, remount, start_volume
 from tests.integration.pool import Pool

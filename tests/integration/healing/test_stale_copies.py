@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
-from gluster_sidecar.daemon.blame import COUNTERS
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.integration.bare import (
     await_peers,

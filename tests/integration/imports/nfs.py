@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from gluster_sidecar.contract import claims
-from gluster_sidecar.contract.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER
+from gluster_sidecar.operations.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER
 
 from lab import stock
 from tests import files

@@ -1,4 +1,4 @@
-"""Plays histories with the release of `gluster_sidecar` that PYTHONPATH leads to. `launch` starts it."""
+"""Plays histories of a careless operator. `launch` starts it."""
 
 import argparse
 import gc
@@ -14,7 +14,7 @@ from pathlib import Path
 from . import histories
 from .faults import Fault
 from .rig import clock, sandbox, storage
-from .site import SETS_ASIDE, Campaign
+from .site import Campaign
 
 
 def _options():
@@ -24,22 +24,19 @@ def _options():
     parser.add_argument("--seed", type=int, default=1, help="of the first batch; the next ones count on")
     parser.add_argument("--minutes", type=float, default=0, help="begin further batches for this long")
     parser.add_argument("--shorten-seconds", type=float, default=120)
-    parser.add_argument(
-        "--seek", nargs="+", help="go on until these kinds of faults are found, and ignore others"
-    )
     parser.add_argument("--replay", type=histories.parse, help="play only this history")
     return parser.parse_args()
 
 
 def _preload():
     """Spares each forked process the imports."""
-    for program in ("cli", "backup", "importer", "recovery", *["changes"] * SETS_ASIDE):
-        del sys.modules[importlib.import_module(f"gluster_sidecar.{program}.__main__").__name__]
+    for program in ("cli.__main__", "backup", "importer", "recovery", "changes"):
+        del sys.modules[importlib.import_module(f"gluster_sidecar.{program}").__name__]
     gc.freeze()
 
 
 def _search(campaign, options):
-    """Returns whether it has found all that was sought, and nothing else."""
+    """Returns whether it has found no fault."""
     end = time.perf_counter() + 60 * options.minutes
     for seed in itertools.count(options.seed):
         try:
@@ -52,18 +49,15 @@ def _search(campaign, options):
             print(f"Found {fault.kind} with seed {seed}, in history {counts['histories']} of this run")
             shortest, campaign.counts = histories.shortened(fault, options.shorten_seconds), counts
             print(histories.describe(shortest.site), shortest, sep="\n")
-            if not options.seek:
-                return False
-            campaign.sought.remove(fault.kind)
-        is_over = time.perf_counter() > end
-        if is_over or options.replay or campaign.sought == set():
+            return False
+        if time.perf_counter() > end or options.replay:
             print(f"Seeds {options.seed} to {seed}")
-            return not campaign.sought
+            return True
 
 
 def main():
     options = _options()
-    campaign = Campaign(json.load(sys.stdin), options.seek and set(options.seek))
+    campaign = Campaign(json.load(sys.stdin))
     logging.getLogger().addHandler(logging.NullHandler())
     storage.install()
     clock.install(clock.skip)

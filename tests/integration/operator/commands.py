@@ -9,7 +9,7 @@ from .ledger import scratch_files
 from .rig.cluster import Command, Mishap
 from .rig.manifests import SHOP
 from .rig.storage import CLAIMS
-from .site import SETS_ASIDE, SOURCE_PVC
+from .site import SOURCE_PVC
 
 TARGETS = ("db", "media", "new", "team", "all")
 REFUSED = 2
@@ -22,9 +22,6 @@ class Operation(Move):
     answer: str | None = None
     mishap: Mishap | None = None
 
-    def is_possible(self, site):
-        return super().is_possible(site) and (SETS_ASIDE or "--dry-run" not in self.flags)
-
     def words(self, site):
         raise NotImplementedError
 
@@ -34,8 +31,7 @@ class Operation(Move):
 
     def play(self, site):
         words, is_alone = self.words(site), not site.cluster.running
-        unknown = () if SETS_ASIDE else ("--in-use", "--yes") if words[0] == "backup" else ("--in-use",)
-        flags = [flag for flag in self.flags.split() if flag not in unknown]
+        flags = self.flags.split()
         before, promised = _trees(site), self.promise(site)
         command = site.run(Command([*words, *flags], self.answer, self.mishap))
         _set_aside(site)
@@ -191,7 +187,7 @@ class Revert(Operation):
     to_oldest: bool = False
 
     def is_possible(self, site):
-        return SETS_ASIDE and super().is_possible(site) and site.snapshots
+        return super().is_possible(site) and site.snapshots
 
     def words(self, site):
         return ["claims", "revert", f"{SHOP}/{self._snapshot(site).pvc}", self._snapshot(site).name]

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, fields
 from datetime import timedelta
 
-from gluster_sidecar.kube.parse.claims import claims_of
+from gluster_sidecar.common.kube.parse.claims import claims_of
 
 from . import files
 from .files import Edit

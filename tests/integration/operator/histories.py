@@ -11,7 +11,6 @@ from hypothesis import HealthCheck, Phase, stateful
 
 from . import commands, draws, events
 from .faults import Fault
-from .site import SETS_ASIDE
 
 BATCH = hypothesis.settings(
     # In a longer batch, Hypothesis would spend most of the time on small variations of earlier histories.
@@ -101,9 +100,8 @@ def _finish(site):
     """Some losses show only when the trash has expired."""
     while site.cluster.paused:  # a command that has waited for another may reach its own pause only now
         site.play(events.Resume())
-    if SETS_ASIDE:
-        site.play(commands.Recover(flags="--yes", restores=False))
-        site.require(site.cluster.storage.admits(), "dead-end", "the recovery cannot be ended")
+    site.play(commands.Recover(flags="--yes", restores=False))
+    site.require(site.cluster.storage.admits(), "dead-end", "the recovery cannot be ended")
     site.play(events.Wait(days=9))
     for command in site.commands:
         for error in re.findall(r"(?m)^kubectl gluster: (.*)", command.output):

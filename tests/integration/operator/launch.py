@@ -8,16 +8,16 @@ import tempfile
 
 from lab import rootfs
 from lab.paths import CHECKOUT
-from tests.sidecar.status import states
+from tests.sidecar.storage_node.status import states
 
 from .rig import sandbox, storage
 
 _END_WITH_PARENT = ("setpriv", "--pdeathsig=KILL")
 
 
-def launch(checkout, *flags):
-    """Runs it on that checkout's product, and returns its exit code."""
-    environment = {**os.environ, "PYTHONPATH": f"{CHECKOUT}:{checkout}/sidecar", "PYTHONHASHSEED": "0"}
+def launch(*flags):
+    """Returns its exit code."""
+    environment = {**os.environ, "PYTHONPATH": f"{CHECKOUT}:{CHECKOUT}/sidecar", "PYTHONHASHSEED": "0"}
     reports = json.dumps({"healthy": _reports(lost=set()), "lost": _reports(lost={3, 4})})
     with tempfile.TemporaryDirectory() as root:
         command = [

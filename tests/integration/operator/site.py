@@ -7,14 +7,12 @@ from collections import Counter
 from contextlib import closing
 from dataclasses import dataclass, field
 from datetime import timedelta
-from pathlib import Path
 from typing import NamedTuple
 
-import gluster_sidecar
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 
 from . import files
-from .faults import Fault, kind_of_loss
+from .faults import Fault
 from .files import Edit
 from .ledger import BACKUP, Ledger
 from .rig import manifests, repository, storage
@@ -25,8 +23,6 @@ from .rig.jobs import OTHER_STORAGE, folder_of, volume_of
 from .rig.manifests import PVCS, SHOP
 from .rig.sandbox import STATE
 
-SETS_ASIDE = Path(gluster_sidecar.__file__).with_name("changes").is_dir()
-"""False for 0.3.0, which also lacks revert, undo, --dry-run and --in-use."""
 SOURCE_PVC = "old"
 PATIENCE_SECONDS = 200
 LOW_SHARE = 0.10
@@ -44,8 +40,6 @@ class Campaign:
     """What all histories of a run share."""
 
     reports: dict[str, str]
-    sought: set[str] | None = None
-    """The kinds of faults that end a history; None for all."""
     counts: Counter = field(default_factory=Counter)
     errors: Counter = field(default_factory=Counter)
     """The commands' last words. They would show if a stand-in kept a command from doing anything."""
@@ -89,8 +83,7 @@ class Site:
 
     def populate(self):
         manifests.declare_stack(self.api)
-        if SETS_ASIDE:
-            manifests.declare_maintenance(self.api)
+        manifests.declare_maintenance(self.api)
         manifests.declare_pvc(self.api, "db", "6Mi")
         manifests.declare_pvc(self.api, "media", "22Mi")
         manifests.declare_static(self.api, "all", "")
@@ -102,8 +95,7 @@ class Site:
         for pvc in ("db", "team", "all", SOURCE_PVC):
             self.edit(pvc, [Edit("write", path) for path in ("a", "b", "d/a", "d/b")])
         self.edit("media", [Edit("write-large", f"film-{number}") for number in range(self.media_mib)])
-        if SETS_ASIDE:  # for the reverts
-            self.take_snapshot("db")
+        self.take_snapshot("db")  # for the reverts
         backup = self.run(Command(["backup", "now"]))
         assert backup.code == 0, backup.output
 
@@ -167,8 +159,7 @@ class Site:
             self.report(kind, text)
 
     def report(self, kind, text):
-        if self.campaign.sought is None or kind in self.campaign.sought:
-            raise Fault(kind, text, self)
+        raise Fault(kind, text, self)
 
     def audit(self, command, *, is_due=False):
         """Applies the rule after a command has worked, or after the controller has freed any room."""
@@ -177,8 +168,7 @@ class Site:
             for written in self.ledger.take_lost():
                 if not all(self._may_go(written, place, command) for place in written.places):
                     culprit = f"`{' '.join(command.words)}`" if command else "housekeeping"
-                    kind = kind_of_loss(self, written, command)
-                    self.report(kind, f"{culprit} has removed the last copy of {written}")
+                    self.report("loss", f"{culprit} has removed the last copy of {written}")
         self._free_share = storage.free_share()
 
     def _may_go(self, written, place, command):

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from gluster_sidecar.daemon.checkpoint import NOTE
+from gluster_sidecar.storage_node.daemon.checkpoint import NOTE
 
 from tests.integration.bare import mount
 from tests.integration.commands import wait_for

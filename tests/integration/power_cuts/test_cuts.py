@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from os.path import dirname
 
 import pytest
-from gluster_sidecar.daemon import checkpoint, dirty_marking
+from gluster_sidecar.storage_node.daemon import checkpoint, dirty_marking
 
 from chaos import workload
 from chaos.check import check

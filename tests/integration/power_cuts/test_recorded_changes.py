@@ -15,8 +15,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.daemon import change_log
-from gluster_sidecar.gluster.gfid import gfid_at
+from gluster_sidecar.common.gluster.gfid import gfid_at
+from gluster_sidecar.storage_node.daemon import change_log
 
 from tests.integration.bare import bare, mount, power_on
 from tests.integration.commands import wait_for

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.common.gluster.pending_index import Scan, scan
 from gluster_sidecar.contract.volume_options import COMMON
-from gluster_sidecar.gluster.pending_index import Scan, scan
 
 from tests.integration.bare import await_bricks, await_peers, bare, become_peers, heal, power_on, start_volume
 from tests.integration.commands import wait_for

@@ -8,9 +8,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.common.system.run_files import LIFE_FILE, START_FILE
 from gluster_sidecar.contract import MemberKey, member_name
-from gluster_sidecar.daemon.checkpoint import NOTE
-from gluster_sidecar.system.run_files import LIFE_FILE, START_FILE
+from gluster_sidecar.storage_node.daemon.checkpoint import NOTE
 
 from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for

@@ -10,10 +10,10 @@ import os
 from collections.abc import Iterator
 
 import pytest
+from gluster_sidecar.common.gluster.gfid import gfid_at, handle_of
+from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.contract.volume_options import DURABILITY
-from gluster_sidecar.daemon.blame import COUNTERS
-from gluster_sidecar.gluster.gfid import gfid_at, handle_of
-from gluster_sidecar.gluster.pending_index import DIRTY
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running

@@ -11,7 +11,7 @@ import struct
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.gluster.file_times import XATTR
+from gluster_sidecar.common.gluster.file_times import XATTR
 
 from tests.integration.bare import await_bricks
 from tests.integration.observations import all_well, await_no_marks, come_back, starts

@@ -17,8 +17,8 @@ from pathlib import Path
 from uuid import UUID
 
 import pytest
-from gluster_sidecar.daemon.blame import LACKS, blame
-from gluster_sidecar.gluster.gfid import handle_of
+from gluster_sidecar.common.gluster.gfid import handle_of
+from gluster_sidecar.storage_node.daemon.blame import LACKS, blame
 
 from tests.integration.bare import await_bricks, bare, become_peers, start_volume
 from tests.integration.pool import Pool

@@ -14,8 +14,8 @@ from contextlib import ExitStack
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.claims import meter
 from gluster_sidecar.contract.claims import DATA, FOLDER, directory
+from gluster_sidecar.csi.claims import meter
 
 from tests.integration.bare import remount, slow_disk
 from tests.integration.claims.provisioned import MIB, mount_for

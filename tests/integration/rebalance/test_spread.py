@@ -6,9 +6,9 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
+from gluster_sidecar.common.gluster import xml
+from gluster_sidecar.common.model import Task, TaskState
 from gluster_sidecar.contract import SETTLED_NAME, SettledKey, host_name
-from gluster_sidecar.gluster import xml
-from gluster_sidecar.model import Task, TaskState
 
 from tests.integration.commands import wait_for
 from tests.integration.observations import MOUNT, SUM, fill, spread_over, sums_by_name

@@ -21,7 +21,7 @@ from gluster_sidecar.contract import (
     KEY,
     SINCE,
 )
-from gluster_sidecar.daemon.liveness import _CALL, _LAST_FRAGMENT
+from gluster_sidecar.storage_node.daemon.liveness import _CALL, _LAST_FRAGMENT
 
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
@@ -36,8 +36,8 @@ HELLO = (_LAST_FRAGMENT | len(_CALL)).to_bytes(4, "big") + _CALL
 KNOCK = """
 import contextlib, json, os, socket, ssl, sys
 from pathlib import Path
-from gluster_sidecar.tls import certificates as made
-from gluster_sidecar.tls.certificates import Pair
+from gluster_sidecar.common.tls import certificates as made
+from gluster_sidecar.common.tls.certificates import Pair
 
 where, hello, how, authority = json.load(sys.stdin)
 place = Path("/run/knock")
@@ -85,9 +85,9 @@ cd /; export $(tr '\\0' '\\n' < /proc/$(cat /run/sidecar.pid)/environ | grep ^KU
 python3 -c '
 import os
 from pathlib import Path
-from gluster_sidecar.tls.secrets import NodeKeys
+from gluster_sidecar.common.tls.secrets import NodeKeys
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.kube.client import Api
+from gluster_sidecar.common.kube.client import Api
 NodeKeys(Api.in_cluster(os.environ), Settings(), "node")(Path("{ENCRYPTION_FOLDER}"))'
 cat {ENCRYPTION_FOLDER}/ca.pem
 """

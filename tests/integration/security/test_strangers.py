@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from functools import partial
 
 import pytest
+from gluster_sidecar.common.firewall.rules import for_pods, parse, pods_table_name
 from gluster_sidecar.contract import BRICK_PORT_FIRST, BRICK_PORT_LAST, GLUSTERD_PORT, KNOCK_PORT
-from gluster_sidecar.daemon.liveness import _CALL, _LAST_FRAGMENT
-from gluster_sidecar.firewall.rules import for_pods, parse, pods_table_name
+from gluster_sidecar.storage_node.daemon.liveness import _CALL, _LAST_FRAGMENT
 
 from lab.namespaces import BRIDGE
 from tests.integration.bare import HOSTS, SPOKEN, TABLE, listed, power_on

@@ -6,8 +6,8 @@ import time
 from itertools import pairwise
 
 import pytest
+from gluster_sidecar.common.gluster.file_times import XATTR
 from gluster_sidecar.contract.volume_options import PROFILES
-from gluster_sidecar.gluster.file_times import XATTR
 
 from tests.integration.bare import await_bricks, bricks_away, remount
 from tests.integration.commands import wait_for

@@ -3,8 +3,8 @@
 import os
 
 import pytest
+from gluster_sidecar.common.gluster.file_times import volume_ctime
 from gluster_sidecar.contract.volume_options import COMMON
-from gluster_sidecar.gluster.file_times import volume_ctime
 
 from lab import releases, rootfs
 from tests.integration.bare import bare, become_peers, mount, power_on, start_volume

@@ -5,9 +5,9 @@ import os
 import stat
 
 import pytest
-from gluster_sidecar.claims.meter import NAME_BYTES, Meter
 from gluster_sidecar.contract.claims import FOLDER, directory
-from gluster_sidecar.daemon.blame import COUNTERS
+from gluster_sidecar.csi.claims.meter import NAME_BYTES, Meter
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 
 from tests.differential.strategies import ACCESS_ACL, acl
 from tests.integration.bare import remount

@@ -8,13 +8,13 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from gluster_sidecar.controller.publish.observations import Publisher
-from gluster_sidecar.planner import Decision
-from gluster_sidecar.status.objects import Objects
+from gluster_sidecar.storage_node.controller.publish.observations import Publisher
+from gluster_sidecar.storage_node.planner import Decision
+from gluster_sidecar.storage_node.status.objects import Objects
 from hypothesis import strategies as st
 
 from tests.sidecar.objects import stamp
-from tests.sidecar.status import states
+from tests.sidecar.storage_node.status import states
 
 HEALTHY = states.healthy()
 nonsense = st.recursive(

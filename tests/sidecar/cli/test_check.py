@@ -19,10 +19,10 @@ from gluster_sidecar.cli.commands.check.results import (
     not_checked,
     passed,
 )
-from gluster_sidecar.model.disk_usage import Usage
+from gluster_sidecar.common.model.disk_usage import Usage
 
-from tests.sidecar.status import states
-from tests.sidecar.status.states import with_disk
+from tests.sidecar.storage_node.status import states
+from tests.sidecar.storage_node.status.states import with_disk
 
 
 def answering(**response):

@@ -10,13 +10,13 @@ from gluster_sidecar.cli.commands import imports
 from gluster_sidecar.cli.commands.change.writers import bound_claims, writers
 from gluster_sidecar.cli.commands.claims import changes
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.claims import Entry, SetAside, State, directory
-from gluster_sidecar.contract.imports import Measured
 from gluster_sidecar.csi.controller.report import samples
-from gluster_sidecar.kube.access import Unavailable
+from gluster_sidecar.operations.imports import Measured
 
 from tests.integration.claims.provisioned import MIB, controller
-from tests.sidecar.claims.namespaces import CONSENT, OWNER, READER, WRITER, Namespaces
+from tests.sidecar.csi.claims.namespaces import CONSENT, OWNER, READER, WRITER, Namespaces
 
 pytestmark = pytest.mark.linux
 

@@ -4,9 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 from gluster_sidecar.cli.commands.imports.placement import machine_for
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.objects import MULTI_ATTACH_ANNOTATION
-from gluster_sidecar.kube.access import Unavailable
 
 from tests.e2e.claims.teams import claim, pod
 

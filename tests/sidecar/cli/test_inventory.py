@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.cli.commands.scrub.differences import aligned, suspects
-from gluster_sidecar.tools import inventory
-from gluster_sidecar.tools.inventory import Inventory, InventoryRequest
+from gluster_sidecar.storage_node.tools import inventory
+from gluster_sidecar.storage_node.tools.inventory import Inventory, InventoryRequest
 
 pytestmark = pytest.mark.linux
 

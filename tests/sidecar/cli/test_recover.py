@@ -5,12 +5,12 @@ from datetime import timedelta
 
 import pytest
 from gluster_sidecar.cli.commands.recover import proposal
+from gluster_sidecar.common.formats.recovery import Phase, Recovery
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, backup, volume_attributes
-from gluster_sidecar.contract.recovery import Phase, Recovery
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.holder.recovery_gate import RecoveryGate
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.planner import actions as do
+from gluster_sidecar.storage_node.planner import actions as do
 
 from tests.sidecar.world import START, World, brick
 

@@ -10,15 +10,15 @@ import pytest
 from gluster_sidecar.cli import scheduled
 from gluster_sidecar.cli.commands.scrub.repair import Repair
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.kube import parse
+from gluster_sidecar.common.kube.access import InPod
+from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION
 from gluster_sidecar.contract.scrub import IDLE
 from gluster_sidecar.contract.tools import INVENTORY, module_command
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import parse
-from gluster_sidecar.kube.access import InPod
-from gluster_sidecar.model import Cluster
-from gluster_sidecar.report.trouble import Kind, by_kind
-from gluster_sidecar.tools.inventory import InventoryEntry, InventoryPage
+from gluster_sidecar.storage_node.report.trouble import Kind, by_kind
+from gluster_sidecar.storage_node.tools.inventory import InventoryEntry, InventoryPage
 
 from tests.sidecar.cli.fakes import VIEW
 

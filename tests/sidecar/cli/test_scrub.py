@@ -21,12 +21,12 @@ from gluster_sidecar.cli.commands.scrub.differences import (
 )
 from gluster_sidecar.cli.commands.scrub.repair import Repair
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION, STATUS_NAME
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.report.replicas import CopyState
-from gluster_sidecar.status.view import View
-from gluster_sidecar.tools import inventory
-from gluster_sidecar.tools.inventory import Inventory, InventoryEntry, InventoryRequest, Place
+from gluster_sidecar.storage_node.report.replicas import CopyState
+from gluster_sidecar.storage_node.status.view import View
+from gluster_sidecar.storage_node.tools import inventory
+from gluster_sidecar.storage_node.tools.inventory import Inventory, InventoryEntry, InventoryRequest, Place
 
 from tests.sidecar.cli.fakes import VIEW, Nodes, gfid_of
 
@@ -71,7 +71,7 @@ class Copies(Nodes):
 
 @pytest.fixture
 def copies(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Copies:
-    from gluster_sidecar.tools import versions
+    from gluster_sidecar.storage_node.tools import versions
 
     monkeypatch.setattr(versions, "gfid_at", lambda at: gfid_of(at.partition("/brick")[2]))
     found = Copies(tmp_path)

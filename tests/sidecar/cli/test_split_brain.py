@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 from gluster_sidecar.cli import __main__ as command
 from gluster_sidecar.cli.commands import split_brain
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.model.disk_usage import Usage
-from gluster_sidecar.tools import versions
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.model.disk_usage import Usage
+from gluster_sidecar.storage_node.tools import versions
 
 from tests.sidecar.cli.fakes import VIEW, Nodes, gfid_of
-from tests.sidecar.status import states
+from tests.sidecar.storage_node.status import states
 from tests.sidecar.world import brick
 
 pytestmark = pytest.mark.linux

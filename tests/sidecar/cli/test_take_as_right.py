@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.cli import __main__ as command
 from gluster_sidecar.cli.commands import take_as_right
+from gluster_sidecar.common.kube.access import Changed, Kubectl, Unavailable
 from gluster_sidecar.contract import OVERRIDE_ANNOTATION
-from gluster_sidecar.kube.access import Changed, Kubectl, Unavailable
-from gluster_sidecar.status.objects import Objects
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.storage_node.status.objects import Objects
+from gluster_sidecar.storage_node.status.reader import Reader
 
 from tests.sidecar.cli.fakes import Stored
 from tests.sidecar.objects import Written
-from tests.sidecar.planner.worlds import (
+from tests.sidecar.storage_node.planner.worlds import (
     formed,
     half_replaced_beside_a_restarted_copy,
     lose_disk,

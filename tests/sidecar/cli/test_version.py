@@ -13,8 +13,8 @@ import pytest
 from gluster_sidecar import __version__
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands import image_context, version
+from gluster_sidecar.common.kube.access import Kubectl, Unavailable
 from gluster_sidecar.contract import NODE_LABEL
-from gluster_sidecar.kube.access import Kubectl, Unavailable
 
 from lab.releases import V0_1_0
 from tests.releases import source

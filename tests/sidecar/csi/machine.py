@@ -71,7 +71,7 @@ from gluster_sidecar import contract
 from gluster_sidecar.csi import hold
 from gluster_sidecar.csi.holder.service import Holder
 from gluster_sidecar.csi.target_store import Record
-from gluster_sidecar.system import signals
+from gluster_sidecar.common.system import signals
 logging.basicConfig(stream=sys.stderr, level=logging.INFO)
 stop = threading.Event()
 signals.on_stop(stop.set)

@@ -3,6 +3,8 @@
 import itertools
 
 import pytest
+from gluster_sidecar.common.kube.attachments import Attachments
+from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
 from gluster_sidecar.contract.attachments import FORGET_SECONDS, OUT_OF_SERVICE
 from gluster_sidecar.contract.refusal import Refusal
@@ -11,8 +13,6 @@ from gluster_sidecar.csi.controller.detacher import FENCE_SECONDS, Detacher
 from gluster_sidecar.csi.plugin.attacher import Attacher
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.attachments import Attachments
-from gluster_sidecar.kube.informer import Informer
 
 NODES = "/api/v1/nodes"
 WRITER, READER = Use("id", "data"), Use("id", "data", read_only=True)

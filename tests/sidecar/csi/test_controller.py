@@ -6,6 +6,7 @@ from datetime import timedelta
 
 import pytest
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.system import exposition
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION, claims, volume_attributes
 from gluster_sidecar.contract.claims import State
 from gluster_sidecar.contract.metrics import METRICS, Reporter
@@ -16,11 +17,10 @@ from gluster_sidecar.csi.controller.evictions import dead_claim
 from gluster_sidecar.csi.controller.service import Controller
 from gluster_sidecar.csi.holder.targets import client_key, client_options
 from gluster_sidecar.csi.proto import csi_pb2 as csi
-from gluster_sidecar.status.claims import parse_report, provisioned, summary
-from gluster_sidecar.system import exposition
+from gluster_sidecar.storage_node.status.claims import parse_report, provisioned, summary
 
 from tests.integration.claims.provisioned import MIB, controller, created, now
-from tests.sidecar.claims.samples import asked, with_snapshot
+from tests.sidecar.csi.claims.samples import asked, with_snapshot
 from tests.sidecar.csi.kubelet import MODE, capability
 
 pytestmark = pytest.mark.linux

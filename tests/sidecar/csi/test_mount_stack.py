@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from gluster_sidecar.common.system import mount_table
 from gluster_sidecar.csi.holder import mount_stack
 from gluster_sidecar.csi.holder.mounts import FLOOR, FUSE, Mount
-from gluster_sidecar.system import mount_table
 
 TARGET = "/var/lib/kubelet/pods/x/volumes/kubernetes.io~csi/pv/mount"
 FLOOR_GROUP = 100

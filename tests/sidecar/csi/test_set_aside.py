@@ -6,29 +6,29 @@ import threading
 from dataclasses import replace
 
 import pytest
-from gluster_sidecar.backup.snapshots import require_intact
-from gluster_sidecar.claims import folder_notes, records
-from gluster_sidecar.claims.housekeeping import remove_expired
-from gluster_sidecar.claims.meter import Meter
-from gluster_sidecar.claims.recount import Recount
-from gluster_sidecar.claims.set_aside_watcher import LIST_ROUNDS, REREAD, SetAsideWatcher
 from gluster_sidecar.cli.__main__ import main
+from gluster_sidecar.cli.page import lists
+from gluster_sidecar.cli.page.html import html
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, directory
 from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.csi.claims import folder_notes, records
+from gluster_sidecar.csi.claims.housekeeping import remove_expired
+from gluster_sidecar.csi.claims.meter import Meter
+from gluster_sidecar.csi.claims.recount import Recount
+from gluster_sidecar.csi.claims.set_aside_watcher import LIST_ROUNDS, REREAD, SetAsideWatcher
 from gluster_sidecar.csi.controller import report
 from gluster_sidecar.csi.controller.cluster import Cluster
 from gluster_sidecar.csi.controller.leader import Leader, Options
-from gluster_sidecar.page import lists
-from gluster_sidecar.page.html import html
-from gluster_sidecar.status.claims import provisioned, summary
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.operations.backup.snapshots import require_intact
+from gluster_sidecar.storage_node.status.claims import provisioned, summary
+from gluster_sidecar.storage_node.status.reader import Reader
 
 from tests.integration.claims.provisioned import MIB, controller, created, now, wanted
 from tests.integration.commands import wait_for
-from tests.sidecar.claims.samples import asked, finish, set_aside
-from tests.sidecar.status.samples import volume
+from tests.sidecar.csi.claims.samples import asked, finish, set_aside
+from tests.sidecar.storage_node.status.samples import volume
 
 pytestmark = pytest.mark.linux
 

@@ -5,11 +5,11 @@ from datetime import timedelta
 
 import pytest
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.formats.traffic import METHOD, PATH, FolderTraffic, Rates, Reading
+from gluster_sidecar.common.system import exposition
 from gluster_sidecar.contract.metrics import METRICS, Reporter
-from gluster_sidecar.contract.traffic import METHOD, PATH, FolderTraffic, Rates, Reading
 from gluster_sidecar.csi.controller import traffic
 from gluster_sidecar.csi.holder.traffic import KEEP_SECONDS
-from gluster_sidecar.system import exposition
 
 from tests.sidecar.csi.traffic_parts import connected
 from tests.sidecar.world import START

@@ -4,14 +4,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
+from gluster_sidecar.common.kube.parse.client_pods import client_pod
 from gluster_sidecar.contract import CLIENT, CLIENT_WAITS_REASON, NODE_LABEL
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.holder.client_reports import Loss
 from gluster_sidecar.csi.holder.pod_events import affected_pods
 from gluster_sidecar.csi.holder.upgrade_order import all_nodes_run, is_being_replaced, is_next
-from gluster_sidecar.kube.parse.client_pods import client_pod
-from gluster_sidecar.status.client_upgrades import IN_TURN, outdated_clients, outdated_lines
+from gluster_sidecar.storage_node.status.client_upgrades import IN_TURN, outdated_clients, outdated_lines
 
 UNPULLED = {"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}}
 

@@ -7,9 +7,10 @@ from functools import partial
 from pathlib import Path
 
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.traffic import METHOD, PATH, Report
+from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.contract import CLIENT, claims
 from gluster_sidecar.contract.replacements import PLUGIN
-from gluster_sidecar.contract.traffic import METHOD, PATH, Report
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc
 from gluster_sidecar.csi.controller.cluster import User
@@ -17,7 +18,6 @@ from gluster_sidecar.csi.controller.traffic import Collector
 from gluster_sidecar.csi.holder.traffic import TrafficCounter
 from gluster_sidecar.csi.plugin import traffic
 from gluster_sidecar.csi.target_store import Record
-from gluster_sidecar.system.http_server import serve_text
 
 from tests.sidecar.world import START
 from tests.waiting import wait_for

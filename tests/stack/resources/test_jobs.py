@@ -3,7 +3,8 @@
 import pytest
 from gluster_sidecar.cli.commands.backup.jobs import job
 from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
-from gluster_sidecar.contract import backup, imports
+from gluster_sidecar.contract import backup
+from gluster_sidecar.operations import imports
 
 from tests.stack.recording import CRON_JOB, DAEMON_SET, POD_TEMPLATE, record
 

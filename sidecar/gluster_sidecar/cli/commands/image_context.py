@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from gluster_sidecar.cli.common import Subparsers, UsageError
-from gluster_sidecar.kube.access import Unavailable
+from gluster_sidecar.common.kube.access import Unavailable
 
 PACKAGE: Final = Path(__file__).resolve().parents[2]
 PACKED: Final = PACKAGE / "build_context"

@@ -12,14 +12,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.jobs import container_end, has_finished
 from gluster_sidecar.contract import NOT_STARTED_ANNOTATION
 from gluster_sidecar.contract.backup import FAILED
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.jobs import container_end, has_finished
-from gluster_sidecar.report import printable
+from gluster_sidecar.storage_node.report import printable
 
 from .lookup import find
 

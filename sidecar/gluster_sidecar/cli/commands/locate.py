@@ -12,11 +12,11 @@ import re
 from collections.abc import Collection
 from typing import Final
 
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.client_pods import client_pod
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
 from gluster_sidecar.contract.claims import CLIENT_SUFFIX, is_provisioned
 from gluster_sidecar.contract.tools import TOGETHER
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.client_pods import client_pod
 
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
 MOST_PODS: Final = 3

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.storage_node.status.reader import Reader
 
 VOLUMES: Final = "/api/v1/persistentvolumes"
 _TITLE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")

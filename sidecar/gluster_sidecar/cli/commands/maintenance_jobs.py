@@ -7,10 +7,10 @@ import secrets
 from typing import Final
 
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.changes import COMMAND, MAINTENANCE
-from gluster_sidecar.contract.orders import Order, Terms
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
+from gluster_sidecar.operations.orders import Order, Terms
 
 from .job_runner import KEPT_SECONDS
 from .lookup import find

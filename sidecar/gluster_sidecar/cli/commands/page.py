@@ -14,9 +14,9 @@ from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import PAGE, PAGE_PORT
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.storage_node.status.reader import Reader
 
 AGAIN_SECONDS: Final = 2.0
 """The delay before port forwarding is retried after the pod has gone."""
@@ -43,7 +43,7 @@ def _port(text: str) -> int:
 
 def run(reader: Reader, port: int, *, browser: bool) -> None:
     """Runs until Ctrl-C. Raises OSError if the port is taken, and Unavailable."""
-    from gluster_sidecar.page.serving import serve  # would slow the start of every other command
+    from gluster_sidecar.cli.page.serving import serve  # would slow the start of every other command
 
     key = secrets.token_urlsafe(16)
 

@@ -12,15 +12,23 @@ from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, print_lines
+from gluster_sidecar.common.formats.traffic import INTERVAL_SECONDS, Rates, Report
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract.amounts import count, first_few
-from gluster_sidecar.contract.traffic import INTERVAL_SECONDS, Rates, Report
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
-from gluster_sidecar.status.json_output import plain
-from gluster_sidecar.status.reader import CLIENTS_AGE, Reader
-from gluster_sidecar.status.traffic import HEADS, ClaimTraffic, Traffic, figures, name_of, notes, traffic
-from gluster_sidecar.status.users import User
+from gluster_sidecar.storage_node.status.json_output import plain
+from gluster_sidecar.storage_node.status.reader import CLIENTS_AGE, Reader
+from gluster_sidecar.storage_node.status.traffic import (
+    HEADS,
+    ClaimTraffic,
+    Traffic,
+    figures,
+    name_of,
+    notes,
+    traffic,
+)
+from gluster_sidecar.storage_node.status.users import User
 
 from .lookup import table, wrong_namespace_error
 

@@ -9,9 +9,9 @@ from typing import Final
 from gluster_sidecar import __version__
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, print_lines
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, NODE_LABEL, SIDECAR_CONTAINER
 from gluster_sidecar.contract.amounts import count
-from gluster_sidecar.kube.access import Source, Unavailable
 
 ASK: Final = (
     "python3",

@@ -6,13 +6,13 @@ import argparse
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import UNKNOWN, Subparsers, print_lines
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
-from gluster_sidecar.status.overview import status
-from gluster_sidecar.status.reader import Reader
-from gluster_sidecar.status.snapshot import machine_names
-from gluster_sidecar.status.users import User, of_path, who, with_client_pods
+from gluster_sidecar.storage_node.status.overview import status
+from gluster_sidecar.storage_node.status.reader import Reader
+from gluster_sidecar.storage_node.status.snapshot import machine_names
+from gluster_sidecar.storage_node.status.users import User, of_path, who, with_client_pods
 
 from .locate import client_pods, path_of, sets_with
 

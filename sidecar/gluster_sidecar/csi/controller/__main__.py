@@ -14,14 +14,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.system import exposition, logs, signals
+from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.contract import CONTROLLER_PORT, claims, driver_name
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.csi import grpc_server, rpc
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import ApiError, SettingsError
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.system import exposition, logs, signals
-from gluster_sidecar.system.http_server import serve_text
 
 from . import operator, report
 from .leader import Leader, Options

@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api, find
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse.claims import marks
 from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api, find
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse.claims import marks
 
 _VOLUMES: Final = "/api/v1/persistentvolumes"
 _CLAIMS: Final = "/api/v1/persistentvolumeclaims"

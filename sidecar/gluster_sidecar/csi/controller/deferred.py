@@ -8,9 +8,9 @@ import time
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.contract import CLAIMS_NAME, DEFERRED_ANNOTATION
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api, find
 
 from .cluster import is_deleted
 

@@ -7,14 +7,14 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.attachments import LABEL, Attachment, Attachments
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
 from gluster_sidecar.contract.attachments import FORGET_SECONDS, OUT_OF_SERVICE
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.attachments import LABEL, Attachment, Attachments
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse.claims import claims_of
 
 log = logging.getLogger(__name__)
 

@@ -12,13 +12,13 @@ from collections.abc import Collection
 from typing import Final
 from urllib.parse import quote
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import FIELD_MANAGER, REMOUNTED_REASON, SUBPATH_GONE_REASON
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, EventRecorder
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse.claims import claims_of
 
 log = logging.getLogger(__name__)
 

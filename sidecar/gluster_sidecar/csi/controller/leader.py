@@ -12,7 +12,17 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from gluster_sidecar.claims import (
+from gluster_sidecar.codec import encode
+from gluster_sidecar.common.formats.traffic import INTERVAL_SECONDS
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.election import RENEW_SECONDS, Lease
+from gluster_sidecar.common.kube.event_recorder import USERS_SECONDS, Event, EventRecorder
+from gluster_sidecar.common.system import clock
+from gluster_sidecar.common.system.threads import keep_on
+from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
+from gluster_sidecar.contract.claims import Report, Restored, State
+from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.csi.claims import (
     auditor,
     folder_notes,
     housekeeping,
@@ -21,22 +31,12 @@ from gluster_sidecar.claims import (
     set_aside_watcher,
     space,
 )
-from gluster_sidecar.claims.copies import Copies
-from gluster_sidecar.claims.provisioner import Provisioner
-from gluster_sidecar.claims.records import Damaged, Record
-from gluster_sidecar.claims.removal import Removals
-from gluster_sidecar.claims.store import Store
-from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
-from gluster_sidecar.contract.claims import Report, Restored, State
-from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.contract.traffic import INTERVAL_SECONDS
+from gluster_sidecar.csi.claims.copies import Copies
+from gluster_sidecar.csi.claims.provisioner import Provisioner
+from gluster_sidecar.csi.claims.records import Damaged, Record
+from gluster_sidecar.csi.claims.removal import Removals
+from gluster_sidecar.csi.claims.store import Store
 from gluster_sidecar.errors import ApiError, SidecarError
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.election import RENEW_SECONDS, Lease
-from gluster_sidecar.kube.event_recorder import USERS_SECONDS, Event, EventRecorder
-from gluster_sidecar.system import clock
-from gluster_sidecar.system.threads import keep_on
 
 from . import report
 from .cluster import Cluster

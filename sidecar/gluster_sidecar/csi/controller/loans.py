@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from gluster_sidecar.claims.records import Record
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.contract import (
     BORROW_ANNOTATION,
     READERS_ANNOTATION,
     WRITERS_ANNOTATION,
     claims,
     mount_options,
-    shares,
     volume_attributes,
 )
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.csi import shares
+from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api, find
 
 
 @dataclass(frozen=True, slots=True)

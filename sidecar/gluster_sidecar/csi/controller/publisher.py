@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Final
 
 from gluster_sidecar.codec import encode
+from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract import CLAIMS_ANNOTATION, CLAIMS_NAME
 from gluster_sidecar.contract.claims import REPORT_KEY, Report
-from gluster_sidecar.kube.client import Api
 
 RENEW_SECONDS: Final = 60.0
 """What has not changed is written again this often, so that a reader can tell a dead controller."""

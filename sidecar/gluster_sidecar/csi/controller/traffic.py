@@ -14,17 +14,25 @@ from http.client import HTTPConnection, HTTPException
 from typing import Final
 
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.traffic import (
+    NO_COUNTS,
+    PATH,
+    FolderTraffic,
+    Rates,
+    Reading,
+    Report,
+    total,
+)
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.contract import CLIENT, PLUGIN_HEALTH_PORT, TRAFFIC_NAME
 from gluster_sidecar.contract.claims import REPORT_KEY
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.contract.pods import has_ended, machine_of
 from gluster_sidecar.contract.replacements import PLUGIN
-from gluster_sidecar.contract.traffic import NO_COUNTS, PATH, FolderTraffic, Rates, Reading, Report, total
 from gluster_sidecar.csi.rpc import LONGEST_ANSWER
 from gluster_sidecar.errors import ObservationError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.informer import Informer
 
 from .cluster import User
 

@@ -17,9 +17,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.common.system import filesystem, nofollow, processes
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.system import filesystem, nofollow, processes
 
 from . import fs_group, mounts
 

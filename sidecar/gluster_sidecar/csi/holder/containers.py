@@ -6,7 +6,7 @@ import os
 from collections.abc import Collection, Iterator
 from pathlib import Path, PurePosixPath
 
-from gluster_sidecar.system.mount_table import Mount, parse
+from gluster_sidecar.common.system.mount_table import Mount, parse
 
 
 def namespaces() -> Iterator[list[Mount]]:

@@ -12,11 +12,11 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.system import filesystem
+from gluster_sidecar.common.system.process_stat import ProcessStat
 from gluster_sidecar.contract import mount_options
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.csi import session
-from gluster_sidecar.system import filesystem
-from gluster_sidecar.system.process_stat import ProcessStat
 
 from . import mounts, traffic
 from .client_reports import Limit, Loss, Reports

@@ -16,14 +16,14 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse import pod
+from gluster_sidecar.common.system import hosts
 from gluster_sidecar.contract import ENCRYPTION_ANNOTATION, GLUSTERD_PORT, NODE_LABEL, Stage
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse import pod
-from gluster_sidecar.system import hosts
 
 log = logging.getLogger(__name__)
 

@@ -15,7 +15,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.system.mount_table import Mount
+from gluster_sidecar.common.system.mount_table import Mount
 
 from . import containers, mounts
 

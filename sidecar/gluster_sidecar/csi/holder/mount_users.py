@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.system.mount_table import Mount, parse
 from gluster_sidecar.contract import CLIENT_FOLDER
-from gluster_sidecar.system.mount_table import Mount, parse
 
 from .mounts import FUSE
 

@@ -13,8 +13,8 @@ import stat
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.system import nofollow
-from gluster_sidecar.system.mount_table import Mount, parse
+from gluster_sidecar.common.system import nofollow
+from gluster_sidecar.common.system.mount_table import Mount, parse
 
 FUSE: Final = "fuse.glusterfs"
 FLOOR: Final = "gluster-floor"

@@ -10,9 +10,9 @@ import time
 from pathlib import Path
 from typing import Final
 
+from gluster_sidecar.common.system.process_stat import ProcessStat
 from gluster_sidecar.csi.leftovers import RECORD
 from gluster_sidecar.csi.target_store import Record
-from gluster_sidecar.system.process_stat import ProcessStat
 
 IN_USE: Final = (
     "the old client cannot hand its mounts over, and is replaced once no pod there uses the volume:"

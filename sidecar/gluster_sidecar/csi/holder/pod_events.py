@@ -6,12 +6,12 @@ from collections.abc import Callable, Collection, Iterable
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.common.formats.data_state import WORDS, DataState
+from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.contract import DATA_ANNOTATION, REMOUNTED_REASON, SUBPATH_GONE_REASON, claims
-from gluster_sidecar.contract.data_state import WORDS, DataState
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.event_recorder import Event, EventRecorder
 
 from .client_reports import Limit, Loss
 from .subpaths import SubPath

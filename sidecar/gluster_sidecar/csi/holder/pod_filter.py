@@ -7,14 +7,14 @@ import os
 import threading
 from collections.abc import Callable, Iterable
 
+from gluster_sidecar.common.firewall import rules
+from gluster_sidecar.common.firewall.nftables import NO_MACHINES, TURN_SECONDS, PacketFilter
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
+from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import FILTER
 from gluster_sidecar.contract.settings import MACHINES, Settings
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.firewall import rules
-from gluster_sidecar.firewall.nftables import NO_MACHINES, TURN_SECONDS, PacketFilter
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, EventRecorder
-from gluster_sidecar.system.threads import keep_on
 
 from .hosts_file import watch_members
 from .stale_tables import StaleTables

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from gluster_sidecar.common.formats.recovery import Phase, Recovery, parse_recovery
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, backup
-from gluster_sidecar.contract.recovery import Phase, Recovery, parse_recovery
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.kube import Object
 
 
 class RecoveryGate:

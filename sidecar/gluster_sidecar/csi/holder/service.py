@@ -15,14 +15,15 @@ from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar.codec import decode, encode
-from gluster_sidecar.contract import claims, traffic
+from gluster_sidecar.common.formats import traffic
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.system import filesystem
+from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc, session
 from gluster_sidecar.csi.call_limits import SHORT_SECONDS, CallLimiter
 from gluster_sidecar.csi.target_store import Record
-from gluster_sidecar.kube import Object
-from gluster_sidecar.system import filesystem
 
 from . import containers, mounts
 from .client_reports import Limit, Loss

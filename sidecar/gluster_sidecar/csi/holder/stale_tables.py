@@ -7,9 +7,9 @@ import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from gluster_sidecar.firewall import rules
-from gluster_sidecar.firewall.nftables import FilterError, nft
-from gluster_sidecar.gluster import connections
+from gluster_sidecar.common.firewall import rules
+from gluster_sidecar.common.firewall.nftables import FilterError, nft
+from gluster_sidecar.common.gluster import connections
 
 log = logging.getLogger(__name__)
 

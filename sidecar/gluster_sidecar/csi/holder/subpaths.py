@@ -23,7 +23,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.system import filesystem, mount_table, processes
+from gluster_sidecar.common.system import filesystem, mount_table, processes
 
 from . import mounts, subpath_probe
 from .subpath_probe import GONE, UNKNOWN

@@ -22,12 +22,12 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Final
 
+from gluster_sidecar.common.system import filesystem
+from gluster_sidecar.common.system.mount_table import Mount
 from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
-from gluster_sidecar.system import filesystem
-from gluster_sidecar.system.mount_table import Mount
 
 from . import bind_mount, mount_stack, mounts
 from .fuse_client import Client

@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final, cast
 
-from gluster_sidecar.contract.traffic import NO_COUNTS, Counts, Reading, folder_of
+from gluster_sidecar.common.formats.traffic import NO_COUNTS, Counts, Reading, folder_of
 from gluster_sidecar.csi.target_store import Record
 
 log = logging.getLogger(__name__)

@@ -9,10 +9,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.election import Lease, LeaseRenewer
 from gluster_sidecar.contract.replacements import HAND_OVER_LEASES
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.election import Lease, LeaseRenewer
 
 log = logging.getLogger(__name__)
 

@@ -10,13 +10,13 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from gluster_sidecar.common.kube import Object, parse
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.kube.parse.client_pods import ClientPod, client_pod, successors
 from gluster_sidecar.contract import CLIENT, CLIENT_WAITS_REASON, SIDECAR_CONTAINER
 from gluster_sidecar.contract.replacements import HAND_OVER_LEASES
-from gluster_sidecar.kube import Object, parse
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.kube.event_recorder import Event, EventRecorder
-from gluster_sidecar.kube.informer import Informer
-from gluster_sidecar.kube.parse.client_pods import ClientPod, client_pod, successors
 
 from .turns import Turns
 

@@ -11,10 +11,10 @@ import threading
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from gluster_sidecar.common.kube import Object, parse
+from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.contract import ZONE_LABEL
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.kube import Object, parse
-from gluster_sidecar.kube.client import Api
 
 log = logging.getLogger(__name__)
 

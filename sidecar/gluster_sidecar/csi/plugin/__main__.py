@@ -13,6 +13,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.common.firewall.exposure import keep_knocking
+from gluster_sidecar.common.formats.traffic import PATH
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.system import logs, signals
+from gluster_sidecar.common.system.http_server import serve_text
+from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import (
     KNOCK_AT,
     MACHINE_VARIABLE,
@@ -23,16 +29,10 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.contract.traffic import PATH
 from gluster_sidecar.csi import grpc_server, leftovers, rpc
 from gluster_sidecar.csi.leftovers import CSI_SOCKET, KEEPER_SOCKET
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import ApiError, SettingsError
-from gluster_sidecar.firewall.exposure import keep_knocking
-from gluster_sidecar.kube.client import Api
-from gluster_sidecar.system import logs, signals
-from gluster_sidecar.system.http_server import serve_text
-from gluster_sidecar.system.threads import keep_on
 
 from . import traffic
 from .attacher import Attacher

@@ -14,14 +14,14 @@ from contextlib import contextmanager, suppress
 from pathlib import Path, PurePosixPath
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.attachments import Attachments
+from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.contract.attachments import is_exclusive, is_single_node
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError, Conflict
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.attachments import Attachments
-from gluster_sidecar.kube.client import Api, find
 
 log = logging.getLogger(__name__)
 

@@ -7,7 +7,8 @@ from http import HTTPStatus
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.contract import CLIENT, traffic
+from gluster_sidecar.common.formats import traffic
+from gluster_sidecar.contract import CLIENT
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi import rpc
 

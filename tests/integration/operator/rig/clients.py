@@ -5,8 +5,8 @@ import time
 from functools import partial
 from urllib.parse import parse_qsl
 
+from gluster_sidecar.common.kube import access, client
 from gluster_sidecar.errors import ApiError, Conflict
-from gluster_sidecar.kube import access, client
 
 _METHODS = {"get": "GET", "create": "POST", "replace": "PUT", "delete": "DELETE"}
 

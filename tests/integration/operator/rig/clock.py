@@ -3,7 +3,7 @@
 import mmap
 import time
 
-from gluster_sidecar.system import clock
+from gluster_sidecar.common.system import clock
 
 _SKIPPED = memoryview(mmap.mmap(-1, 8)).cast("d")
 _real_sleep = time.sleep

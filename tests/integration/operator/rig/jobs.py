@@ -5,7 +5,7 @@ import os
 import signal
 from dataclasses import dataclass
 
-from gluster_sidecar.kube.parse.claims import claims_of
+from gluster_sidecar.common.kube.parse.claims import claims_of
 
 from . import clock, repository, sandbox
 from .api_server import key_of, merged, now

@@ -17,7 +17,7 @@ import time
 import traceback
 from multiprocessing import Pipe
 
-from gluster_sidecar.system import libc
+from gluster_sidecar.common.system import libc
 
 from . import clients, clock
 

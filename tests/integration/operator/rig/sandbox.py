@@ -6,7 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from gluster_sidecar.system import libc
+from gluster_sidecar.common.system import libc
 
 UNSHARE = ("unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child")
 STATE = Path("/state")

@@ -12,7 +12,6 @@ from datetime import UTC, datetime, timedelta
 from typing import Final
 from urllib.parse import quote
 
-from gluster_sidecar.backup.catalog import Backup, Listed
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
 from gluster_sidecar.cli.commands.change.writers import bound_claims
@@ -20,10 +19,11 @@ from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
 from gluster_sidecar.cli.commands.lookup import new_title, table
 from gluster_sidecar.cli.commands.maintenance_jobs import MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, print_lines
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.backup import Verb
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.status.json_output import plain
+from gluster_sidecar.operations.backup.catalog import Backup, Listed
+from gluster_sidecar.storage_node.status.json_output import plain
 
 from .claims import Targets
 from .jobs import Jobs

@@ -8,24 +8,24 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
-from gluster_sidecar.backup.catalog import Backup, Description
-from gluster_sidecar.claims.meter import NAME_BYTES
 from gluster_sidecar.cli.commands.job_runner import warning
 from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.claims import claims
 from gluster_sidecar.contract import (
     BORROW_ANNOTATION,
     CLUSTER_LABEL,
     RESTORING_ANNOTATION,
     driver_name,
-    marks,
-    shares,
     volume_attributes,
 )
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.refusal import Refusal
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.claims import claims
+from gluster_sidecar.csi import shares
+from gluster_sidecar.csi.claims.meter import NAME_BYTES
+from gluster_sidecar.operations import marks
+from gluster_sidecar.operations.backup.catalog import Backup, Description
 
 BIND_SECONDS: Final = 120.0
 """How long the next PVC may take to be bound."""

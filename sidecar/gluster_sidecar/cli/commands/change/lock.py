@@ -14,13 +14,13 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.jobs import has_finished
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.jobs import has_finished
 
 LABEL: Final = f"{DOMAIN}/changes"
 """On such a Job and its pod: the storage's namespace."""

@@ -7,10 +7,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from gluster_sidecar.cli.commands.lookup import claims_path, find
-from gluster_sidecar.contract import CHANGED_BY_ANNOTATION, RESTORING_ANNOTATION, marks
-from gluster_sidecar.contract.orders import Order, Verb
-from gluster_sidecar.kube.access import Changed, Source, Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.common.kube.access import Changed, Source, Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.contract import CHANGED_BY_ANNOTATION, RESTORING_ANNOTATION
+from gluster_sidecar.operations import marks
+from gluster_sidecar.operations.orders import Order, Verb
 
 
 @dataclass(slots=True)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from gluster_sidecar.contract.shares import change_through_owner
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.csi.shares import change_through_owner
 
 
 def refuse_borrower(claim: Claim, bound: Iterable[Claim]) -> None:

@@ -7,14 +7,14 @@ from functools import cache
 from typing import Final
 
 from gluster_sidecar.cli.commands.lookup import VOLUMES
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source
+from gluster_sidecar.common.kube.parse.claims import Claim, claims, claims_of
 from gluster_sidecar.contract import SAMPLE_APP
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE
 from gluster_sidecar.contract.pods import has_ended
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source
-from gluster_sidecar.kube.parse.claims import Claim, claims, claims_of
 
 from .lock import LABEL
 

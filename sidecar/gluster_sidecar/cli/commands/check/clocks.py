@@ -7,8 +7,8 @@ from collections.abc import Callable
 from datetime import datetime
 from typing import Final
 
-from gluster_sidecar.contract.clocks import CLOCK_TOLERANCE_SECONDS
-from gluster_sidecar.kube.access import Kubectl
+from gluster_sidecar.common.formats.clocks import CLOCK_TOLERANCE_SECONDS
+from gluster_sidecar.common.kube.access import Kubectl
 
 from .results import Result, failed, not_checked, passed
 

@@ -15,10 +15,10 @@ from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.job_runner import INTERRUPTED
 from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
+from gluster_sidecar.common.kube.access import Kubectl, Unavailable
 from gluster_sidecar.contract import CLIENT
-from gluster_sidecar.kube.access import Kubectl, Unavailable
-from gluster_sidecar.status.json_output import plain
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.storage_node.status.json_output import plain
+from gluster_sidecar.storage_node.status.reader import Reader
 
 from . import requirements, storage
 from .machines import Machine, read_machines

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source
+from gluster_sidecar.common.kube.paging import list_pages
 from gluster_sidecar.contract.kubelet import NO_MACHINES
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source
-from gluster_sidecar.kube.paging import list_pages
 
 PAGE: Final = 100
 

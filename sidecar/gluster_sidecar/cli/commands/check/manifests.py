@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.contract import DOMAIN
-from gluster_sidecar.kube import Object
 
 LABEL: Final = f"{DOMAIN}/check"
 CONTAINER: Final = "probe"

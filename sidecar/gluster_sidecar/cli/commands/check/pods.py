@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 
-from gluster_sidecar.kube.access import Unavailable
+from gluster_sidecar.common.kube.access import Unavailable
 
 from .manifests import CONTAINER, PROBE_FILE, PROBE_FOLDER, probe_pod
 from .results import Failure

@@ -8,8 +8,8 @@ from enum import StrEnum
 from typing import Final
 
 from gluster_sidecar.cli.common import UNKNOWN
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.amounts import first_few
-from gluster_sidecar.kube.access import Unavailable
 
 NAMED_MACHINES: Final = 6
 

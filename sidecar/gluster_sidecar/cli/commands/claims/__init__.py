@@ -13,6 +13,7 @@ from gluster_sidecar.cli.commands.change.runner import Consent, add_flags
 from gluster_sidecar.cli.commands.job_runner import exit_code
 from gluster_sidecar.cli.commands.lookup import table, wrong_namespace_error
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.changes import ASIDE_PREFIX
 from gluster_sidecar.contract.claims import (
@@ -21,12 +22,11 @@ from gluster_sidecar.contract.claims import (
     State,
 )
 from gluster_sidecar.errors import SidecarError
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.report import printable
-from gluster_sidecar.status import set_aside
-from gluster_sidecar.status.claims import Listed, listed, summary, without_source
-from gluster_sidecar.status.json_output import plain
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.storage_node.report import printable
+from gluster_sidecar.storage_node.status import set_aside
+from gluster_sidecar.storage_node.status.claims import Listed, listed, summary, without_source
+from gluster_sidecar.storage_node.status.json_output import plain
+from gluster_sidecar.storage_node.status.reader import Reader
 
 from .changes import ClaimChanges
 from .undelete import call_controller, restore

@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.change.marker import Marker
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
@@ -18,15 +17,17 @@ from gluster_sidecar.cli.commands.job_runner import JobFailed, TidyJobRunner
 from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import print_lines
-from gluster_sidecar.contract import driver_name, marks
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, Entry, SetAside, directory
-from gluster_sidecar.contract.orders import Order, Terms, Verb
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.kube.parse.claims import Claim
-from gluster_sidecar.report import printable
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.operations import marks
+from gluster_sidecar.operations.backup.catalog import title_of
+from gluster_sidecar.operations.orders import Order, Terms, Verb
+from gluster_sidecar.storage_node.report import printable
+from gluster_sidecar.storage_node.status.reader import Reader
 
 
 @dataclass(frozen=True, slots=True)

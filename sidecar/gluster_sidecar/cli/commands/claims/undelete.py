@@ -8,6 +8,8 @@ from typing import Any, Final
 from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_title
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.codec import decode
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import CONTROLLER, RESTORING_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import (
     CONTAINER,
@@ -16,8 +18,6 @@ from gluster_sidecar.contract.claims import (
     Restored,
     view_name,
 )
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
 
 SECONDS: Final = 60.0
 

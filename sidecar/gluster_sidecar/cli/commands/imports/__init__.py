@@ -17,14 +17,14 @@ from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_
 from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim, claims
 from gluster_sidecar.contract import CLIENT, IMPORTED_ANNOTATION, mount_options
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.claims import directory
-from gluster_sidecar.contract.imports import FORMS, Kind, Measured, Share, Verb, parse_share
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.claims import Claim, claims
+from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
 
 from .jobs import LABEL, ImportJobs, label_of
 from .placement import machine_for, tolerations

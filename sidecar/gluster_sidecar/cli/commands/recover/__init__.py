@@ -11,15 +11,20 @@ from itertools import product
 from pathlib import PurePosixPath
 from typing import Final
 
-from gluster_sidecar.backup.catalog import title_of
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
-from gluster_sidecar.contract.recovery import Phase, Recovery
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.model import Cluster
-from gluster_sidecar.planner.lost_sets import full_copies, lost_sets, nodes_with_disks, remembered_bricks
-from gluster_sidecar.planner.queries import is_ready, said_lost, the_bricks, the_nodes
+from gluster_sidecar.common.formats.recovery import Phase, Recovery
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.operations.backup.catalog import title_of
+from gluster_sidecar.storage_node.planner.lost_sets import (
+    full_copies,
+    lost_sets,
+    nodes_with_disks,
+    remembered_bricks,
+)
+from gluster_sidecar.storage_node.planner.queries import is_ready, said_lost, the_bricks, the_nodes
 
 from .claims import AffectedClaim, loss_table
 from .objects import old_client_nodes

@@ -9,9 +9,11 @@ from datetime import datetime, timedelta
 from pathlib import PurePosixPath
 from typing import Final
 
-from gluster_sidecar.backup.catalog import Backup
 from gluster_sidecar.cli.commands.backup.claims import CLASSES
 from gluster_sidecar.cli.commands.lookup import VOLUMES, table
+from gluster_sidecar.common.formats.recovery import DeclaredClaim, Survivors
+from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.claims import claims
 from gluster_sidecar.contract import BACKUP_ANNOTATION, driver_name
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.changes import overlap
@@ -22,11 +24,9 @@ from gluster_sidecar.contract.claims import (
     is_provisioned,
     parameters,
 )
-from gluster_sidecar.contract.recovery import DeclaredClaim, Survivors
 from gluster_sidecar.contract.refusal import Refusal
-from gluster_sidecar.kube.access import Source, Unavailable
-from gluster_sidecar.kube.parse.claims import claims
-from gluster_sidecar.status.phrases import duration
+from gluster_sidecar.operations.backup.catalog import Backup
+from gluster_sidecar.storage_node.status.phrases import duration
 
 SNAPSHOT_AGE: Final = timedelta(hours=12)
 """A backup from a snapshot may show an instant this long before its own time."""

@@ -19,10 +19,10 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.recovery import Recovery, parse_recovery
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Changed, Source, Unavailable
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, RECOVERY_LOCK_ANNOTATION, STATUS_NAME
-from gluster_sidecar.contract.recovery import Recovery, parse_recovery
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Changed, Source, Unavailable
 
 RENEW_SECONDS: Final = 5.0
 EXPIRY_SECONDS: Final = 30.0

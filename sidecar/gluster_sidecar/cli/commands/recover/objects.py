@@ -12,16 +12,16 @@ from datetime import UTC, datetime, timedelta
 from typing import Final, cast
 
 from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
+from gluster_sidecar.common.formats.recovery import Reported
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Changed, Kubectl, Source, Unavailable
+from gluster_sidecar.common.kube.parse.jobs import container_end, has_finished
 from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, RESTORING_ANNOTATION, backup
 from gluster_sidecar.contract.claims import FOLDER, State
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
-from gluster_sidecar.contract.recovery import Reported
-from gluster_sidecar.kube import Object
-from gluster_sidecar.kube.access import Changed, Kubectl, Source, Unavailable
-from gluster_sidecar.kube.parse.jobs import container_end, has_finished
-from gluster_sidecar.status.claims import parse_report
-from gluster_sidecar.status.reader import Reader
+from gluster_sidecar.storage_node.status.claims import parse_report
+from gluster_sidecar.storage_node.status.reader import Reader
 
 from .lock import RecoveryLock
 

@@ -9,15 +9,13 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Final
 
-from gluster_sidecar.backup.catalog import Backup
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
 from gluster_sidecar.cli.commands.change.writers import bound_claims
 from gluster_sidecar.cli.commands.job_runner import JobFailed
 from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import marks
-from gluster_sidecar.contract.recovery import (
+from gluster_sidecar.common.formats.recovery import (
     BUSY,
     FROM_STDIN,
     Answer,
@@ -27,13 +25,15 @@ from gluster_sidecar.contract.recovery import (
     Request,
     Verb,
 )
-from gluster_sidecar.kube.access import Unavailable
-from gluster_sidecar.model import Cluster
-from gluster_sidecar.planner.lost_sets import returned_sets
-from gluster_sidecar.status.overview import status
-from gluster_sidecar.status.reader import Reader
-from gluster_sidecar.status.snapshot import picture
-from gluster_sidecar.status.view import Copy, Set, View
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.operations import marks
+from gluster_sidecar.operations.backup.catalog import Backup
+from gluster_sidecar.storage_node.planner.lost_sets import returned_sets
+from gluster_sidecar.storage_node.status.overview import status
+from gluster_sidecar.storage_node.status.reader import Reader
+from gluster_sidecar.storage_node.status.snapshot import picture
+from gluster_sidecar.storage_node.status.view import Copy, Set, View
 
 from .claims import AffectedClaim, added_up, affected_claims, snapshot_titles, with_enclosing
 from .lock import RecoveryLock, status_metadata

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
-from gluster_sidecar.tools.inventory import UNREADABLE, InventoryEntry, Place
+from gluster_sidecar.storage_node.tools.inventory import UNREADABLE, InventoryEntry, Place
 
 Row = tuple[InventoryEntry, ...]
 """What each copy has at one place, in the order of the set."""

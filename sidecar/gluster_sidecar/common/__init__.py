@@ -1,0 +1,1 @@
+"""What several programs of the image use, but the stack does not."""

@@ -1,0 +1,1 @@
+"""What one program of the image writes and another reads. Pure."""

@@ -1,0 +1,232 @@
+"""A minimal client for the Kubernetes API; only it and `pod_exec` make HTTP requests.
+
+It uses urllib3, because the official client alone needs more memory than the whole sidecar may use (40 MB).
+No urllib3 error escapes this module.
+"""
+
+from __future__ import annotations
+
+import json
+import ssl
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from email.utils import parsedate_to_datetime
+from pathlib import Path
+from typing import Final
+from urllib.parse import urlencode
+
+import urllib3
+
+from gluster_sidecar.common.system import clock
+from gluster_sidecar.contract import FIELD_MANAGER
+from gluster_sidecar.contract.metrics import Tally
+from gluster_sidecar.errors import ApiError, Conflict
+
+from . import Object, pod_exec
+
+SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+ANSWER_SECONDS: Final = 10
+PROMPT_SECONDS: Final = 2
+"""A slower answer says too little about the server's clock."""
+WATCH_SECONDS: Final = 240
+"""The API server ends a watch after this long."""
+SILENCE_SECONDS: Final = 90
+"""A watch that is silent for this long is closed, because its connection may have died unnoticed. The server
+sends a bookmark about every minute, but does not guarantee it: Kubernetes 1.34 may send none for many minutes
+if no pod changes."""
+
+
+class WatchTimeout(ApiError):
+    """A watch received nothing for `SILENCE_SECONDS`: nothing happened, or its connection has died."""
+
+
+def _connections(context: ssl.SSLContext | None) -> urllib3.PoolManager:
+    return urllib3.PoolManager(ssl_context=context, retries=False, maxsize=6)
+
+
+class Api:
+    """A client of one API server that authenticates with the pod's token."""
+
+    def __init__(
+        self, server: str, *, token_file: Path | None, context: ssl.SSLContext | Path | None
+    ) -> None:
+        """`context` is an SSL context, or a file of trusted authorities that is reloaded when it changes."""
+        self._server = server
+        self._token_file = token_file
+        self._context = context
+        self._trusted = ""
+        self._server_time_at_boot: float | None = None
+        self.tally = Tally()
+        """Counts the requests (`metrics.METRICS`)."""
+        self._pool = _connections(None if isinstance(context, Path) else context)
+        self._follow_authorities()
+
+    @classmethod
+    def in_cluster(cls, environ: Mapping[str, str]) -> Api:
+        """Builds a client from the pod's environment and service account. Raises ApiError outside a pod."""
+        try:
+            host, port = environ["KUBERNETES_SERVICE_HOST"], environ["KUBERNETES_SERVICE_PORT"]
+            host = f"[{host}]" if ":" in host else host
+            return cls(
+                f"https://{host}:{port}",
+                token_file=SERVICE_ACCOUNT / "token",
+                context=SERVICE_ACCOUNT / "ca.crt",
+            )
+        except (KeyError, ApiError) as error:
+            raise ApiError(f"not in a pod of Kubernetes with a service account: {error}") from error
+
+    def _follow_authorities(self) -> None:
+        """Reloads the trusted authorities, which may be rotated while pods run. Raises ApiError."""
+        if not isinstance(self._context, Path):
+            return
+        try:
+            text = self._context.read_text()
+            if text and text == self._trusted:
+                return
+            context = ssl.create_default_context(cafile=self._context)
+        except (OSError, ValueError) as error:
+            raise ApiError(f"{self._context} cannot be read: {error}") from error
+        # Python 3.13 checks certificates more strictly than Kubernetes' own clients. For example, it requires
+        # a key identifier that the authorities of older clusters omit.
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        self._pool, self._trusted = _connections(context), text
+
+    def _credentials(self) -> dict[str, str]:
+        """Rereads the token for each request: bound tokens rotate within the hour (mistake 5)."""
+        headers = {}
+        if self._token_file is not None:
+            try:
+                headers["Authorization"] = f"Bearer {self._token_file.read_text().strip()}"
+            except (OSError, ValueError) as error:
+                raise ApiError(f"the token of this pod cannot be read: {error}") from error
+        return headers
+
+    def server_time(self) -> float | None:
+        """Returns the server's time in seconds since the epoch, to about a second. It sends no request, so
+        it returns None before the first answer."""
+        return None if self._server_time_at_boot is None else self._server_time_at_boot + clock.now()
+
+    def _note_time(self, date: str, asked: float) -> None:
+        if (answered := clock.now()) - asked < PROMPT_SECONDS:
+            with suppress(ValueError):
+                middle_of_second = parsedate_to_datetime(date).timestamp() + 0.5
+                self._server_time_at_boot = middle_of_second - (asked + answered) / 2
+
+    def _open(
+        self, method: str, path: str, *, body: object, content: str, query: Mapping[str, str], seconds: float
+    ) -> urllib3.BaseHTTPResponse:
+        self._follow_authorities()
+        headers = {"Accept": "application/json", "Content-Type": content, **self._credentials()}
+        self.tally["gluster_sidecar_api_requests_total", "WATCH" if "watch" in query else method] += 1
+        url = f"{self._server}{path}?{urlencode(query)}" if query else self._server + path
+        asked = clock.now()
+        try:
+            answer = self._pool.request(
+                method,
+                url,
+                body=None if body is None else json.dumps(body),
+                headers=headers,
+                timeout=urllib3.Timeout(connect=5, read=seconds),
+                preload_content=False,
+            )
+        except (urllib3.exceptions.HTTPError, OSError) as error:
+            raise ApiError(f"Kubernetes does not answer {method} {path}: {error}") from error
+        if answer.status >= 400:
+            text = ""
+            try:
+                text = answer.read().decode(errors="replace")
+                text = json.loads(text)["message"]
+            except (urllib3.exceptions.HTTPError, OSError, ValueError, KeyError, TypeError):
+                text = text[:200]
+            kind = Conflict if answer.status == 409 else ApiError
+            raise kind(f"{method} {path}: {text}", answer.status)
+        self._note_time(answer.headers.get("Date", ""), asked)
+        return answer
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        *,
+        content: str = "application/json",
+        query: Mapping[str, str] | None = None,
+    ) -> Object:
+        """Sends one request and returns the decoded response. Raises ApiError, or Conflict for 409."""
+        answer = self._open(
+            method, path, body=body, content=content, query=query or {}, seconds=ANSWER_SECONDS
+        )
+        try:
+            decoded: Object = json.loads(answer.read())
+        except (urllib3.exceptions.HTTPError, OSError, ValueError) as error:
+            raise ApiError(f"{method} {path}: incomplete answer: {error}") from error
+        return decoded
+
+    def get(self, path: str, query: Mapping[str, str] | None = None) -> Object:
+        return self.request("GET", path, query=query)
+
+    def merge(self, path: str, change: object) -> Object:
+        """A JSON merge patch under our field manager."""
+        return self.request(
+            "PATCH",
+            path,
+            change,
+            content="application/merge-patch+json",
+            query={"fieldManager": FIELD_MANAGER},
+        )
+
+    def create(self, path: str, body: object) -> Object:
+        return self.request("POST", path, body, query={"fieldManager": FIELD_MANAGER})
+
+    def replace(self, path: str, body: object) -> Object:
+        """Sends a PUT, which is a compare-and-swap if `body` has a resourceVersion."""
+        return self.request("PUT", path, body, query={"fieldManager": FIELD_MANAGER})
+
+    def delete(self, path: str, options: Object) -> Object:
+        """`options` holds fields of DeleteOptions, such as preconditions."""
+        return self.request("DELETE", path, {"apiVersion": "v1", "kind": "DeleteOptions", **options})
+
+    def execute(self, pod: str, container: str, command: tuple[str, ...], seconds: float) -> str:
+        """Runs a command in the pod with the API path `pod`, and returns its output. Raises ApiError."""
+        self._follow_authorities()
+        query = urlencode({"container": container, "command": command, "stdout": "true"}, doseq=True)
+        context = self._pool.connection_pool_kw["ssl_context"]
+        return pod_exec.run(f"{self._server}{pod}/exec?{query}", self._credentials(), context, seconds)
+
+    def watch(self, path: str, query: Mapping[str, str]) -> Iterator[Object]:
+        """The events of a watch until the server ends it. Raises ApiError, or WatchTimeout."""
+        answer = self._open(
+            "GET",
+            path,
+            body=None,
+            content="application/json",
+            query={
+                **query,
+                "watch": "true",
+                "allowWatchBookmarks": "true",
+                "timeoutSeconds": str(WATCH_SECONDS),
+            },
+            seconds=SILENCE_SECONDS,
+        )
+        rest = b""
+        try:
+            for chunk in answer.stream(65536):
+                *lines, rest = (rest + chunk).split(b"\n")
+                for line in lines:
+                    if line.strip():
+                        yield json.loads(line)
+        except urllib3.exceptions.ReadTimeoutError as error:
+            raise WatchTimeout(f"watch of {path}: nothing for {SILENCE_SECONDS} s") from error
+        except (urllib3.exceptions.HTTPError, OSError, ValueError) as error:
+            raise ApiError(f"watch of {path} broke: {error}") from error
+        finally:
+            answer.close()
+
+
+def find(api: Api, path: str) -> Object | None:
+    try:
+        return api.get(path)
+    except ApiError as error:
+        if error.status != 404:
+            raise
+        return None

@@ -1,0 +1,56 @@
+"""The pods of the clients' DaemonSet. During an upgrade, a machine has two. Pure."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.contract.pods import has_ended, machine_of
+
+
+@dataclass(frozen=True, slots=True)
+class ClientPod:
+    name: str
+    uid: str
+    machine: str
+    created: str
+    image: str
+    is_ready: bool
+    """It has held the mounts of its machine."""
+    is_terminating: bool
+    obstacle: str
+    """Why its container does not run; empty if it does."""
+    has_ended: bool = False
+    is_scheduled: bool = True
+
+
+def client_pod(item: Object) -> ClientPod:
+    meta, spec, status = item["metadata"], item["spec"], item.get("status") or {}
+    conditions = {condition["type"]: condition for condition in status.get("conditions") or ()}
+    state = (status.get("containerStatuses") or [{}])[0].get("state") or {}
+    cause = state.get("waiting") or state.get("terminated") or conditions.get("PodScheduled") or {}
+    obstacle = ": ".join(filter(None, (cause.get("reason"), cause.get("message")))) or "Pending"
+    return ClientPod(
+        name=meta["name"],
+        uid=meta.get("uid", ""),
+        machine=machine_of(item),
+        created=meta.get("creationTimestamp", ""),
+        image=(spec.get("containers") or [{}])[0].get("image", ""),
+        is_ready=conditions.get("Ready", {}).get("status") == "True",
+        is_terminating="deletionTimestamp" in meta,
+        obstacle="" if "running" in state else obstacle,
+        has_ended=has_ended(item),
+        is_scheduled=bool(spec.get("nodeName")),
+    )
+
+
+def successors(pods: Iterable[ClientPod]) -> list[ClientPod]:
+    """Returns the pods that wait to take over from an older one, by machine."""
+    by_machine = defaultdict[str, list[ClientPod]](list)
+    for pod in sorted(pods, key=lambda pod: (pod.machine, pod.created, not pod.is_ready)):
+        if not pod.has_ended:
+            by_machine[pod.machine].append(pod)
+    newest = (rivals[-1] for rivals in by_machine.values() if len(rivals) > 1)
+    return [pod for pod in newest if not pod.is_ready and not pod.is_terminating]

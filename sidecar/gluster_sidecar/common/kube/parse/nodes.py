@@ -1,0 +1,59 @@
+"""The pod, controller and claim of a node."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import TYPE_CHECKING
+
+from gluster_sidecar.common.model import Guarded, Pod
+from gluster_sidecar.contract import (
+    BRICKS_ANNOTATION,
+    NODE_LABEL,
+    TEMPLATE_ANNOTATION,
+)
+from gluster_sidecar.contract.pods import has_ended
+
+if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
+    from gluster_sidecar.common.kube import Object
+
+
+def pod(item: Object) -> Pod | None:
+    """A node's pod; None for one that has ended or has no node number."""
+    meta, status = item["metadata"], item.get("status", {})
+    number = (meta.get("labels") or {}).get(NODE_LABEL, "")
+    if not number.isdecimal() or has_ended(item):
+        return None
+    conditions = {c["type"]: c["status"] for c in status.get("conditions") or ()}
+    return Pod(
+        node=int(number),
+        name=meta["name"],
+        created=datetime.fromisoformat(meta["creationTimestamp"].replace("Z", "+00:00")),
+        address=status.get("hostIP"),
+        running=status.get("phase") == "Running",
+        ready=conditions.get("Ready") == "True",
+        terminating="deletionTimestamp" in meta,
+        uid=meta.get("uid", ""),
+        template=(meta.get("annotations") or {}).get(TEMPLATE_ANNOTATION, ""),
+    )
+
+
+def guarded(item: Object) -> tuple[int, Guarded] | None:
+    """A node's number, and its controller or claim; None for an object without a node number."""
+    meta, spec, status = item["metadata"], item.get("spec") or {}, item.get("status") or {}
+    template = spec.get("template") or {}
+    number = (meta.get("labels") or {}).get(NODE_LABEL, "")
+    if not number.isdecimal():
+        return None
+    marks = (template.get("metadata") or {}).get("annotations") or {}
+    return int(number), Guarded(
+        bricks=bricks_guarded(item),
+        terminating="deletionTimestamp" in meta,
+        template=marks.get(TEMPLATE_ANNOTATION, ""),
+        # Provisional: see `Observer._bound`. A claim that names no volume gets a new one.
+        released=status.get("phase") == "Pending" and "volumeName" in spec,
+    )
+
+
+def bricks_guarded(item: Object) -> frozenset[str]:
+    """Paths of the bricks that the guard on a controller or claim names."""
+    return frozenset((item["metadata"].get("annotations") or {}).get(BRICKS_ANNOTATION, "").split())

@@ -1,0 +1,244 @@
+"""The Kubernetes side of the model: pods, member objects, the plan and the leader's notes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from functools import cached_property
+
+from gluster_sidecar.common.formats.lock_waits import LockWait
+from gluster_sidecar.common.formats.recovery import Phase, Recovery
+from gluster_sidecar.contract import Marked, MemberState, Stage
+
+
+@dataclass(frozen=True, slots=True)
+class Pod:
+    """A node's pod as Kubernetes shows it."""
+
+    node: int
+    name: str
+    created: datetime
+    address: str | None
+    """The machine's address, because the pod uses the host network; None until it has one."""
+    running: bool
+    ready: bool
+    terminating: bool
+    uid: str = ""
+    template: str = ""
+    """Mark of the template it was made from."""
+
+
+@dataclass(frozen=True, slots=True)
+class Blame:
+    """What a brick reports about another brick of its set."""
+
+    process: str
+    """The other brick's process that the report refers to; empty if unknown."""
+    blamed: bool
+    """Whether the other brick lacks something that this one has."""
+
+
+@dataclass(frozen=True, slots=True)
+class Unclean:
+    """A machine's start without a clean shutdown before it, that is, after a power cut."""
+
+    life: str
+    """Identifies this start."""
+    since: int
+    """The disk may lack changes made after this time, in seconds since the epoch."""
+    latest: int = 0
+    """The time of the latest change on the brick, in milliseconds since the epoch. It is by the volume's
+    clock, so a change has the same time on every copy."""
+    blames: frozenset[str] = frozenset()
+    """The other bricks that the marks on its disk blamed at this start."""
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """A member object: what the stack asks of a node, and the state that its sidecar reports."""
+
+    node: int
+    terminating: bool
+    """The stack asks to drain it."""
+    held: bool
+    """Our finalizer is on it."""
+    joined: bool = False
+    state: MemberState = MemberState.STARTING
+    uuid: str | None = None
+    op_version: str | None = None
+    max_op_version: int | None = None
+    brick: str = ""
+    """Its brick in the volume, if any."""
+    process: str = ""
+    """Identifies the running brick process. Changes with each start."""
+    blames: Mapping[str, Blame] = field(default_factory=dict)
+    """Its brick's last report on each other brick of the set. Unknown ones are absent."""
+    unhealed: tuple[str, ...] = ()
+    """As `MemberKey.UNHEALED`."""
+    unmoved: tuple[str, ...] = ()
+    """As `MemberKey.UNMOVED`."""
+    lock_waits: tuple[LockWait, ...] = ()
+    """As `MemberKey.LOCK_WAITS`."""
+    stranded: Mapping[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
+    """As `MemberKey.STRANDED`, by brick folder."""
+    unclean: Unclean | None = None
+    """As `MemberKey.UNCLEAN`."""
+    marked: Mapping[str, Marked] = field(default_factory=dict)
+    """As `MemberKey.MARKED`."""
+    knows: frozenset[int] = frozenset()
+    place: str | None = None
+    """Path for its next brick: one that never held a brick. None: its disk could not be read."""
+    earlier: frozenset[str] | None = None
+    """As `MemberKey.EARLIER`; None if the sidecar's release is too old to report it."""
+    spare: bool = False
+    disk: str = ""
+    """Why its disk accepts no writes, as last reported; empty if it accepts them."""
+    exposed: str = ""
+    """Why its ports are open to everyone instead of only to machines; empty if they are not."""
+    encryption: Stage | None = None
+    """The stage in which it opens and accepts connections."""
+    plain: frozenset[str] = frozenset()
+    plain_before: frozenset[str] = frozenset()
+    """As `MemberKey.PLAIN` and `PLAIN_BEFORE`."""
+    lost: frozenset[str] = frozenset()
+    """The bricks that it last reported as missing from its disk. They are named because the node may not know
+    yet that one was replaced."""
+    heals: int | None = None
+    """The last reported number of entries on its brick that another brick of the set lacks."""
+    caught_up: str = ""
+    """The `Notes.watch` in which it last reported its brick as in sync; empty if it has not."""
+    start_asked: str = ""
+    start_granted: str = ""
+    """As `MemberKey.START_ASKED` and `START_GRANTED`."""
+    used: int | None = None
+    free: int | None = None
+    """Bytes of its disk."""
+    inodes_used: int | None = None
+    inodes_free: int | None = None
+    waits: str = ""
+    """What it waits for while it does not serve, as last reported."""
+    left: Mapping[str, tuple[int, tuple[str, ...]]] | None = None
+    """Per brick folder, the number of files found after the brick left the volume, and the first few names.
+    None if not scanned."""
+    left_plan: str = ""
+    """The `Plan.version` that the node knew during that scan."""
+    search: str = ""
+    """As `MemberKey.SEARCH`."""
+    searched: str | None = None
+    """The `search` that it has completed; None if the sidecar's release is too old to search."""
+    found: tuple[str, ...] = ()
+    """A few of the files that it found."""
+    leaves: bool = False
+    """Whether the sidecars created this object for a leaving node."""
+    override: str = ""
+    """As `contract.OVERRIDE_ANNOTATION`."""
+    files: int | None = None
+    """As `MemberKey.FILES`. No rule reads it."""
+
+    @property
+    def copy(self) -> str:
+        """Its brick and process, which an override must name. Empty while the brick is down."""
+        return f"{self.brick} {self.process}" if self.brick and self.process else ""
+
+    @property
+    def is_restarting(self) -> bool:
+        """Whether it has permission to restart glusterd and has not yet reported the restart."""
+        return bool(self.start_asked) and self.start_asked == self.start_granted
+
+
+@dataclass(frozen=True, slots=True)
+class Guarded:
+    """A node's controller or claim, which must not be deleted while the node's disk holds data."""
+
+    bricks: frozenset[str] = frozenset()
+    """Paths of bricks on the disk that may hold data (`contract.BRICKS_ANNOTATION`)."""
+    terminating: bool = False
+    template: str = ""
+    """Controllers only: the mark in the pod template."""
+    released: bool = False
+    """Claims only: whether it waits for a PersistentVolume that still refers to a deleted claim."""
+
+
+@dataclass(frozen=True)
+class Plan:
+    """What the stack asks of the cluster as a whole."""
+
+    nodes: frozenset[int]
+    spares: frozenset[int] = frozenset()
+    """Nodes beyond `nodes` that wait to take the place of one that stays away."""
+    template: str = ""
+    """Mark of the pod template that every node shall run; empty for any."""
+    options: Mapping[str, str] = field(default_factory=dict)
+    """Volume options that win over our own."""
+    encrypted: bool = False
+    """Whether connections between machines must be encrypted."""
+    holds_op_version: bool = False
+    """Whether the operating version must stay, so that an upgrade can be undone."""
+    grace_seconds: int | None = None
+    """How long a node may stay away before a spare takes its place; None for ever."""
+    mark: str = ""
+    """The value of `settled` once the cluster matches this plan."""
+    version: str = ""
+    """Changes whenever the plan is written."""
+    third_copy: str = ""
+    zones: tuple[str, ...] = ()
+    """As `PlanKey.THIRD_COPY` and `ZONES`."""
+
+    def zone_of(self, node: int | None) -> str:
+        return self.zones[(node - 1) % len(self.zones)] if self.zones and node else ""
+
+    @cached_property
+    def named(self) -> frozenset[int]:
+        """All nodes that it names."""
+        return self.nodes | self.spares
+
+    @property
+    def is_read(self) -> bool:
+        """False for the placeholder of an unreadable plan (`kube.parse.as_it_is`)."""
+        return bool(self.mark)
+
+
+@dataclass(frozen=True, slots=True)
+class Notes:
+    """What the leader records in the status object for later leaders."""
+
+    balanced: frozenset[str] = frozenset()
+    """Bricks over which the data is known to be spread."""
+    rebalance_bricks: frozenset[str] = frozenset()
+    """Bricks for which a rebalance was asked for last."""
+    rebalance_after: str = ""
+    """The id of the last rebalance before that request, to tell an old result from a new one."""
+    in_sync: frozenset[str] = field(default=frozenset(), metadata={"stored": "whole"})
+    """Bricks that are known to have every write."""
+    encryption: Stage | None = None
+    """The stage that all nodes and clients must adopt; None if GlusterFS's options decide."""
+    begins_encrypted: bool = False
+    """Whether the stack asks for encryption ahead of its first plan."""
+    differences: int | None = None
+    """As `contract.DIFFERENCES_ANNOTATION`. No rule reads it."""
+    scrubbed: int | None = None
+    """As `contract.SCRUBBED_ANNOTATION`. No rule reads it."""
+    watch: str = ""
+    """The published id of the leader's uninterrupted series of observations."""
+    unproven: frozenset[str] = frozenset()
+    """Replacement bricks whose `replace-brick` command is not known to have finished."""
+    replaced: frozenset[str] = frozenset()
+    """Bricks that were replaced."""
+    options: frozenset[str] = frozenset()
+    """Keys of the volume options that were set for the stack."""
+    away: Mapping[int, datetime] = field(default_factory=dict)
+    """Nodes that stay away, and since when."""
+    peers: frozenset[int] = frozenset()
+    """The nodes in the pool, according to the last leader."""
+    recovery: Recovery | None = None
+    """The last one, as `contract.RECOVERY_ANNOTATION`."""
+
+    @property
+    def is_recovering(self) -> bool:
+        return self.recovery is not None and self.recovery.is_running
+
+    @property
+    def given_up(self) -> frozenset[str]:
+        """The bricks that a recovery is to replace now."""
+        return self.recovery.bricks if self.recovery and self.recovery.phase is Phase.BRICKS else frozenset()

@@ -1,0 +1,72 @@
+"""What the Jobs of all changes have in common: how they show a plan, answer their command, and end."""
+
+from __future__ import annotations
+
+import json
+import signal
+import sqlite3
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from gluster_sidecar.codec import encode
+from gluster_sidecar.contract.backup import FAILED
+from gluster_sidecar.errors import SidecarError
+from gluster_sidecar.operations.orders import Outcome, Terms
+from gluster_sidecar.storage_node.report import printable
+
+from .errors import NeedsConsent, Refused, describe
+from .plan import Plan
+from .progress import Progress
+
+
+class Stopped(BaseException):
+    """Kubernetes ends the pod. No Exception, so that it passes the handling of one PVC's errors."""
+
+    def __str__(self) -> str:
+        return "it was stopped; nothing is lost, and the same command goes on from here"
+
+
+@dataclass(frozen=True, slots=True)
+class Gate:
+    """Stands between a plan and its execution."""
+
+    terms: Terms = field(default_factory=Terms)
+    outcome: Outcome = field(default_factory=Outcome)
+
+    def admits(self, plan: Plan, progress: Progress) -> bool:
+        """Shows the plan. Returns False in a dry run. Raises Refused or NeedsConsent."""
+        for line in plan.lines():
+            progress.say(line)
+        plan.require_allowed(self.terms)
+        if self.terms.dry_run:
+            return False
+        self.outcome.has_begun = True
+        if not plan.only_adds:
+            self.outcome.displacing += (plan.title,)
+        return True
+
+
+def say(line: str) -> None:
+    print(printable(line), flush=True)
+
+
+def _stop(*_: object) -> None:
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    raise Stopped
+
+
+def run(work: Callable[[], None], outcome: Outcome | None) -> int:
+    """Returns the exit code. Prints the outcome as JSON, and then any failure after FAILED."""
+    signal.signal(signal.SIGTERM, _stop)
+    failure = ""
+    try:
+        work()
+    except (SidecarError, OSError, ValueError, sqlite3.Error, Stopped) as error:
+        failure = describe(error)
+        if outcome is not None:
+            outcome.is_refused, outcome.asks = isinstance(error, Refused), isinstance(error, NeedsConsent)
+    if outcome is not None:
+        print(json.dumps(encode(outcome)), flush=True)
+    if failure:
+        say(f"{FAILED}{failure}")
+    return int(bool(failure))

@@ -1,0 +1,127 @@
+"""Moves loaded files into a PVC that pods may be using. Each appears whole. No link is followed."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.common.system.nofollow import open_directory
+from gluster_sidecar.csi.claims import tree
+from gluster_sidecar.csi.claims.copy_engine import files
+from gluster_sidecar.csi.claims.tree import Attributes, Names
+
+from .aside import Aside, rename_unless_there
+from .entries import Entry
+from .index import Index
+
+MOST_NAMED: Final = 5
+
+
+@dataclass(slots=True)
+class Merge:
+    """Methods raise OSError."""
+
+    overwrite: bool
+    depth: float = 0
+    """That of the path that is restored. The folders above it keep their attributes."""
+    kept: int = 0
+    """The files that were there, and have stayed."""
+    differing: int = 0
+    """Those of them whose kind, size, time, owner or mode is not the source's."""
+    named: list[str] = field(default_factory=list)
+    """The paths of the first few of these."""
+    aside: Aside | None = None
+    """Takes what is replaced. Every command that overwrites has one."""
+    replaces_folders: bool = False
+    is_expendable: Callable[[Entry], bool] = lambda _: False
+    """Whether a file need not be kept when it is replaced."""
+    renamed: Index | None = None
+    """Gets the entries as they are after their renames, which give them new times of change."""
+
+    def adopts(self, target: int, depth: int) -> bool:
+        """Whether a folder that exists gets the attributes of the loaded one."""
+        with os.scandir(target) as entries:
+            return (self.overwrite and depth >= self.depth) or next(entries, None) is None
+
+    def fill(self, source: int, target: int, names: Names = ()) -> None:
+        """Like `move`, with the folder's own attributes. They come first: a repetition would not find the
+        folder empty."""
+        wanted = os.fstat(source)
+        if adopts := self.adopts(target, len(names)):
+            if self.aside:
+                self.aside.note(names, target)
+            copy_attributes(source, target)
+        self.move(source, target, names)
+        if adopts:
+            os.utime(target, ns=(wanted.st_atime_ns, wanted.st_mtime_ns))
+
+    def move(self, source: int, target: int, names: Names = ()) -> None:
+        """Moves what is in one folder into the other. What must not move stays behind."""
+        met = set[str]()
+        # A listing can omit a file that moves between replica sets. The next one has it.
+        for _ in range(2):
+            met.update(listed := sorted(set(os.listdir(source)) - met))
+            if listed and self.aside:
+                added = [name for name in listed if not os.path.lexists(f"{tree.path_of(target)}/{name}")]
+                self.aside.note(names, target, added)
+            for name in listed:
+                while not self._place(source, target, (*names, name)):
+                    pass
+                if self.renamed:
+                    with tree.unless_gone():
+                        self.renamed.add([Entry.of((*names, name), os.lstat(name, dir_fd=target))])
+        os.fsync(target)
+
+    def _place(self, source: int, target: int, names: Names) -> bool:
+        """Returns False if the name has just become free."""
+        with suppress(FileExistsError):
+            rename_unless_there(names[-1], source, target)
+            return True
+        name = names[-1]
+        ours, theirs = (Entry.of(names, os.lstat(name, dir_fd=folder)) for folder in (source, target))
+        if ours.is_folder and theirs.is_folder:
+            with opened(name, source) as loaded, opened(name, target) as present:
+                self.fill(loaded, present, names)
+        elif not self.overwrite or (theirs.is_folder and not self.replaces_folders):
+            self._keep(ours, theirs)
+        elif self.aside and (ours.is_folder or not self.is_expendable(theirs)):
+            self.aside.take(names[:-1], target, [name])
+            return False
+        elif self.aside:
+            with self.aside.dropping(theirs, target):
+                return self._place(source, target, names)
+        else:
+            if ours.is_folder:
+                os.unlink(name, dir_fd=target)
+            os.rename(name, name, src_dir_fd=source, dst_dir_fd=target)
+        return True
+
+    def _keep(self, ours: Entry, theirs: Entry) -> None:
+        self.kept += 1
+        if ours.outline != theirs.outline:
+            self.differing += 1
+            self.named += [f"/{theirs.path}"][: MOST_NAMED - len(self.named)]
+
+
+def opened(name: str | os.PathLike[str], above: int | None = None) -> AbstractContextManager[int]:
+    return open_directory(name, (), os.O_RDONLY, dir_fd=above)
+
+
+@contextmanager
+def keeping_times(folder: Path) -> Iterator[None]:
+    before = folder.stat()
+    yield
+    os.utime(folder, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+def set_attributes(folder: int, wanted: Attributes, xattrs: dict[str, bytes]) -> None:
+    files.remove_other_xattrs(folder, xattrs)
+    files.set_attributes(folder, os.fstat(folder), wanted, xattrs)
+
+
+def copy_attributes(source: int, target: int) -> None:
+    set_attributes(target, Attributes.of(os.fstat(source)), files.xattrs_of(source))

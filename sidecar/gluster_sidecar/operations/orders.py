@@ -1,0 +1,75 @@
+"""What a command tells the Job that changes a PVC, and what that Job answers. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Final
+
+from gluster_sidecar.contract.claims import Entry
+
+IMPORT_FOLDER: Final = ".gluster-import"
+"""In a PVC, while an import works on it. Its Job can reach no other part of the volume."""
+
+
+@dataclass(frozen=True, slots=True)
+class Terms:
+    """The defaults are for commands of releases that send none. Those have asked by themselves."""
+
+    dry_run: bool = False
+    asks: bool = False
+    """Whether the operator has yet to agree."""
+    writers: Mapping[str, str] = field(default_factory=dict)
+    """Names the pods that can write, for each PVC that has any."""
+    in_use: bool = False
+    """Whether to go on in spite of them."""
+
+
+class Verb(StrEnum):
+    REVERT = "revert"
+    UNDO = "undo"
+    COLLECT = "collect"
+    DISCARD = "discard"
+    LIST = "list"
+
+
+@dataclass(frozen=True, slots=True)
+class Order:
+    """For a maintenance Job."""
+
+    verb: Verb
+    id: str = ""
+    """Of the snapshot, or of the set-aside files."""
+    title: str = ""
+    folder: str = ""
+    purpose: str = ""
+    former_mark: str = ""
+    is_last: bool = True
+    """False if the import whose files are collected has not finished."""
+    resumes: bool = False
+    """Whether the PVC is still marked."""
+
+
+@dataclass(slots=True)
+class Outcome:
+    """The Job fills it in as it goes, and prints it however it ends, unless it is killed."""
+
+    has_begun: bool = False
+    is_refused: bool = False
+    asks: bool = False
+    displacing: tuple[str, ...] = ()
+    """The PVCs whose plans do more than add files."""
+    asides: tuple[str, ...] = ()
+    """The IDs of what it has set aside."""
+    needs_collection: bool = False
+    """Whether `IMPORT_FOLDER` has set-aside files."""
+    continues: bool = False
+    """Whether the import needs another Job after that collection."""
+    baseline: str = ""
+    """The next value of `IMPORTED_FILES_ANNOTATION`."""
+    listed: tuple[Entry, ...] = ()
+
+
+def in_use(title: str, pods: str) -> str:
+    return f"{pods} can write to {title}: stop the application first, or add --in-use"

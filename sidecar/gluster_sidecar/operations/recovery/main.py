@@ -1,0 +1,83 @@
+"""`python3 -m gluster_sidecar.recovery VERB VOLUME BRICK -` reads a `Request` and prints an `Answer`, each as
+one line of JSON. Every verb can be repeated.
+
+In place of the dash, the command of 0.3.0 passes each `DeclaredClaim` as an argument.
+"""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import json
+import sys
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.codec import decode
+from gluster_sidecar.common.formats.recovery import BUSY, FROM_STDIN, Answer, DeclaredClaim, Request, Verb
+from gluster_sidecar.common.system.volume_mount import mounted
+from gluster_sidecar.contract import RUN_DIRECTORY
+from gluster_sidecar.csi.claims.volume import Volume
+from gluster_sidecar.errors import SidecarError
+
+from . import survivors
+from .claim_folders import ClaimFolders
+from .fence import Superseded, fenced
+
+LOCK: Final = Path(RUN_DIRECTORY, "gluster-recovery.lock")
+
+
+def survey(brick: Path, request: Request) -> Answer:
+    until = request.since.timestamp() if request.since else None
+    return Answer(
+        survivors={
+            claim.title: survivors.count(brick, claim.folder, claim.backed_up, until)
+            for claim in request.claims
+        }
+    )
+
+
+def perform(verb: Verb, brick: Path, root: Path, request: Request) -> Answer:
+    """Changes the volume that is mounted at `root`. Raises OSError."""
+    folders = ClaimFolders(root, datetime.now(UTC))  # noqa: TID251
+    try:
+        with fenced(Volume(root), request.term):
+            if verb is Verb.FOLDERS:
+                survivors.spread_folders(brick, root)
+            elif verb is Verb.CLAIMS:
+                folders.rebuild(request.claims, request.reported)
+            else:
+                folders.finish(request.claims, request.mark)
+    except Superseded as error:
+        return Answer(later_term=error.term)
+    except BlockingIOError:
+        return Answer(BUSY)
+    except OSError as error:
+        if error.errno == errno.ENOSPC:  # or a repetition would find no room for the fence either
+            Volume(root).remove_abandoned()
+        raise
+    return Answer()
+
+
+def _run(verb: str, volume: str, brick: str, *declared: str) -> Answer:
+    if declared == (FROM_STDIN,):
+        request = decode(Request, json.loads(sys.stdin.readline() or "null"))
+    else:
+        request = Request(tuple(decode(DeclaredClaim, json.loads(text)) for text in declared))
+    if verb == Verb.SURVEY:
+        return survey(Path(brick), request)
+    with LOCK.open("a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return Answer(BUSY)
+        with mounted("localhost", volume, ["--xlator-option=fuse.claims=managed"]) as root:
+            return perform(Verb(verb), Path(brick), root, request)
+
+
+def main() -> Answer:
+    try:
+        return _run(*sys.argv[1:])
+    except (SidecarError, OSError, ValueError) as error:
+        return Answer(str(error))

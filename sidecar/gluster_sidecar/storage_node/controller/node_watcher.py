@@ -1,0 +1,105 @@
+"""Watches the Nodes and passes the addresses of the cluster's machines to the daemon.
+
+A pod on the pod network has its own address, so it does not count as a machine. A pod on the host network has
+the machine's address, as the FUSE clients do.
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable, Iterable, Sequence
+from ipaddress import ip_address
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.attachments import FENCE_LABEL, Attachments
+from gluster_sidecar.common.kube.client import Api
+from gluster_sidecar.common.kube.informer import Informer
+from gluster_sidecar.common.system.run_files import FENCED_FILE, MACHINES_FILE, put
+from gluster_sidecar.errors import ApiError
+
+from .fences import Fences
+
+log = logging.getLogger(__name__)
+
+NODES: Final = "/api/v1/nodes"
+
+
+def essentials(node: Object) -> Object:
+    """Keeps only the name and addresses of a Node. The rest is a hundred times as large."""
+    addresses = (node.get("status") or {}).get("addresses") or []
+    return {"metadata": {"name": node["metadata"]["name"]}, "status": {"addresses": addresses}}
+
+
+def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
+    """Returns the Nodes' addresses in the cluster's network, as two lists: valid and invalid.
+
+    An external address counts only if a Node has no internal one: where outgoing traffic is masqueraded, pods
+    of other machines may appear under it.
+    """
+    found, strange = set[str](), set[str]()
+    for node in nodes:
+        by_kind = {"InternalIP": set[str](), "ExternalIP": set[str]()}
+        for item in node["status"]["addresses"]:
+            if item.get("type") in by_kind:
+                by_kind[item["type"]].add(str(item.get("address")))
+        for text in by_kind["InternalIP"] or by_kind["ExternalIP"]:
+            (found if _is_address(text) else strange).add(text)
+    return sorted(found), sorted(strange)
+
+
+def _is_address(text: str) -> bool:
+    try:
+        ip_address(text)
+    except ValueError:
+        return False
+    return "%" not in text  # rejects an address that is scoped to one link
+
+
+def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
+    """Updates the file. If the machines are not known, leaves it unchanged and returns the reason."""
+    try:
+        found, strange = addresses(nodes())
+    except ApiError as error:
+        return str(error)
+    for text in strange:
+        log.warning("ignoring the invalid Node address %r", text)
+    if not found:
+        return "no Node has an address"  # keep the old list rather than lock everyone out
+    text = "".join(f"{address}\n" for address in found)
+    if not file.exists() or file.read_text() != text:
+        put(file, text)
+        log.info("%d addresses of Kubernetes nodes may connect", len(found))
+    return ""
+
+
+def write_fences(leases: Iterable[Object], nodes: Iterable[Object], fences: Fences) -> None:
+    file, names = Path(FENCED_FILE), {name for lease in leases for name in lease["attachment"].machines}
+    by_name = {node["metadata"]["name"]: addresses([node])[0] for node in nodes}
+    fenced = sorted(fences.addresses(names, by_name))
+    if fenced != (file.read_text().split() if file.exists() else []):
+        put(file, "".join(f"{address}\n" for address in fenced))
+        log.info("fenced addresses: %s", ", ".join(fenced) or "none")
+
+
+def follow(api: Api, namespace: str = "") -> None:
+    """Updates the files in its own thread, so that a new machine need not wait for a cycle of the loop."""
+    changed = threading.Event()
+    informer = Informer(api, NODES, {}, changed.set, keep=essentials)
+    leases = Attachments(api, namespace).informer(FENCE_LABEL, changed.set)
+
+    def run() -> None:
+        before, fences = "", Fences()
+        while changed.wait():
+            changed.clear()
+            if namespace and (known := leases.known()) is not None and (nodes := informer.known()):
+                write_fences(known, nodes, fences)
+            wrong = write_addresses(informer.objects)
+            if wrong and not before:
+                log.warning("keeping the last known Node addresses: %s", wrong)
+            before = wrong
+
+    informer.start()
+    threading.Thread(target=run, name="machines", daemon=True).start()

@@ -1,0 +1,141 @@
+"""Decides which nodes mark and which wait after a power cut (invariant `unclean-is-not-in-sync`). `ranking`
+says which copy wins.
+
+A node that lost power reports it. Each other node of the set marks its recent changes and answers. The node
+marks its own recent changes to match, and then starts glusterd. Both must mark, because neither can find a
+change that only the other has.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from datetime import timedelta
+from typing import Final
+
+from gluster_sidecar.common.model import Cluster, Marking, Member, Standing, Unclean
+from gluster_sidecar.contract import Marked
+
+from .queries import GONE_AFTER, is_ready
+from .ranking import is_ahead, of_running
+
+PATIENCE: Final = timedelta(minutes=3)
+"""How long a glusterd waits for a copy whose node is not Ready: it may have lost power, too, or be gone for
+good. One whose node is Ready has work to do, and is waited for longer."""
+LONGEST: Final = timedelta(minutes=10)
+"""The longest that glusterd waits for any node. A release without this protocol never answers."""
+OWN_STANDING: Final = {
+    Marked.RIGHT: (Standing.AHEAD, Standing.AHEAD),
+    Marked.CONTENTS: (Standing.BEHIND, Standing.AHEAD),
+    Marked.BEHIND: (Standing.BEHIND, Standing.BEHIND),
+}
+"""By a copy's answer: its standing for names, and for contents."""
+OPPOSITE: Final = {Standing.AHEAD: Standing.BEHIND, Standing.BEHIND: Standing.AHEAD}
+
+
+def copies(cluster: Cluster) -> tuple[Member, list[Member]] | None:
+    """Returns this node and the other members of its set; None if it has no brick. Uses their last reports on
+    each other, because glusterd may be down on all of them."""
+    me = cluster.members.get(cluster.me)
+    if me is None or not me.brick or cluster.own.lost:
+        return None
+    # This node's last report may predate the power cut.
+    me = replace(me, unclean=cluster.own.unclean)
+    others = [other for other in cluster.members.values() if other.brick and other.node != me.node]
+    return me, [o for o in others if o.brick in me.blames or me.brick in o.blames]
+
+
+def awaited(cluster: Cluster) -> list[int]:
+    """Nodes that this node's glusterd waits for; none if its machine was stopped cleanly."""
+    unclean, found = cluster.own.unclean, copies(cluster)
+    if unclean is None or found is None:
+        return []
+    waited = cluster.at - (cluster.own.unclean_since or cluster.at)
+    late = waited >= PATIENCE
+    return [
+        other.node
+        for other in found[1]
+        if unclean.life not in other.marked
+        and (is_ready(cluster.pod(other.node)) or not late)
+        and waited < LONGEST
+        and not (other.lost or _went_earlier(cluster, other.node))
+    ]
+
+
+def _went_earlier(cluster: Cluster, node: int) -> bool:
+    """Whether the node has been away for `GONE_AFTER`. Uses the leader's note, because this sidecar has just
+    started. A wrong clock changes only how long glusterd waits."""
+    return cluster.at - cluster.notes.away.get(node, cluster.at) >= GONE_AFTER
+
+
+def may_start(cluster: Cluster) -> bool:
+    """Whether this node waits for no other and has marked what others lack, which it cannot do later."""
+    waited = cluster.at - (cluster.own.unclean_since or cluster.at)
+    busy = cluster.own.unclean is not None and to_mark(cluster) and waited < LONGEST
+    return not busy and not awaited(cluster)
+
+
+def open_cut(cluster: Cluster) -> Unclean | None:
+    """Returns `Own.unclean` for as long as this node must report it.
+
+    If glusterd has started without an answer, the two copies are ranked when the other node is back. Once a
+    report has dropped the cut, it stays dropped.
+    """
+    cut, last = cluster.own.unclean, cluster.members.get(cluster.me)
+    if cut is None or cluster.own.asks_to_start:
+        return cut
+    if last is None or last.unclean != cut or (found := copies(cluster)) is None:
+        return None
+    is_answered = all(cut.life in other.marked for other in _rivals(cluster, *found))
+    return cut if to_mark(cluster) or not (is_answered or last.caught_up) else None
+
+
+def to_mark(cluster: Cluster) -> tuple[Marking, ...]:
+    """Returns the markings that this node's brick still needs after a power cut in its set."""
+    found = copies(cluster)
+    if found is None or _is_booting(cluster):
+        return ()
+    return tuple(one for one in _markings(cluster, *found) if one.name not in cluster.own.marked)
+
+
+def marked(cluster: Cluster) -> dict[str, Marked]:
+    """Returns this node's answers by `Unclean.life`. An answer is final: the copies have changed since."""
+    if _is_booting(cluster):
+        return {}
+    _, others = copies(cluster) or (None, [])
+    asked = {other.unclean.life for other in others if other.unclean}
+    pending = {marking.name for marking in to_mark(cluster)}
+    return {life: cluster.own.marked.get(life, Marked.DONE) for life in asked - pending}
+
+
+def _is_booting(cluster: Cluster) -> bool:
+    """Whether this node's daemon has yet to report if it lost power too."""
+    return cluster.own.was_cut is None and not cluster.own.problem
+
+
+def _rivals(cluster: Cluster, me: Member, others: list[Member]) -> list[Member]:
+    """Returns the copies to compare with. The last report of a replaced or lost brick still names the set."""
+    in_set = [
+        copy
+        for copy in (me, *others)
+        if copy.brick not in cluster.notes.replaced or any(copy.brick in one.blames for one in (me, *others))
+    ]
+    return [other for other in others if me in in_set and other in in_set and not other.lost]
+
+
+def _markings(cluster: Cluster, me: Member, others: list[Member]) -> Iterator[Marking]:
+    for other in _rivals(cluster, me, others):
+        if me.unclean and other.unclean:
+            standing = Standing.AHEAD if is_ahead(cluster, me, other) else Standing.BEHIND
+            since = min(me.unclean.since, other.unclean.since)
+            yield Marking(other.unclean.life, since, me.brick, other.brick, standing, standing)
+        elif cut := other.unclean:
+            answer = of_running(cluster, me, cut, 1 + len(others))
+            names, contents = OWN_STANDING[answer]
+            # A brick that runs again may have accepted writes alone. Blaming it would be a split-brain.
+            if answer is Marked.RIGHT and me.caught_up and not other.process:
+                names = contents = Standing.SURVIVOR
+            yield Marking(cut.life, cut.since, me.brick, other.brick, names, contents, answer)
+        elif (cut := me.unclean) and (its := OWN_STANDING.get(other.marked.get(cut.life, Marked.DONE))):
+            names, contents = (OPPOSITE[standing] for standing in its)
+            yield Marking(f"{cut.life}-{other.node}", cut.since, me.brick, other.brick, names, contents)

@@ -1,0 +1,104 @@
+"""Turns encryption between machines on or off while the volume is in use."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.contract import Stage
+from gluster_sidecar.contract.settings import Settings
+
+from .actions import NoteEncryption, Step, Wait
+from .queries import is_gone, pool_of, the_nodes
+
+_ORDER: Final = (None, *Stage)
+
+
+def encrypt(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Moves one `Stage` at a time, once all nodes have the current one: machines further apart refuse each
+    other. A cluster without a pool starts at the last stage and never has unencrypted connections."""
+    plan, now = cluster.plan, cluster.notes.encryption
+    begins = plan is None and pool_of(cluster).blank and cluster.notes.begins_encrypted
+    if not begins and (plan is None or not plan.is_read):
+        return
+    wanted = begins or (plan is not None and plan.encrypted)
+    target = Stage.REQUIRED if wanted else None
+    if pool_of(cluster).blank:
+        if now != target:
+            yield NoteEncryption(target)
+        elif not understands(cluster, cluster.me):
+            yield Wait(f"storage node {cluster.me} has no keys for encrypted connections yet")
+    elif wanted and now is None and (lost := _lost_note(cluster)):
+        yield NoteEncryption(lost)
+    elif now != target:
+        yield _next(cluster, now, _ORDER[_ORDER.index(now) + (1 if wanted else -1)])
+
+
+def _lost_note(cluster: Cluster) -> Stage | None:
+    """Recovers a lost stage note from the nodes that are present, if all of them still have a stage."""
+    there = [m for n, m in cluster.members.items() if m.joined and not is_gone(cluster, n)]
+    return min((member.encryption for member in there), key=_ORDER.index, default=None)
+
+
+def _next(cluster: Cluster, now: Stage | None, toward: Stage | None) -> Step:
+    if late := [node for node in _late(cluster) if _stage_of(cluster, node) != toward]:
+        return Wait(
+            f"waiting to encrypt connections: {the_nodes(late)} must take stage {now} first", alone=True
+        )
+    if toward is Stage.REQUIRED:
+        if before := renewing(cluster):
+            return Wait(
+                f"waiting to encrypt connections: those of {the_nodes(before)} are renewed first", alone=True
+            )
+        if plain := still_plain(cluster):
+            named = ", ".join(plain)
+            return Wait(
+                f"waiting to refuse connections that are not encrypted: some remain from {named}", alone=True
+            )
+    return NoteEncryption(toward)
+
+
+def _late(cluster: Cluster) -> list[int]:
+    """Returns the nodes that have not adopted the cluster's stage. An absent node does not count: it adopts
+    the stage on its return, before its glusterd starts."""
+    return [n for n in sorted(cluster.members) if not (understands(cluster, n) or is_gone(cluster, n))]
+
+
+def understands(cluster: Cluster, node: int) -> bool:
+    """Whether the node has adopted the cluster's stage, if there is one."""
+    wanted = cluster.notes.encryption
+    return wanted is None or _stage_of(cluster, node) == wanted
+
+
+def _stage_of(cluster: Cluster, node: int) -> Stage | None:
+    return cluster.own.encryption if node == cluster.me else cluster.members[node].encryption
+
+
+def own_stage(cluster: Cluster) -> Stage | None:
+    """Returns this node's desired stage: the cluster's, or its current one while that is unknown."""
+    ends = cluster.plan is not None and cluster.plan.is_read and not cluster.plan.encrypted
+    return cluster.notes.encryption or (None if ends else cluster.own.encryption)
+
+
+def renewing(cluster: Cluster) -> frozenset[int]:
+    """Nodes with plain connections that a restart of their pods encrypts."""
+    wanted = cluster.plan is not None and cluster.plan.encrypted
+    if not wanted or cluster.notes.encryption is not Stage.USED or _late(cluster):
+        return frozenset()
+    return frozenset(node for node, member in cluster.members.items() if member.plain_before)
+
+
+def still_plain(cluster: Cluster) -> list[str]:
+    """Returns the addresses that still have unencrypted connections in stage `USED`."""
+    if cluster.notes.encryption is not Stage.USED:
+        return []
+    return sorted(frozenset[str]().union(*(member.plain for member in cluster.members.values())))
+
+
+def is_changing(cluster: Cluster) -> bool:
+    """Whether a stage change is pending that needs no operator."""
+    target = Stage.REQUIRED if cluster.plan and cluster.plan.encrypted else None
+    if cluster.notes.encryption == target:
+        return False
+    return bool(target is None or _late(cluster) or renewing(cluster) or not still_plain(cluster))

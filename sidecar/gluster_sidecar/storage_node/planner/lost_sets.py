@@ -1,0 +1,131 @@
+"""Finds the replica sets that have no copy left, and gives them empty bricks once an operator has given the
+old ones up (`contract.recovery`)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from gluster_sidecar.common.formats.recovery import LOST_BRICK_OPTION
+from gluster_sidecar.common.model import Brick, Cluster, Volume
+from gluster_sidecar.contract import node_of_host
+from gluster_sidecar.contract.settings import Settings
+
+from . import guard
+from .actions import NoteBalanced, NoteHealth, NoteReplaced, ReplaceBrick, SetOption, Step, Wait
+from .queries import holders_of_bricks, idle_peers, the_nodes, volume_of
+from .replacement import can_take_brick
+from .safety import is_unrecoverable, why_pool_refuses
+from .sets import bricks_on, waiting_nodes
+
+BLANK_DISK = "a blank disk (docs/how-to/replace-disk.md)"
+
+
+def full_copies(volume: Volume) -> Iterator[tuple[int, tuple[Brick, ...]]]:
+    """Yields each set's number, and its bricks without an arbiter or a third copy that is being filled."""
+    return enumerate((copies[: volume.counted_copies] for copies in volume.contents), start=1)
+
+
+def lost_sets(cluster: Cluster, volume: Volume) -> list[int]:
+    """Returns their numbers."""
+    return [
+        number
+        for number, copies in full_copies(volume)
+        if all(is_unrecoverable(cluster, brick) for brick in copies)
+    ]
+
+
+def remembered_bricks(cluster: Cluster) -> frozenset[str]:
+    """For the time in which no glusterd knows the volume."""
+    return cluster.notes.balanced | cluster.notes.in_sync
+
+
+def nodes_with_disks(cluster: Cluster) -> set[int]:
+    """Returns the nodes of `remembered_bricks` that have not reported a blank disk."""
+    lost = {brick for member in cluster.members.values() for brick in member.lost}
+    return {node_of_host(brick.partition(":")[0]) or 0 for brick in remembered_bricks(cluster) - lost}
+
+
+def is_volume_lost(cluster: Cluster) -> bool:
+    """Whether all disks are blank, so that no glusterd knows the volume."""
+    is_unknown = cluster.pool is not None and cluster.pool.volume is None
+    return is_unknown and bool(remembered_bricks(cluster)) and not nodes_with_disks(cluster)
+
+
+def returned_sets(cluster: Cluster, volume: Volume) -> dict[int, set[str]]:
+    """Returns the bricks of each set that was given up, and has a running copy again before any is
+    replaced."""
+    return {
+        number: bricks
+        for number, copies in full_copies(volume)
+        if (bricks := {brick.id for brick in volume.sets[number - 1]}) <= cluster.notes.given_up
+        and any(brick.online and not is_unrecoverable(cluster, brick) for brick in copies)
+    }
+
+
+def forget_lost_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Lets `create_volume` make a new one, in new folders."""
+    notes, bricks = cluster.notes, remembered_bricks(cluster)
+    if cluster.pool is None or cluster.pool.volume is not None or not bricks or not bricks <= notes.given_up:
+        return
+    places = {f"{cluster.host(node)}:{member.place}" for node, member in cluster.members.items()}
+    if nodes := nodes_with_disks(cluster) | holders_of_bricks(cluster):
+        yield Wait(f"waiting to recover the volume: {the_nodes(nodes)} must come back, or get {BLANK_DISK}")
+    elif idle := [node for node in idle_peers(cluster) if cluster.host(node) not in cluster.pool.peers]:
+        yield Wait(f"waiting to recover the volume: {the_nodes(idle)} may still know it")
+    elif not bricks <= notes.replaced:
+        yield NoteReplaced(notes.replaced | bricks)
+    elif places & bricks:
+        yield Wait("waiting to recover the volume: the storage nodes choose the folders of their new bricks")
+    else:
+        yield NoteHealth(frozenset(), {})
+        yield NoteBalanced(frozenset())
+
+
+def replace_lost_sets(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Replaces one brick at a time. All new ones are empty, so none needs marks."""
+    volume, notes = volume_of(cluster), cluster.notes
+    if volume is None or not (bricks := [brick for brick in volume.bricks if brick.id in notes.given_up]):
+        return
+    if returned_sets(cluster, volume):
+        yield Wait("waiting to recover: a disk that was given up is back, so nothing is replaced", alone=True)
+        return
+    # A running arbiter goes first. It would heal the names of the lost files, without their contents.
+    brick = min(bricks, key=lambda brick: (not brick.online, not _homes(cluster, volume, brick)))
+    if not (homes := _homes(cluster, volume, brick)):
+        yield Wait(
+            f"waiting to recover: storage node {brick.node} must join the pool with {BLANK_DISK}", alone=True
+        )
+    elif cluster.forgotten and cluster.own.lost:
+        yield Wait(
+            f"waiting to recover: the leader's glusterd has yet to learn of {the_nodes(cluster.forgotten)}"
+        )
+    elif why := why_pool_refuses(cluster, volume, brick):
+        yield Wait(f"waiting to recover: {why}", alone=True)
+    else:
+        (new,) = bricks_on(cluster, homes[:1])
+        yield from guard.hold(cluster, [new])
+        yield NoteReplaced(notes.replaced | {brick.id})
+        yield SetOption(volume.name, LOST_BRICK_OPTION, brick.id)
+        yield ReplaceBrick(volume.name, brick.id, new)
+        if brick.id in notes.balanced:
+            yield NoteBalanced(notes.balanced - {brick.id} | {new})
+
+
+def _homes(cluster: Cluster, volume: Volume, brick: Brick) -> list[int]:
+    if brick.node is not None and can_take_brick(cluster, brick) and guard.can_hold(cluster, brick.node):
+        return [brick.node]
+    return waiting_nodes(cluster, volume) if brick.node in cluster.notes.away else []
+
+
+def await_recovery(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """A move of data would miss the folders that the empty sets hide."""
+    if cluster.notes.is_recovering:
+        yield Wait("growing, shrinking and rolling restarts wait until the recovery has ended")
+
+
+def obsolete_bricks(cluster: Cluster) -> list[str]:
+    """Returns this node's bricks that a recovery has replaced. A disk that returns with one of them must not
+    bring its volume back into the pool."""
+    notes, mine = cluster.notes, f"{cluster.host(cluster.me)}:"
+    given_up = notes.recovery.bricks | notes.recovery.earlier if notes.recovery else frozenset()
+    return sorted(brick for brick in given_up & notes.replaced - notes.balanced if brick.startswith(mine))

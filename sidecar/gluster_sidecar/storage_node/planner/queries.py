@@ -1,0 +1,127 @@
+"""Queries on an observation that several rules share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from datetime import datetime, timedelta
+from typing import Final
+
+from gluster_sidecar.common.model import Brick, Cluster, Peer, Pod, Pool, Volume
+from gluster_sidecar.contract import MemberState, node_of_host
+
+GONE_AFTER: Final = timedelta(seconds=60)
+"""How long a node must be away before other nodes stop waiting for it."""
+
+
+def nodes_starting(cluster: Cluster) -> list[int]:
+    """Returns the nodes that may restart glusterd and have not yet reported the restart."""
+    return [n for n, m in sorted(cluster.members.items()) if m.is_restarting and not is_gone(cluster, n)]
+
+
+def away_since(cluster: Cluster, node: int) -> datetime | None:
+    """Returns since when the node is away, by this machine's clock; None if it is not noted as away.
+
+    The note uses the clock of the leader that wrote it, and clocks may differ by more than the grace period.
+    """
+    return cluster.own.away_seen.get(node, cluster.notes.away.get(node))
+
+
+def is_gone(cluster: Cluster, node: int) -> bool:
+    """Whether the node has been away for longer than a restart of glusterd takes."""
+    since = away_since(cluster, node)
+    return since is not None and cluster.at - since >= GONE_AFTER
+
+
+def said_lost(cluster: Cluster, brick: Brick) -> bool:
+    member = cluster.holder(brick)
+    return member is not None and brick.id in member.lost
+
+
+def lacks_third_copy(cluster: Cluster, volume: Volume) -> bool:
+    """Whether a third copy is wanted or added, and does not count yet."""
+    return bool(volume.third_copy_phase or (volume.replica == 2 and cluster.plan and cluster.plan.third_copy))
+
+
+def is_ready(pod: Pod | None) -> bool:
+    return pod is not None and pod.ready and not pod.terminating
+
+
+def pool_of(cluster: Cluster) -> Pool:
+    """Returns the pool, for rules that run after `await_glusterd`."""
+    if cluster.pool is None:
+        raise ValueError("asked for the pool before it was known")
+    return cluster.pool
+
+
+def volume_of(cluster: Cluster) -> Volume | None:
+    return pool_of(cluster).volume
+
+
+def remember_a_volume(cluster: Cluster) -> frozenset[int]:
+    joined = frozenset(node for node, member in cluster.members.items() if member.joined)
+    noted = (node_of_host(brick.split(":", 1)[0]) for brick in cluster.notes.balanced)
+    return joined or frozenset(node for node in noted if node is not None)
+
+
+def holders_of_bricks(cluster: Cluster) -> frozenset[int]:
+    """Returns the other nodes that report holding a brick of the volume."""
+    return _others(cluster, MemberState.JOINED, MemberState.DRAINING)
+
+
+def in_a_pool(cluster: Cluster) -> frozenset[int]:
+    """Returns the other nodes that report having peers."""
+    return _others(cluster, MemberState.PEER, MemberState.JOINED, MemberState.DRAINING)
+
+
+def idle_peers(cluster: Cluster) -> frozenset[int]:
+    """Returns the other nodes in a pool that have had no brick. They know the volume too."""
+    had_bricks = {node_of_host(brick.partition(":")[0]) for brick in cluster.notes.balanced}
+    return frozenset(
+        node for node in _others(cluster, MemberState.PEER) if had_bricks and node not in had_bricks
+    )
+
+
+def _others(cluster: Cluster, *states: MemberState) -> frozenset[int]:
+    return frozenset(n for n, m in cluster.members.items() if n != cluster.me and m.state in states)
+
+
+def each_brick(volume: Volume | None) -> Iterator[tuple[tuple[Brick, ...], Brick]]:
+    """Every brick with its set."""
+    for one in volume.sets if volume else ():
+        for brick in one:
+            yield one, brick
+
+
+def is_well(peer: Peer) -> bool:
+    return peer.connected and peer.in_cluster
+
+
+def not_up(bricks: tuple[Brick, ...]) -> list[str]:
+    return [brick.id for brick in bricks if brick.online is not True]
+
+
+def names(nodes: Iterable[int]) -> str:
+    return ", ".join(str(node) for node in sorted(nodes))
+
+
+def the_nodes(some: Iterable[int | str]) -> str:
+    """Formats nodes, given by number or host name, for use in a sentence. A foreign host keeps its name.
+
+    >>> the_nodes([3]), the_nodes(["gluster-4.default.svc.cluster.local", "gluster-3", "elsewhere"])
+    ('storage node 3', 'storage nodes 3, 4, elsewhere')
+    """
+    known = {one if isinstance(one, int) else node_of_host(one) or one for one in some}
+    numbers = sorted(one for one in known if isinstance(one, int))
+    others = sorted(one for one in known if isinstance(one, str))
+    return f"storage node{'s' if len(known) > 1 else ''} {', '.join(map(str, (*numbers, *others)))}"
+
+
+def the_bricks(bricks: Iterable[str], what: str = "brick") -> str:
+    """Like `the_nodes`, for bricks given as `host:path`. A node has one brick in the volume.
+
+    >>> the_bricks(["gluster-3:/data/brick"]), the_bricks(["gluster-3:/data/brick", "gluster-4:/d"], "copy")
+    ('the brick on storage node 3', 'the copies on storage nodes 3, 4')
+    """
+    hosts = {brick.partition(":")[0] for brick in bricks}
+    many = {"brick": "bricks", "copy": "copies"}[what]
+    return f"the {many if len(hosts) > 1 else what} on {the_nodes(hosts)}"

@@ -1,0 +1,132 @@
+"""After growth the data is spread over all bricks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import timedelta
+from typing import Final
+
+from gluster_sidecar.common.model import Cluster, TaskState, Volume
+from gluster_sidecar.contract.settings import Settings
+
+from .actions import NoteBalanced, NoteRebalance, StartRebalance, Step, StopRebalance, Wait
+from .engine import is_in_backoff, retry
+from .moves import left_behind, so_far
+from .queries import volume_of
+from .replacement import can_replace
+from .safety import why_unsafe
+from .sets import leaving_sets
+
+LATE_CLIENTS: Final = timedelta(minutes=1)
+LATE_MACHINES: Final = timedelta(minutes=10)
+"""How long a rebalance waits for clients that may not know the new bricks: `LATE_CLIENTS` if some clients on
+their machine know them, `LATE_MACHINES` if none does."""
+
+
+def watch_rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Waits for a rebalance, or stops it for a lost or leaving brick. A rebalance can take days, and glusterd
+    replaces and removes no brick meanwhile. `rebalance` restarts it afterwards."""
+    volume = volume_of(cluster)
+    if volume and volume.rebalance and volume.rebalance.state is TaskState.RUNNING:
+        if can_replace(cluster, volume) or leaving_sets(cluster, volume):
+            yield StopRebalance(volume.name)
+        else:
+            yield Wait(f"a rebalance is spreading the data over all bricks{so_far(volume.rebalance)}")
+
+
+def rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Spreads the data after growth, and does it again as long as a file could not be moved.
+
+    While bricks leave, a removal moves their data: a rebalance would put more there.
+    """
+    volume = volume_of(cluster)
+    if volume is None or leaving_sets(cluster, volume):
+        return
+    bricks, notes, last = volume.brick_ids, cluster.notes, volume.rebalance
+    if bricks == notes.balanced:
+        return
+    if len(volume.sets) == 1 or bricks < notes.balanced:
+        yield NoteBalanced(bricks)  # one set holds everything; a removal leaves the rest spread
+        return
+    last_id = last.id if last else ""
+    asked = notes.rebalance_bricks == bricks
+    if judges_rebalance(cluster, volume) and last and last.failures == 0:
+        yield NoteBalanced(bricks)
+    elif unsafe := why_unsafe(cluster, volume):
+        yield Wait(f"waiting to start a rebalance: {unsafe}", alone=True)
+    elif late := late_clients(cluster, volume):
+        yield Wait(f"waiting to start a rebalance: {late}", alone=True)
+    elif is_in_backoff(cluster, step := StartRebalance(volume.name)):
+        holders = (brick.node for brick in volume.bricks)
+        left = left_behind(cluster, holders)
+        yield Wait(f"some files did not move to the new bricks{left}: {retry(cluster, step)}", alone=True)
+    else:
+        if not asked or last_id != notes.rebalance_after:
+            yield NoteRebalance(bricks, last_id)
+        yield step
+
+
+def awaits_spread(cluster: Cluster, volume: Volume) -> bool:
+    """Whether data must move to new bricks and no task is moving it."""
+    bricks, running = volume.brick_ids, volume.rebalance or volume.removal
+    moves = running is not None and running.state is TaskState.RUNNING
+    return len(volume.sets) > 1 and not bricks <= cluster.notes.balanced and not moves
+
+
+def spread_is_due(cluster: Cluster, volume: Volume) -> bool:
+    """Whether new bricks wait for a rebalance that all nodes take to its end. Only such a one has an id in
+    the status. The pauses after it do not count: beside busy applications, repetitions may go on for good.
+    Without a record of an earlier spread, no brick is known to be new."""
+    has_ended = bool(volume.rebalance and volume.rebalance.id) and judges_rebalance(cluster, volume)
+    return bool(cluster.notes.balanced) and not has_ended and awaits_spread(cluster, volume)
+
+
+def late_clients(cluster: Cluster, volume: Volume) -> str:
+    """Describes the clients that may not know the new bricks; empty if all do or the wait has timed out.
+
+    A client cannot see a file that moved to a brick it does not know. It learns of new bricks from its
+    glusterd, which takes longer if that pod has just gone (48 s in the lab, until the next server in its list
+    answered). An informed client is connected to the new bricks. An idle one also keeps its old connections,
+    and so looks like two clients of which one is late. That case gets the shorter timeout.
+    """
+    waited = waited_for_clients(cluster)
+    if waited >= LATE_MACHINES:
+        return ""
+    if volume.clients is None:
+        return (
+            "glusterd does not report which clients know of the new bricks" if waited < LATE_CLIENTS else ""
+        )
+    late = late_machines(cluster, volume)
+    if waited >= LATE_CLIENTS:
+        late = {machine: known for machine, known in late.items() if known == 0}
+    return f"clients at {', '.join(sorted(late))} do not know of the new bricks yet" if late else ""
+
+
+def waited_for_clients(cluster: Cluster) -> timedelta:
+    return cluster.at - (cluster.own.clients_late_since or cluster.at)
+
+
+def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
+    """Returns the addresses with fewer connections to some new brick than to some old one, each with its
+    number of connections to the new brick."""
+    clients = volume.clients or {}
+    fresh = volume.brick_ids - cluster.notes.balanced
+    counts = [(brick in fresh, seen) for brick, seen in clients.items()]
+    found = dict[str, int]()
+    for machine in {name for _, seen in counts for name in seen}:
+        knows = min((seen.get(machine, 0) for new, seen in counts if new), default=0)
+        if knows < max((seen.get(machine, 0) for new, seen in counts if not new), default=0):
+            found[machine] = knows
+    return found
+
+
+def judges_rebalance(cluster: Cluster, volume: Volume) -> bool:
+    """Whether the last rebalance is the requested one, has finished, and is not yet evaluated."""
+    bricks, notes, last = volume.brick_ids, cluster.notes, volume.rebalance
+    return (
+        last is not None
+        and last.state is TaskState.DONE
+        and bricks != notes.balanced
+        and bricks == notes.rebalance_bricks
+        and last.id != notes.rebalance_after
+    )

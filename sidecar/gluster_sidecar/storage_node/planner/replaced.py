@@ -1,0 +1,43 @@
+"""Bricks that were replaced while their node was cut off, and that come back."""
+
+from __future__ import annotations
+
+from gluster_sidecar.common.model import Cluster
+
+
+def own_replaced(cluster: Cluster) -> frozenset[str]:
+    """Paths of this node's bricks that are noted as replaced. No later brick may have one of them."""
+    mine = f"{cluster.host(cluster.me)}:"
+    return frozenset(brick.removeprefix(mine) for brick in cluster.notes.replaced if brick.startswith(mine))
+
+
+def fenced(cluster: Cluster) -> list[str]:
+    """Replaced bricks that may still run, on nodes that have left the volume.
+
+    This node's brick refuses clients that still take one of them for a part of its set: what they write would
+    never reach the new brick (patches/protocol-replaced-bricks.patch). A replacement is noted before it is
+    made, and may fail. So the note alone fences nothing.
+    """
+    if not cluster.notes.replaced:
+        return []
+    volume, me = cluster.volume, cluster.members.get(cluster.me)
+    if volume is not None:
+        present = volume.brick_ids
+    elif me is not None and me.blames:  # its last report, until glusterd answers
+        present = frozenset({me.brick, *me.blames})
+    else:
+        return []
+    if present & cluster.notes.unproven:
+        return []  # a glusterd that missed the command still gives healthy clients the old volume file
+    hosts = {brick.partition(":")[0] for brick in present}
+    return sorted(brick for brick in cluster.notes.replaced if brick.partition(":")[0] not in hosts)
+
+
+def stranded(cluster: Cluster) -> dict[str, tuple[int, tuple[str, ...]]]:
+    """Returns `MemberKey.STRANDED`. Keeps the last report while the daemon or glusterd gives no answer."""
+    pool, me = cluster.pool, cluster.members.get(cluster.me)
+    if pool is None or cluster.own.stranded is None:
+        return dict(me.stranded) if me else {}
+    mine = pool.volume.bricks_of(cluster.host(cluster.me)) if pool.volume and not cluster.outcast else ()
+    old = own_replaced(cluster) - {brick.path for brick in mine}
+    return {path: found for path, found in cluster.own.stranded.items() if path in old}

@@ -1,0 +1,135 @@
+"""Replaces the driver's pods without preemption, and clears ended pods away.
+
+These pods are critical, so the scheduler would evict applications for them. Their templates therefore make a
+new pod unschedulable beside its predecessor, which no preemption cures, and the leader lets it in. A machine
+without such a pod needs no leader. docs/design/upgrades.md has the reasons.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from gluster_sidecar.common.model.workloads import Resources, WorkloadPod
+from gluster_sidecar.contract import CLIENT, CONTROLLER, FILTER
+from gluster_sidecar.contract.replacements import PLUGIN
+
+RESTARTING_SHARE: Final = 0.25
+"""The share of the machines whose plugin, or filter, may be down. So a broken template spares the others."""
+CONTESTED_SECONDS: Final = 600
+"""How long a plugin or filter waits for fear of pending pods. An old one may not protect the data."""
+NO_MACHINE: Final = (
+    "the new pod cannot be scheduled, so the old release still provisions PVCs (0.3.0 without enforcing"
+    " ReadWriteOnce): make room, or add a node"
+)
+_WORDS: Final = {"cpu": "CPU", "pods": "pod slots"}
+
+
+@dataclass(frozen=True, slots=True)
+class Replacement:
+    old: WorkloadPod
+    new: WorkloadPod
+
+    @property
+    def overlaps(self) -> bool:
+        """Whether the new pod starts beside the old one. Otherwise the old one is deleted first."""
+        return self.new.workload == CLIENT
+
+
+def ended(pods: Sequence[WorkloadPod]) -> list[WorkloadPod]:
+    """Returns the ended pods to delete. A DaemonSet deletes its own, and those of a Job hold its log."""
+    ours = (pod for pod in pods if pod.is_storage_node or pod.owner_kind == "ReplicaSet")
+    return [pod for pod in ours if pod.has_ended and not pod.deleted]
+
+
+def overlooked(pods: Sequence[WorkloadPod]) -> Iterator[WorkloadPod]:
+    """Yields the pending clients whose working predecessor has since been deleted. The scheduler would retry
+    them only when the mounts are gone, so they are recreated."""
+    for rivals in _by_machine(pods, CLIENT).values():
+        if deletions := [pod.deleted for pod in rivals if pod.deleted and pod.is_running]:
+            waiting = () if any(map(_stays, rivals)) else filter(_waits, rivals)
+            yield from (pod for pod in waiting if pod.created <= max(deletions))
+
+
+def blocked_controllers(pods: Sequence[WorkloadPod]) -> list[WorkloadPod]:
+    controllers = [pod for pod in pods if pod.workload == CONTROLLER]
+    return [*filter(_waits, controllers)] if any(map(_stays, controllers)) else []
+
+
+def due(
+    pods: Sequence[WorkloadPod], postponed: Collection[str] = (), let_in: Collection[str] = ()
+) -> list[Replacement]:
+    """Returns the replacements to try now, at most one for each machine.
+
+    `postponed` and `let_in` have UIDs of new pods. `pods` may not yet show that one was let in.
+    """
+    workloads = {workload: _by_machine(pods, workload) for workload in (CLIENT, FILTER, PLUGIN)}
+    # The room that one of our pods has left belongs to its successor.
+    busy = {
+        machine
+        for machines in workloads.values()
+        for machine, rivals in machines.items()
+        if not any(map(_stays, rivals)) or any(_waits(pod) and pod.uid in let_in for pod in rivals)
+    }
+    a_node_moves = any(pod.is_storage_node and not (pod.is_scheduled or pod.has_ended) for pod in pods)
+    replacements = []
+    for workload, machines in workloads.items():
+        if workload == CLIENT:
+            most = 0 if a_node_moves else len(machines)
+        else:
+            # A dead machine does not count: its old pod stays terminating, and its new one pending.
+            unready = (pod for rivals in machines.values() for pod in rivals if not pod.is_ready)
+            down = len({pod.machine for pod in unready if _stays(pod) or pod.uid in let_in})
+            most = math.ceil(RESTARTING_SHARE * len(machines)) - down
+        for machine, rivals in sorted(machines.items()):
+            match [*filter(_stays, rivals)], [*filter(_waits, rivals)]:
+                case [old], [new] if most > 0 and machine not in busy and new.uid not in postponed:
+                    replacements.append(Replacement(old, new))
+                    busy.add(machine)
+                    most -= 1
+    return replacements
+
+
+def obstacle(
+    replacement: Replacement, room: Resources, pending: Iterable[Resources], waited_seconds: float
+) -> str:
+    """Returns why the replacement could evict a pod, with the way out; empty if it could not.
+
+    `pending`: the requests of pods that wait for a machine. One of them takes what the old pod leaves if the
+    new pod, which comes first otherwise, is in the scheduler's backoff just then.
+    """
+    needed = replacement.new.requests
+    freed = {name: amount + replacement.old.requests.get(name, 0) for name, amount in room.items()}
+    is_contested = waited_seconds < CONTESTED_SECONDS and any(not _lacking(rival, freed) for rival in pending)
+    lacking = _lacking(needed, room if replacement.overlaps or is_contested else freed)
+    if not lacking:
+        return ""
+    size = f"{needed.get('cpu', 0) * 1000:.0f}m CPU and {needed.get('memory', 0) / 2**20:.0f}Mi"
+    return (
+        f"the node lacks {' and '.join(lacking)} for the new pod ({size}): cordon it, move a pod away, and"
+        " uncordon it once it is upgraded"
+    )
+
+
+def _lacking(needed: Resources, room: Resources) -> list[str]:
+    short = (name for name, amount in needed.items() if amount and amount > room.get(name, 0))
+    return [_WORDS.get(name, name) for name in sorted(short)]
+
+
+def _by_machine(pods: Sequence[WorkloadPod], workload: str) -> dict[str, list[WorkloadPod]]:
+    machines = defaultdict[str, list[WorkloadPod]](list)
+    for pod in pods:
+        if pod.workload == workload and pod.machine and not pod.has_ended:
+            machines[pod.machine].append(pod)
+    return machines
+
+
+def _stays(pod: WorkloadPod) -> bool:
+    return pod.is_scheduled and not pod.deleted and not pod.has_ended
+
+
+def _waits(pod: WorkloadPod) -> bool:
+    return pod.is_unschedulable and not pod.deleted and not pod.has_ended

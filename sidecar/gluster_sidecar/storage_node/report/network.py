@@ -1,0 +1,42 @@
+"""Where the nodes are, and which of them clients may ask for the volume file. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.storage_node.planner.queries import is_well
+
+MOST_ENDPOINTS: Final = 100
+"""As many as Kubernetes puts into one EndpointSlice by default. It refuses one with more than 1,000."""
+
+
+def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
+    """Returns where clients may fetch the volume file: members with a running brick, in sync or not. The last
+    of two copies serves after a restart although it is not Ready."""
+    pool = cluster.pool
+    there = (
+        {cluster.host(cluster.me), *(host for host, p in pool.peers.items() if is_well(p))} if pool else ()
+    )
+    bricks = pool.volume.bricks if pool and pool.volume else ()
+    online = {brick.node for brick in bricks if brick.online and brick.host in there}
+    found: list[dict[str, Any]] = []
+    for node, member in sorted(cluster.members.items()):
+        pod = cluster.pod(node)
+        serves = member.joined and pod is not None and (pod.ready or node in online)
+        if serves and pod is not None and pod.address:
+            found.append({"addresses": [pod.address], "conditions": {"ready": True}})
+        if len(found) == MOST_ENDPOINTS:
+            break
+    return found
+
+
+def addresses(cluster: Cluster) -> Mapping[int, str]:
+    """Node numbers and the addresses of their machines."""
+    found = {}
+    for node in sorted({pod.node for pod in cluster.pods}):
+        pod = cluster.pod(node)
+        if pod is not None and pod.address:
+            found[node] = pod.address
+    return found

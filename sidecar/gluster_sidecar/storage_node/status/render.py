@@ -1,0 +1,227 @@
+"""Renders a `View` as lines for a terminal. Pure.
+
+Colour only repeats what the words say. Healthy sets are collapsed if they would push the rest off the screen.
+"""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from gluster_sidecar.contract.amounts import about, coarse, count, size
+from gluster_sidecar.storage_node.report import printable
+from gluster_sidecar.storage_node.report.replicas import CopyState
+
+from . import jobs, shared_disks
+from .backup import facts
+from .claims import summary
+from .client_upgrades import outdated_lines
+from .clients import client_words, promised_words
+from .phrases import duration, files_words
+from .traffic import busiest_words
+from .view import Copy, Forecast, Idle, Level, Progress, Room, Set, View, Volume
+
+MOST_IN_SYNC: Final = 4
+"""The maximum number of in-sync sets to list. Above it, one line gives their count."""
+MOST_SETS: Final = 10
+"""The maximum number of out-of-sync sets, and of nodes without a brick, to list. The rest are counted."""
+WORDS: Final = {
+    Level.HEALTHY: "HEALTHY",
+    Level.WORKING: "WORKING",
+    Level.DEGRADED: "DEGRADED",
+    Level.UNKNOWN: "UNKNOWN",
+    Level.OPERATOR: "NEEDS AN OPERATOR",
+    Level.OUTAGE: "OUTAGE",
+}
+_COLOURS: Final = {
+    Level.HEALTHY: "32",
+    Level.WORKING: "32",
+    Level.DEGRADED: "33",
+    Level.UNKNOWN: "35",
+    Level.OPERATOR: "31",
+    Level.OUTAGE: "31",
+    CopyState.CATCHING_UP: "33",
+    CopyState.DOWN: "31",
+    CopyState.LOST: "31",
+    CopyState.UNKNOWN: "35",
+}
+Row = tuple[str, ...]
+
+
+def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
+    """Returns lines of at most `width` characters, not counting colour codes."""
+
+    def paint(text: str, kind: Level | CopyState) -> str:
+        return f"\033[1;{_COLOURS[kind]}m{text}\033[0m" if colour and kind in _COLOURS else text
+
+    width = max(width, 40)
+    word = WORDS[view.level]
+    first, *more = _wrap(f"{word}: {view.summary}", width, "  ")
+    lines = [paint(first[: len(word)], view.level) + first[len(word) :], *more]
+    if len(view.advice) == 1:
+        lines += _wrap(f"To do: {view.advice[0]}", width, "  ")
+    elif view.advice:
+        lines.append("To do:")
+        for item in view.advice:
+            lines += _wrap(f"- {item}", width, "  ")
+    if view.volume:
+        lines += ["", *_wrap(_volume(view.volume, len(view.sets)), width, "  ")]
+        lines += _wrap(forecast_words(view.volume.full), width, "  ") if view.volume.full else []
+        if view.volume.tasks:
+            lines += _wrap(f"Moving data: {progress_words(view.volume.progress)}", width, "  ")
+    for line in summary(view.provisioned) if view.provisioned else ():
+        lines += _wrap(line, width, "  ")
+    for name, said in (*facts(view.backups), *jobs.facts(view), *shared_disks.facts(view)):
+        lines += _wrap(f"{name}: {said}", width, "  ")
+    if view.clients:
+        lines += _wrap(promised_words(view.promised, view.volume), width, "  ")
+        lines += _wrap(f"Clients: {client_words(view.clients)}", width, "  ")
+        for line in outdated_lines(view.clients.outdated):
+            lines += _wrap(line, width, "  ")
+    if view.busiest:
+        lines += _wrap(busiest_words(view.busiest), width, "  ")
+    if view.leader:
+        where = f"storage node {view.leader.node}" if view.leader.node else f"pod {view.leader.pod}"
+        doing = view.leader.doing or "idle"
+        lines += _wrap(f"Leader ({where}): {doing}", width, "  ")
+    if waits := unplanned(view):
+        lines += _wrap(f"Pending changes: {waits}", width, "  ")
+    lines += [""] if view.sets else []
+    for line, state in _sets(view.sets, width):
+        word = f"  {state_words(state)}"  # the state is at the start of its column
+        lines.append(line.replace(word, f"  {paint(word[2:], state)}", 1) if state else line)
+    lines += _idle(view.idle, width)
+    if view.events:
+        lines += ["", "Last events"]
+        for event in view.events:
+            age = duration((view.at - event.at).total_seconds()) if event.at else "?"
+            mark = "! " if event.warning else ""
+            lines += _wrap(f"{age:>7} ago  {event.about}: {mark}{event.message}", width, " " * 13)
+    if view.unknown:
+        lines += ["", "Not known"]
+        for item in view.unknown[:MOST_SETS]:
+            lines += _wrap(f"- {item}", width, "  ")
+    return lines
+
+
+def unplanned(view: View) -> str:
+    """Returns the unmet parts of the plan, except those that the leader's line already shows."""
+    return view.waits.replace(view.leader.doing if view.leader else "", "").strip("; ")
+
+
+def _wrap(text: str, width: int, indent: str) -> list[str]:
+    """Wraps text and escapes control characters, because file names and messages are untrusted."""
+    return textwrap.wrap(
+        printable(text), width, subsequent_indent=indent, break_on_hyphens=False, drop_whitespace=True
+    ) or [""]
+
+
+def _volume(volume: Volume, sets: int) -> str:
+    kind = "2 copies and an arbiter" if volume.arbiter else f"{volume.replica} copies"
+    said = [f"Volume {volume.name}: {count(sets, 'set', 'sets')} of {kind}"]
+    said.append(room_words(volume.room) if volume.room else "space not known")
+    said.append(f"{volume.inodes.percent} % of inodes used" if volume.inodes else "inodes not known")
+    return ", ".join(said)
+
+
+def progress_words(progress: Progress | None) -> str:
+    if progress is None:
+        return "the progress is not known"
+    time = "no estimate yet" if progress.seconds_left is None else about(progress.seconds_left)
+    files = progress.files_left
+    left = f"about {count(coarse(files), 'file', 'files')}" if files else size(progress.bytes_left)
+    return f"{progress.percent} % done, {left} to go, {time}"
+
+
+def forecast_words(full: Forecast) -> str:
+    hours = "hour" if full.hours == 1 else f"{full.hours} hours"
+    return f"At the rate of the last {hours}, the volume will be full in {about(full.seconds)}"
+
+
+def room_words(room: Room) -> str:
+    return (
+        f"{size(room.used)} of {size(room.used + room.free)} used ({room.percent} %), {size(room.free)} free"
+    )
+
+
+def _sets(sets: Sequence[Set], width: int) -> Iterator[tuple[str, CopyState | None]]:
+    """Yields the lines of the table of sets, each with the copy state that it shows."""
+    in_sync = [one for one in sets if one.is_in_sync]
+    others = [one for one in sets if not one.is_in_sync]
+    told = [*others[:MOST_SETS], *(in_sync if len(in_sync) <= MOST_IN_SYNC else ())]
+    rows, states = [("SET", "STORAGE NODE", "NODE", "ZONE", "COPY")], list[CopyState | None]([None])
+    for one in sorted(told, key=lambda one: one.number):
+        for place, copy in enumerate(one.copies):
+            node = str(copy.node or copy.brick)
+            first = str(one.number) if place == 0 else ""
+            rows.append((first, node, copy.machine or "?", copy.zone or "?", copy_words(copy)))
+            states.append(copy.state)
+    if told:
+        for lines, state in zip(_table(rows, width), states, strict=True):
+            yield lines[0], state
+            yield from ((line, None) for line in lines[1:])
+    if len(others) > MOST_SETS:
+        yield (
+            f"and {count(len(others) - MOST_SETS, 'more set', 'more sets')} with copies that are not in"
+            " sync: -o json",
+            None,
+        )
+    if len(in_sync) > MOST_IN_SYNC:
+        yield f"{'the other ' if others else ''}{len(in_sync)} sets: all copies in sync", None
+
+
+def state_words(state: CopyState | None) -> str:
+    return state.replace("-", " ") if state else ""
+
+
+def copy_words(copy: Copy) -> str:
+    said = state_words(copy.state) + (" (arbiter)" if copy.arbiter else "")
+    if files := files_words(copy):
+        said += f", {files}"
+    elif copy.entries:
+        said += f", {count(copy.entries, 'entry', 'entries')} left"
+        said += _pace(copy) + ("" if copy.files else " (missing files unknown)")
+    return said + (f": {copy.why}" if copy.why else "")
+
+
+def _pace(copy: Copy) -> str:
+    if copy.seconds_left is None or copy.fewer_an_hour is None:
+        return ""
+    a_minute = coarse(copy.fewer_an_hour / 60)
+    rate = f"{a_minute}/min" if a_minute else f"{copy.fewer_an_hour}/h"
+    return f", {rate}: {about(copy.seconds_left)}"
+
+
+def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
+    if not idle:
+        return
+    rows = [("STORAGE NODE", "NODE", "ZONE", "WITHOUT A BRICK")]
+    for one in idle[:MOST_SETS]:
+        rows.append(
+            (
+                str(one.node),
+                one.machine or "?",
+                one.zone or "?",
+                f"{one.state}: {one.why}" if one.why else one.state,
+            )
+        )
+    yield ""
+    for lines in _table(rows, width):
+        yield from lines
+    if len(idle) > MOST_SETS:
+        yield f"and {count(len(idle) - MOST_SETS, 'more storage node', 'more storage nodes')} without a brick"
+
+
+def _table(rows: Iterable[Row], width: int) -> Iterator[list[str]]:
+    """Yields the lines of each row. The last column wraps in place, or below the row if it is too narrow."""
+    rows = [tuple(map(printable, row)) for row in rows]
+    widths = [max(len(row[i]) for row in rows) for i in range(len(rows[0]) - 1)]
+    for row in rows:
+        before = "".join(f"{cell:<{size}}  " for cell, size in zip(row, widths, strict=False))
+        room = width - len(before)
+        if room >= 24:
+            first, *more = _wrap(row[-1], room, "")
+            yield [before + first, *(" " * len(before) + line for line in more)]
+        else:
+            yield [before.rstrip()[:width], *("    " + line for line in _wrap(row[-1], width - 4, ""))]

@@ -1,0 +1,236 @@
+"""Converts Kubernetes objects to the `model` types that the leader uses. Pure.
+
+Malformed objects are skipped and reported (invariant `bad-input-is-set-aside`).
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import Any, Final, TypeVar
+
+from gluster_sidecar.common.kube import Object, parse
+from gluster_sidecar.common.model import Brick, Cluster, Member, Plan, Pool, Task, TaskState, Volume
+from gluster_sidecar.contract import (
+    LEASE_NAME,
+    PLAN_NAME,
+    STATUS_NAME,
+    ZONE_LABEL,
+    StatusKey,
+    first_release,
+    parse_brick,
+)
+from gluster_sidecar.contract.kubelet import PULL_FAILURES
+from gluster_sidecar.contract.lists import brick_lines
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
+
+from .objects import Objects
+from .phrases import duration, parse_time
+
+FAILED_STARTS: Final = PULL_FAILURES | {"CrashLoopBackOff"}
+"""Reasons for which a container waits."""
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class Host:
+    """Where a node runs, according to Kubernetes."""
+
+    machine: str = ""
+    zone: str = ""
+    silent: str = ""
+    """Why the node's last report may be stale; empty while its sidecar runs."""
+    answers: bool = True
+    """False if Kubernetes reports that the machine is not Ready."""
+    pod: str = ""
+    unready_since: datetime | None = None
+    """Since when its pod has not been Ready; None if it is, or if that is not known."""
+    cannot_start: bool = False
+    """Whether the kubelet has failed to pull the image or to keep a container running."""
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterSnapshot:
+    cluster: Cluster
+    """Lacks the parts that only a sidecar observes: peers, controllers, claims."""
+    hosts: Mapping[int, Host]
+    data: Mapping[str, Mapping[str, str]]
+    """The data of our ConfigMaps, by name."""
+    lease: Mapping[str, object]
+    """The `spec` of the lease, which names the leader; empty if there never was one."""
+    wrong: tuple[str, ...]
+    """Describes the malformed data that was skipped."""
+
+    def host(self, node: int | None) -> Host:
+        return self.hosts.get(node or 0, Host())
+
+    def value(self, name: str, key: str) -> str:
+        """What a ConfigMap holds under a key; empty if it has none."""
+        return str(self.data.get(name, {}).get(key) or "")
+
+
+def picture(objects: Objects) -> ClusterSnapshot:
+    wrong = list[str]()
+    maps = _by_name(objects.maps, "ConfigMap", wrong)
+    members = dict[int, Member]()
+    for name, item in maps.items():
+        found = _read(parse.member, item, f"ConfigMap {name}", wrong)
+        members |= {found.node: found} if found else {}
+    plan = _read(parse.plan, maps.get(PLAN_NAME), f"ConfigMap {PLAN_NAME}", wrong)
+    status = maps.get(STATUS_NAME)
+    notes, unreadable = parse.notes(status)
+    wrong += unreadable
+    data = {name: item.get("data") or {} for name, item in maps.items()}
+    pods = _by_name(objects.pods, "Pod", wrong)
+    said = data.get(STATUS_NAME, {})
+    volume = _read(lambda it: _volume(_with_shape(it, pods), plan, wrong), said, STATUS_NAME, wrong)
+    known = {name: _read(parse.pod, item, f"Pod {name}", wrong) for name, item in pods.items()}
+    leader = said.get(StatusKey.LEADER, "")
+    cluster = Cluster(
+        at=objects.at,
+        me=int(leader) if leader.isdecimal() and len(leader) < 9 else 0,
+        namespace=objects.namespace,
+        pods=tuple(pod for pod in known.values() if pod),
+        members=members,
+        plan=plan,
+        notes=notes,
+        pool=Pool("", {}, volume),
+        holds_lease=True,
+    )
+    machines = _by_name(objects.machines, "Node", wrong)
+    hosts = {}
+    for node in members:
+        pod = cluster.pod(node)
+        of_pod = pods.get(pod.name) if pod else None
+        named = f"Pod {pod.name}" if pod else f"the pod of storage node {node}"
+        host = _read(lambda it: _host(it, machines, objects.at), of_pod, named, wrong)
+        hosts[node] = replace(host or Host(silent="it has no pod"), pod=pod.name if pod else "")
+    lease = _read(lambda it: dict(it.get("spec") or {}), objects.lease, f"Lease {LEASE_NAME}", wrong)
+    return ClusterSnapshot(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))
+
+
+def machine_names(objects: Objects) -> frozenset[str]:
+    return frozenset(_by_name(objects.machines, "Node", []))
+
+
+def _by_name(items: Iterable[Any], kind: str, wrong: list[str]) -> dict[str, Object]:
+    """Indexes objects by name. Reports in `wrong` those without a name or with non-string data."""
+    found = dict[str, Object]()
+    for item in items:
+        match item:
+            case {"metadata": {"name": str(name)}} if _is_texts(item.get("data")):
+                found[name] = item
+            case {"metadata": {"name": str(name)}}:
+                wrong.append(f"{kind} {name}: its data is not a map of strings")
+            case _:
+                wrong.append(f"a {kind} without a name: {str(item)[: parse.SHOWN]}")
+    return found
+
+
+def _is_texts(data: object) -> bool:
+    texts = isinstance(data, dict) and all(isinstance(value, str) for value in data.values())
+    return data is None or texts
+
+
+def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wrong: list[str]) -> T | None:
+    """Parses an object. Returns None if it is absent or malformed, and reports the latter in `wrong`."""
+    if item is None:
+        return None
+    try:
+        return read(item)
+    except parse.Unreadable as error:
+        wrong.append(str(error))
+    except MALFORMED_OBJECT_ERRORS as error:
+        wrong.append(f"{name} is malformed: {type(error).__name__} {str(error)[: parse.SHOWN]}")
+    return None
+
+
+def _with_shape(said: Mapping[str, str], pods: Mapping[str, Object]) -> Mapping[str, str]:
+    """Completes the status of a leader of the first release. Raises one of `MALFORMED_OBJECT_ERRORS`."""
+    if StatusKey.SHAPE in said or not said.get(StatusKey.BRICKS):
+        return said
+    variables = [one for pod in pods.values() for one in pod["spec"]["containers"][0]["env"]]
+    arbiter = {"name": first_release.ARBITER, "value": "true"} in variables
+    return {**said, StatusKey.SHAPE: first_release.shape(said.get(StatusKey.VOLUME, ""), arbiter=arbiter)}
+
+
+def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Volume | None:
+    """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of
+    `MALFORMED_OBJECT_ERRORS`."""
+    if not (text := said.get(StatusKey.SHAPE)):
+        if said.get(StatusKey.BRICKS):
+            raise ValueError(f"no {StatusKey.SHAPE}: older sidecars?")
+        return None
+    shape = json.loads(text)
+    bricks = list[tuple[int, Brick]]()
+    for line in brick_lines(said.get(StatusKey.BRICKS, "")):
+        try:
+            number, brick, online = parse_brick(line)
+        except ValueError:
+            wrong.append(f"ConfigMap {STATUS_NAME}: {StatusKey.BRICKS} has {line[: parse.SHOWN]!r}")
+            continue
+        host, _, path = brick.partition(":")
+        bricks.append((number, Brick(host, path, online)))
+    replica = int(shape["replica"])
+    sizes = [sum(number == other for other, _ in bricks) for number in {number for number, _ in bricks}]
+    if replica < 1 or any(size != replica for size in sizes):
+        raise ValueError(f"{len(bricks)} bricks in {len(sizes)} sets of {replica}")
+    return Volume(
+        name=str(shape["name"]),
+        started=shape["started"] is True,
+        replica=replica,
+        bricks=tuple(brick for _, brick in sorted(bricks, key=lambda pair: pair[0])),
+        arbiter=shape["arbiter"] is True,
+        options=plan.options if plan else {},
+        rebalance=_task(shape["rebalance"], str(shape.get("rebalanceEnded", ""))),
+        removal=_task(shape["removal"]),
+        detailed=True,
+    )
+
+
+def _task(word: str, ended: str = "") -> Task | None:
+    """The leader names a task only once all nodes have ended it."""
+    return Task(ended, TaskState(word)) if word else None
+
+
+def _host(pod: Object, machines: Mapping[str, Object], at: datetime) -> Host:
+    """Raises one of `MALFORMED_OBJECT_ERRORS`."""
+    machine = str(pod.get("spec", {}).get("nodeName") or "")
+    item = machines.get(machine, {})
+    zone = str(((item.get("metadata") or {}).get("labels") or {}).get(ZONE_LABEL, ""))
+    conditions = {c["type"]: c for c in (item.get("status") or {}).get("conditions") or ()}
+    ready = conditions.get("Ready", {"status": "True"})
+    host = Host(machine, zone, unready_since=_unready_since(pod))
+    if ready["status"] != "True":
+        since = parse_time(ready.get("lastTransitionTime"))
+        lasts = f" for {duration((at - since).total_seconds())}" if since else ""
+        return replace(host, silent=f"its Kubernetes node has been NotReady{lasts}", answers=False)
+    containers = pod.get("status", {}).get("containerStatuses") or ()
+    waiting = {container["state"].get("waiting", {}).get("reason") for container in containers}
+    return replace(host, silent=_silence(pod, machine), cannot_start=bool(waiting & FAILED_STARTS))
+
+
+def _unready_since(pod: Object) -> datetime | None:
+    """A pod that has no machine yet has no such condition either."""
+    for condition in pod.get("status", {}).get("conditions") or ():
+        if condition["type"] == "Ready":
+            return None if condition["status"] == "True" else parse_time(condition.get("lastTransitionTime"))
+    return parse_time(pod["metadata"].get("creationTimestamp"))
+
+
+def _silence(pod: Object, machine: str) -> str:
+    """Why the sidecar of that pod cannot have reported lately, as far as Kubernetes knows."""
+    status = pod.get("status", {})
+    if not machine:
+        scheduled = [c for c in status.get("conditions") or () if c["type"] == "PodScheduled"]
+        return (
+            f"its pod is not scheduled: {scheduled[0].get('message', '') if scheduled else 'no reason given'}"
+        )
+    for container in status.get("containerStatuses") or ():
+        if "running" not in container["state"]:
+            ((word, detail),) = container["state"].items()
+            return f"its container {container['name']} is {word}: {detail.get('reason', 'no reason given')}"
+    return "" if status.get("phase") == "Running" else f"its pod is {status.get('phase', 'in no phase')}"

@@ -1,0 +1,150 @@
+"""Lists the pods that use the volume, with their claims and machines. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim, claims_of
+from gluster_sidecar.contract.amounts import count
+from gluster_sidecar.contract.claims import is_provisioned
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
+from gluster_sidecar.storage_node.report.replicas import CopyState
+
+from .phrases import state_of
+from .summary import numbers, place
+from .view import Set, View
+
+MOST_COPIES: Final = 10
+
+
+@dataclass(frozen=True, slots=True)
+class User:
+    """A pod that has a claim mounted, or is about to."""
+
+    pod: str
+    machine: str
+    claim: Claim
+    client: str | None = None
+    """The pod that runs its FUSE process. Empty if none runs on its machine; None if not known."""
+
+
+def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
+    """Returns the pods that use the known claims. `pods` is keyed by namespace."""
+    found = []
+    for claim in known:
+        for item in pods.get(claim.namespace, ()):
+            try:
+                spec, phase = item["spec"], (item.get("status") or {}).get("phase")
+                named = claims_of(item).values()
+                if claim.name in named and phase not in ("Succeeded", "Failed"):
+                    pod = f"{claim.namespace}/{item['metadata']['name']}"
+                    found.append(User(pod, str(spec.get("nodeName") or ""), claim))
+            except MALFORMED_OBJECT_ERRORS:
+                continue
+    return tuple(found)
+
+
+def with_client_pods(using: Iterable[User], pods: Mapping[str, str]) -> tuple[User, ...]:
+    """`pods` names the client pod of each machine."""
+    return tuple(replace(user, client=pods.get(user.machine, "")) if user.machine else user for user in using)
+
+
+def claims_called(known: Iterable[Claim], what: str) -> list[Claim]:
+    """An empty name selects all claims."""
+    return [claim for claim in known if what in ("", claim.name, claim.title)]
+
+
+def _client(user: User) -> str:
+    if user.client is None:
+        return ""
+    return f", through client pod {user.client}" if user.client else ", but no client pod runs there"
+
+
+def _heals(view: View, sets: list[Set]) -> Iterator[str]:
+    """Describes the copies of these sets that are not in sync."""
+    lines = [
+        f"set {one.number}: {place(copy)} is {state_of(copy)}"
+        for one in sets
+        for copy in one.copies
+        if copy.state is not CopyState.IN_SYNC
+    ]
+    yield from lines[:MOST_COPIES]
+    if more := lines[MOST_COPIES:]:
+        yield f"{count(len(more), 'more copy is', 'more copies are')} not in sync"
+    yield f"The data: {view.summary}"
+
+
+def of_path(
+    view: View, known: tuple[Claim, ...], using: tuple[User, ...], path: str, held: tuple[int, ...]
+) -> Iterator[str]:
+    """Describes which pods use a file or folder of the volume. `path` has no leading slash. `held` lists the
+    sets that hold it, and is empty if they are not known."""
+    sets = [one for one in view.sets if one.number in held]
+    if len(sets) == 1:
+        yield f"/{path} is in {numbers(sets, view.sets)}: {', '.join(map(place, sets[0].copies))}"
+    elif sets:
+        yield f"/{path} is a folder: its files are spread over {numbers(sets, view.sets)}"
+    seen = [(claim, rest) for claim in known if (rest := _within(path, claim.folder)) is not None]
+    seen = [(claim, rest) for claim, rest in seen if claim.folder or not is_provisioned(path)]
+    for claim, rest in seen:
+        yield f"PVC {claim.title} contains it as {rest or 'its root'}"
+        yield from _pods(user for user in using if user.claim == claim)
+    yield from () if seen else ("no PVC contains it",)
+    yield from _heals(view, sets or list(view.sets))
+
+
+def _within(path: str, folder: str) -> str | None:
+    """Returns the path relative to the folder; None if it is outside the folder.
+
+    >>> _within("teams/a/x", "teams/a"), _within("teams/ab", "/teams/a/"), _within("teams", "")
+    ('x', None, 'teams')
+    """
+    names, above = path.split("/") if path else [], [name for name in folder.split("/") if name]
+    return "/".join(names[len(above) :]) if names[: len(above)] == above else None
+
+
+def _pods(using: Iterable[User]) -> Iterator[str]:
+    there = [f"  {user.pod} on {user.machine or 'no node yet'}{_client(user)}" for user in using]
+    yield from there or ["  no pod uses it"]
+
+
+def who(
+    view: View,
+    known: tuple[Claim, ...],
+    using: tuple[User, ...],
+    what: str,
+    all_machines: Collection[str] = (),
+) -> Iterator[str]:
+    """Describes the pods of a claim, a machine, or all claims. Raises Unavailable for an unknown name."""
+    copies = [(one, copy) for one in view.sets for copy in one.copies]
+    machines = {copy.machine for _, copy in copies} | {user.machine for user in using} | {*all_machines}
+    if what and what in machines:
+        held = [
+            f"storage node {copy.node} with a copy of set {one.number}"
+            for one, copy in copies
+            if copy.machine == what
+        ]
+        yield f"Kubernetes node {what} holds {'; '.join(held) or 'no copy'}"
+        there = [user for user in using if user.machine == what]
+        yield from (f"  {user.pod} there uses {user.claim.title}{_client(user)}" for user in there)
+        yield from () if there else ("  no pod there uses the volume",)
+        # Its pods use files of every set.
+        yield from _heals(
+            view, list(view.sets) if there else [one for one, copy in copies if copy.machine == what]
+        )
+        return
+    wanted = claims_called(known, what)
+    if what and not wanted:
+        raise Unavailable(f"no PVC of the volume and no Kubernetes node is called {what!r}")
+    for claim in wanted:
+        shows = f"folder {claim.folder}" if claim.folder else "the whole volume"
+        yield (
+            f"PVC {claim.title} mounts {shows}; its files are stored on"
+            f" {count(len(view.sets), 'replica set', 'replica sets')}"
+        )
+        yield from _pods(user for user in using if user.claim == claim)
+    yield f"The data: {view.summary}"

@@ -1,0 +1,138 @@
+"""Copies without the bricks' journals, as beside an old client. The stamps come from `lstat`."""
+
+import os
+from contextlib import ExitStack, closing
+from datetime import UTC, datetime
+
+import pytest
+from gluster_sidecar.csi.claims import tree
+from gluster_sidecar.csi.claims.copier import Copier, Stage
+from gluster_sidecar.csi.claims.copy_engine import files, steps
+from gluster_sidecar.csi.claims.copy_engine.tree_copy import TreeCopy
+from gluster_sidecar.csi.claims.instant import Instant
+from gluster_sidecar.csi.claims.meter import Meter
+
+from tests.effort import THOROUGH
+from tests.files import described
+from tests.random_changes import change, copy_beside_changes
+
+pytestmark = pytest.mark.linux
+
+
+@pytest.fixture
+def source(tmp_path, monkeypatch):
+    def stamp(entry):
+        return hash((entry.inode(), entry.stat(follow_symlinks=False).st_ctime_ns)) | 2
+
+    monkeypatch.setattr(tree, "stamp", stamp)
+    (tmp_path / "source").mkdir()
+    return tmp_path / "source"
+
+
+def copy_with(source, after_step=lambda copy: None):
+    """Returns how many bytes it has read."""
+    amounts = []
+    with closing(TreeCopy(source, source.with_name("data"), source.parent)) as copy:
+        copy.after_step = lambda: after_step(copy)
+        assert any(copy.make_pass(amounts.append) for _ in range(10))
+        copy.finish(amounts.append)
+    assert described(copy.target) == described(source)
+    return sum(amounts)
+
+
+@pytest.mark.parametrize("seed", range(100 if THOROUGH else 5))
+def test_a_copy_follows_random_changes_through_restarts(source, monkeypatch, seed):
+    monkeypatch.setattr(steps, "MOST_TASKS", 4)
+    pinned = set()
+    with ExitStack() as handles:
+
+        def change_source(dice):
+            """GlusterFS uses no inode number twice. This file system does not while the file is open."""
+            change(source, dice)
+            for path in source.parent.rglob("*"):
+                if path.lstat().st_ino not in pinned:
+                    pinned.add(path.lstat().st_ino)
+                    handles.enter_context(files.opened(path, os.O_PATH | os.O_NOFOLLOW))
+
+        copy_beside_changes(source, source.parent, seed, change_source)
+
+
+def test_folders_that_are_swapped_and_swapped_back_keep_their_files(source):
+    for name in ("live", "next"):
+        (source / name).mkdir()
+        (source / name / "file").write_text(name)
+    swaps = [1, 2]
+
+    def swap(copy):
+        if swaps and (copy.target / "live").exists() and swaps.pop():
+            for old, new in (("live", "aside"), ("next", "live"), ("aside", "next")):
+                (source / old).rename(source / new)
+
+    copy_with(source, swap)
+    assert (source.parent / "data/live/file").read_text() == "live"
+
+
+def test_a_renamed_folder_is_not_copied_again_and_keeps_its_links(source):
+    for name in "ab":
+        (source / name).mkdir()
+    (source / "a/file").write_bytes(b"x" * 100_000)
+    (source / "b/file").hardlink_to(source / "a/file")
+    assert copy_with(source) == 100_000
+    (source / "a").rename(source / "c")
+    assert copy_with(source) == 0
+
+
+def test_holes_are_not_read(source):
+    with (source / "disk").open("wb") as disk:
+        os.pwrite(disk.fileno(), b"middle", 20 << 20)
+        disk.truncate(40 << 20)
+    assert 0 < copy_with(source) <= files.BLOCK
+
+
+def test_a_program_of_0_2_0_still_copies(source):
+    (source / "file").write_text("text")
+    copier, survey = Copier(source, source.with_name("data")), tree.survey(source)
+    assert list(copier.behind(survey)) == ["file"]
+    copier.update(survey, lambda _: None, copier.stage(survey))
+    assert copier.has(tree.survey(source))
+    copier.finish(lambda _: None)
+    assert described(copier.target) == described(source)
+
+
+def test_a_stage_of_0_2_0_keeps_what_the_source_had(source):
+    (source / "file").write_text("staged")
+    os.link(source / "file", source / "link")
+    copier, survey, before = Copier(source, source.with_name("data")), tree.survey(source), described(source)
+    stage = copier.stage(survey)
+    assert (set(stage.files), set(stage.xattrs)) == ({((), "file"), ((), "link")}, {()})
+    (source / "file").write_text("written later")
+    copier.update(survey, lambda _: None, Stage(survey, stage.files, stage.xattrs))
+    copier.finish(lambda _: None)
+    assert described(copier.target) == before
+
+
+def test_an_instant_of_0_2_0_has_its_latest_survey(source):
+    (source / "file").write_text("text")
+    copier, now = Copier(source, source.with_name("data")), datetime(2026, 1, 1, tzinfo=UTC)
+    instant = Instant(
+        copier, Meter(source.parent), 10, lambda: now, lambda _: None, lambda _: None, None, 0.0
+    )
+    assert instant.latest is None
+    assert instant.copy() == now
+    assert copier.has(instant.latest)
+    assert (copier.target / "file").read_text() == "text"
+
+
+def test_a_pass_ends_beside_a_faster_appender(source, monkeypatch):
+    monkeypatch.setattr(steps, "MOST_BYTES", 1)
+    with (
+        closing(TreeCopy(source, source.with_name("data"), source.parent)) as copy,
+        (source / "log").open("ab") as log,
+    ):
+
+        def append():
+            assert log.tell() < 40 << 20
+            log.write(b"x" * (2 << 20))
+
+        copy.after_step = append
+        assert not copy.make_pass(lambda _: None)

@@ -1,0 +1,195 @@
+"""A storage that has lost replica set 2: the real command and tool on a local folder, with stand-ins for
+Kubernetes and for the backups' Jobs."""
+
+import io
+import json
+from collections import defaultdict
+from contextlib import nullcontext
+from copy import deepcopy
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from threading import Lock
+from types import SimpleNamespace
+
+from gluster_sidecar.cli import common
+from gluster_sidecar.cli.__main__ import main
+from gluster_sidecar.cli.commands.backup.jobs import Jobs
+from gluster_sidecar.cli.commands.recover.steps import RecoverySteps
+from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.recovery import parse_recovery
+from gluster_sidecar.common.kube.access import Changed
+from gluster_sidecar.contract import (
+    CLAIMS_NAME,
+    CONTROLLER,
+    RECOVERY_ANNOTATION,
+    RESTORING_ANNOTATION,
+    STATUS_NAME,
+    driver_name,
+)
+from gluster_sidecar.contract.claims import FOLDER, directory
+from gluster_sidecar.csi.claims.copies import Copies
+from gluster_sidecar.csi.claims.provisioner import Provisioner
+from gluster_sidecar.csi.claims.records import Record
+from gluster_sidecar.csi.claims.store import Store
+from gluster_sidecar.csi.controller import report
+from gluster_sidecar.operations.backup import main as backup_job
+from gluster_sidecar.operations.backup.catalog import Backup, Description, Listed
+from gluster_sidecar.operations.recovery import main as tool
+from gluster_sidecar.storage_node.status.overview import status
+from gluster_sidecar.storage_node.status.reader import Reader
+from gluster_sidecar.storage_node.status.snapshot import picture
+
+from tests.sidecar.storage_node.status import states
+
+GIB = 1 << 30
+_WRITING = Lock()
+
+
+def now():
+    return datetime.now(UTC)  # noqa: TID251
+
+
+@dataclass
+class Kubernetes:
+    site: "Site"
+    namespace: str = "default"
+
+    def get(self, path, query):
+        *_, above, last = path.split("/")
+        with _WRITING:
+            if above == "configmaps":
+                return deepcopy(self.site.objects[above][last])
+            items = deepcopy([*self.site.objects[last].values()])
+        name, label = (query.get(key, "").partition("=")[2] for key in ("fieldSelector", "labelSelector"))
+        items = [item for item in items if name in ("", item["metadata"]["name"])]
+        return {"items": [item for item in items if label in ("", item["metadata"]["labels"].get("name"))]}
+
+    def merge(self, name, change, kind="configmaps"):
+        assert self.namespace == ("shop" if kind == "persistentvolumeclaims" else "default")
+        self.site.reach(f"patch {kind}")
+        with _WRITING:
+            item, wanted = self.site.objects[kind][name], change.get("metadata", {})
+            metadata = item["metadata"]
+            if wanted.get("resourceVersion") not in (None, metadata["resourceVersion"]):
+                raise Changed("the object has been modified")
+            metadata["resourceVersion"] = str(int(metadata["resourceVersion"]) + 1)
+            metadata["annotations"] |= wanted.get("annotations", {})
+            item["spec"] |= change.get("spec", {})
+
+    def execute(self, pod, container, command, seconds, stdin=""):
+        assert len(" ".join(command)) < 8000, "a proxy refuses such a URL"
+        verb, volume, _, *rest = command[command.index("gluster_sidecar.recovery") + 1 :]
+        self.site.reach(verb)
+        if self.site.has_old_nodes:
+            assert verb != "finish" or rest == ["-"]
+            try:
+                [*map(json.loads, rest)]
+            except ValueError as error:
+                return json.dumps({"error": str(error)})
+        with self.site.patch.context() as patch:
+            patch.setattr("sys.argv", ["", verb, volume, str(self.site.root), *rest])
+            patch.setattr("sys.stdin", io.StringIO(stdin))
+            return json.dumps(encode(tool.main()))
+
+
+class Site:
+    def __init__(self, folder, patch, capsys):
+        self.root, self.patch, self.capsys = folder / "volume", patch, capsys
+        self.objects, self.backups, self.restores = defaultdict(dict), [], []
+        self.has_old_nodes = False
+        self.before = {}
+        """What happens once, just before a step of that name."""
+        (self.root / FOLDER).mkdir(parents=True)
+        self.store = Store(self.root / FOLDER)
+        self.provisioner = Provisioner(self.store, Copies(self.store, 1e9, now, lambda: True), 0, now)
+        self.annotations = self.add("configmaps", STATUS_NAME)["metadata"]["annotations"]
+        containers = [{"args": ["--trash-days=7"]}]
+        self.add("deployments", CONTROLLER, template={"spec": {"containers": containers}})
+        written = states.cluster()
+        self.healthy = written.objects()
+        written.world.down = written.world.lost = {3, 4}
+        written.world.places = dict.fromkeys((3, 4), "/data/brick-2")
+        written.world.used, written.world.free = dict.fromkeys((3, 4), 0), dict.fromkeys((3, 4), 200 * GIB)
+        self.broken = written.objects()
+        patch.setattr(common, "connect", lambda _: Reader(Kubernetes(self)))
+        patch.setattr(RecoverySteps, "observe", self._observe)
+        patch.setattr(RecoverySteps, "_await_bricks", lambda _, recovery: (self._observe()[1], recovery))
+        patch.setattr(Jobs, "listed", self._list)
+        patch.setattr(Jobs, "restore", self._restore)
+        patch.setattr(tool, "LOCK", folder / "lock")
+        patch.setattr(tool, "mounted", lambda *_: nullcontext(self.root))
+
+    def reach(self, step):
+        self.before.pop(step, lambda: None)()
+
+    def add(self, kind, name, labels=(), **spec):
+        metadata = {"name": name, "uid": "ours", "resourceVersion": "1", "annotations": {}}
+        metadata |= {"labels": dict(labels), "creationTimestamp": "2020-01-01T00:00:00Z"}
+        self.objects[kind][name] = {"metadata": metadata, "spec": spec, "status": {"phase": "Bound"}}
+        return self.objects[kind][name]
+
+    def folder(self, identity, **fields):
+        """Returns the data folder, which has one file."""
+        self.provisioner.create(Record(identity, GIB, now(), f"shop/{identity.split('-')[-1]}", **fields), 0)
+        (data := self.root / directory(identity)).joinpath("table").write_text("old")
+        return data
+
+    def declare(self, name, attributes=None):
+        csi = {"driver": driver_name("default"), "volumeHandle": f"pvc-{name}"}
+        csi["volumeAttributes"] = attributes or {"directory": directory(f"pvc-{name}")}
+        spec = {"claimRef": {"namespace": "shop", "name": name}, "capacity": {"storage": "1Gi"}}
+        self.add("persistentvolumes", f"pvc-{name}", csi=csi, accessModes=["ReadWriteMany"], **spec)
+        self.add("persistentvolumeclaims", name)
+
+    def back_up(self, name, identity, storage="ours", size=3):
+        self.backups.append(Backup(identity, now(), Description(f"shop/{name}"), True, storage, bytes=size))
+
+    def publish(self):
+        """Lets the controller read the records and report."""
+        self.store.load()
+        whole = report.report(report.Sources(self.provisioner, {}, 7, None, None), ())
+        self.add("configmaps", CLAIMS_NAME)["data"] = {"report": json.dumps(encode(whole))}
+        return whole
+
+    def lose_records(self):
+        for file in (*self.store.root.glob("*/.record.*"), *self.store.root.glob("*/meter")):
+            file.unlink()
+
+    def recover(self, *words, code=0):
+        result = main(["recover", *words])
+        output = "".join(self.capsys.readouterr())
+        assert result == code, output
+        return output
+
+    @property
+    def recovery(self):
+        return parse_recovery(self.annotations.get(RECOVERY_ANNOTATION))
+
+    def mark(self, name):
+        metadata = self.objects["persistentvolumeclaims"][name]["metadata"]
+        return metadata["annotations"].get(RESTORING_ANNOTATION, "")
+
+    def _observe(self):
+        objects = self.healthy if self.recovery else self.broken
+        cluster = picture(objects).cluster
+        cluster = replace(cluster, at=now(), notes=replace(cluster.notes, recovery=self.recovery))
+        return cluster, replace(status(objects), backups="are switched on")
+
+    def _list(self, *words):
+        self.reach("list")
+        repository = SimpleNamespace(open=lambda: None, backups=lambda: self.backups)
+        job = SimpleNamespace(
+            _repository=lambda: repository, _cluster=SimpleNamespace(identity=lambda: "ours", claims=list)
+        )
+        with self.patch.context() as patch:
+            patch.setattr("sys.stdout", log := io.StringIO())
+            backup_job.Job.list(job, backup_job._parser().parse_args(["list", *words]))
+        return [decode(Listed, json.loads(line)) for line in log.getvalue().splitlines()]
+
+    def _restore(self, change, words, only_adds):
+        self.reach("restore")
+        self.restores.append(words)
+        for claim in change.targets:
+            self.objects["persistentvolumeclaims"][claim.name]["metadata"]["annotations"].clear()
+        if not only_adds:
+            change.asides["pvc-aside-0000"] = None
