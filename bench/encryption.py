@@ -7,7 +7,7 @@ import json
 from collections.abc import Callable
 from typing import Final
 
-from gluster_sidecar.common.firewall.rules import for_machines, parse, removal
+from gluster_sidecar.common.firewall.rules import for_kube_nodes, parse, removal
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.contract.volume_options import COMMON
 
@@ -25,7 +25,7 @@ authority = new_authority("bench")
 print(json.dumps([authority.certificate, "".join(new_certificate(authority, "machine"))]))
 """
 _OPEN: Final = removal("bench")
-_FILTERED: Final = for_machines("bench", parse(["10.9.1.0/28"]))
+_FILTERED: Final = for_kube_nodes("bench", parse(["10.9.1.0/28"]))
 _LAYERS: Final = {
     "neither": (_OPEN, Stage.OFFERED),
     "filter": (_FILTERED, Stage.OFFERED),

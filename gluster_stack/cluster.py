@@ -65,7 +65,7 @@ class GlusterCluster(pulumi.ComponentResource):
     claim_class: pulumi.Output[str]
     """Name of the StorageClass for claims in any namespace; empty without `provisioning`."""
     mount_command: pulumi.Output[str]
-    """How to mount the volume from a machine with a GlusterFS client."""
+    """How to mount the volume from a Kubernetes node with a GlusterFS client."""
     status_command: pulumi.Output[str]
     """Command that shows the state of the cluster."""
     abandon_command: pulumi.Output[str]
@@ -85,7 +85,7 @@ class GlusterCluster(pulumi.ComponentResource):
         Output is reported in the same way once it is known.
 
         `say` formats a problem as such a line, for programs that have their own names for the settings.
-        With the `placements` of `read_placements`, a roll keeps the nodes on their machines.
+        With the `placements` of `read_placements`, a roll keeps the nodes on their Kubernetes nodes.
         """
         title, say = f"GlusterCluster {name} cannot be declared:", say or _say
         refuse(title, problems(args), say)

@@ -101,13 +101,13 @@ def attachments_role(namespace: str) -> str:
     return f"{namespace}-gluster-attachments"
 
 
-def machines_role(namespace: str) -> str:
+def kube_nodes_role(namespace: str) -> str:
     """Cluster roles belong to no namespace, so the namespace is in the name."""
     return f"{namespace}-gluster-machines"
 
 
 def zones_role(namespace: str) -> str:
-    """Names the cluster role that lets the holders see a machine's zone."""
+    """Names the cluster role that lets the holders see a Kubernetes node's zone."""
     return f"{namespace}-gluster-zones"
 
 
@@ -117,7 +117,7 @@ def users_role(namespace: str) -> str:
 
 
 def page_role(namespace: str) -> str:
-    """Names the cluster role that lets the status page see machines and claims."""
+    """Names the cluster role that lets the status page see Kubernetes nodes and claims."""
     return f"{namespace}-gluster-page"
 
 
@@ -165,7 +165,7 @@ def non_preempting_class(namespace: str) -> str:
 
 
 def room_role(namespace: str) -> str:
-    """Names the cluster role that lets the sidecars see whether a machine has room for a pod."""
+    """Names the cluster role that lets the sidecars see whether a Kubernetes node has room for a pod."""
     return f"{namespace}-gluster-room"
 
 

@@ -24,7 +24,7 @@ TYPE: Final = "gluster-stack:index:GlusterNode"
 
 POD_MINUTES: Final = 20
 POD_TIMEOUT: Final = f"{POD_MINUTES}m"
-"""A machine may have to fetch the image and attach the disk first."""
+"""A Kubernetes node may have to fetch the image and attach the disk first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,7 +119,7 @@ class GlusterNode(pulumi.ComponentResource):
 
     def _declare_controller(self, after: Sequence[pulumi.Resource]) -> core.ReplicationController:
         mark, placement = self._common.template_mark, self._common.placements.get(self._node.controller)
-        machine = when_known(placement.machine_for, mark) if placement else ""
+        node_name = when_known(placement.node_name_for, mark) if placement else ""
         return core.ReplicationController(
             self._name,
             # The provider's own wait for controllers ends after 600 s, whatever the timeout.
@@ -127,7 +127,7 @@ class GlusterNode(pulumi.ComponentResource):
             spec=core.ReplicationControllerSpecArgs(
                 replicas=1,
                 selector=dict(layout.selector(self._node, self._args.environment)),
-                template=pod_template(self._args, self._node, mark, self.disk.zone, machine),
+                template=pod_template(self._args, self._node, mark, self.disk.zone, node_name),
             ),
             opts=pulumi.ResourceOptions(
                 parent=self,

@@ -23,9 +23,9 @@ def deploy(
     """Declares the stack's storage cluster with its Kubernetes provider, and exports its outputs.
 
     Beyond the component, it refuses another Kubernetes cluster than the stack's own, shows in a preview what
-    a change costs, keeps the nodes on their machines in a roll, and says why `up` waits. Without `args`, all
-    of the stack's configuration is taken as the cluster's settings. Call it once in a stack. Raises RunError
-    for invalid settings.
+    a change costs, keeps the nodes on their Kubernetes nodes in a roll, and says why `up` waits. Without
+    `args`, all of the stack's configuration is taken as the cluster's settings. Call it once in a stack.
+    Raises RunError for invalid settings.
     """
     _stop_quietly()
     config = StackConfig(args, load_context()) if args else StackConfig.load()

@@ -18,6 +18,7 @@ FIRST: Final = "860b32d"
 V0_1_0: Final = "c58f555"
 V0_2_0: Final = "b3f7e1f"
 V0_3_0: Final = "297b11a5"
+V0_4_0: Final = "98d2cc6e"
 RELEASES: Final = (FIRST, V0_1_0, V0_2_0, V0_3_0)
 """The commits that were released, the oldest first."""
 BEFORE_HAND_OVER: Final = (FIRST, V0_1_0, V0_2_0)

@@ -32,8 +32,8 @@ HOLDS_DATA: Final = (
 """A CEL condition on the object that is being deleted."""
 
 LOST_ANNOTATION: Final = f"{DOMAIN}/disk-lost"
-"""An operator sets it on the claim of a permanently lost disk, such as one in a dead machine, because a new
-disk needs a new claim. Google's disks are replaced without a new claim."""
+"""An operator sets it on the claim of a permanently lost disk, such as one in a dead Kubernetes node, because
+a new disk needs a new claim. Google's disks are replaced without a new claim."""
 NOT_LOST: Final = f"!('{LOST_ANNOTATION}' in oldObject.metadata.annotations)"
 
 

@@ -1,7 +1,7 @@
-"""Keeps Kubernetes from deleting a working client because its machine has missed some heartbeats.
+"""Keeps Kubernetes from deleting a working client because its Kubernetes node has missed some heartbeats.
 
-The node controller then marks the machine's pods as not ready, but not their containers. A DaemonSet deletes
-such a pod at once if a newer one exists, even if that one cannot take the mounts over.
+The node controller then marks the Kubernetes node's pods as not ready, but not their containers. A DaemonSet
+deletes such a pod at once if a newer one exists, even if that one cannot take the mounts over.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from gluster_sidecar.contract import ENCRYPTED, backup_settings
-from gluster_sidecar.contract.settings import MACHINES
+from gluster_sidecar.contract.settings import KUBE_NODES
 from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
@@ -44,7 +44,7 @@ def cautions(args: GlusterClusterArgs) -> Iterator[str]:
         yield TWO_COPIES
     if args.encryption == ENCRYPTED and args.client_networks:
         yield OUTSIDE_CLIENTS
-    if args.encryption != ENCRYPTED and args.access == MACHINES and args.architectures:
+    if args.encryption != ENCRYPTED and args.access == KUBE_NODES and args.architectures:
         yield UNFILTERED_PODS
     if args.namespace == "default":
         yield SHARED_NAMESPACE

@@ -1,4 +1,4 @@
-"""Finds the machines of the nodes, so that a roll leaves each node and its disk where they are."""
+"""Finds the Kubernetes nodes of the nodes, so that a roll leaves each node and its disk where they are."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from gluster_stack.layout import HOSTNAME_KEY, LONGEST_LABEL
 
 @dataclass(frozen=True, slots=True)
 class Placement:
-    """A node as it is deployed. Machines go by their host name label."""
+    """A node as it is deployed. Kubernetes nodes go by their host name label."""
 
     mark: str
     """The mark of its controller's template."""
     preferred: str
-    """The machine that this template prefers, if any."""
+    """The Kubernetes node that this template prefers, if any."""
     current: str
-    """The machine of its pod, if it has one."""
+    """The Kubernetes node of its pod, if it has one."""
 
-    def machine_for(self, mark: str) -> str:
-        """Returns the machine that a template with that mark prefers. Only a template that changes anyway
-        follows the pod, so that a growth touches no existing controller."""
+    def node_name_for(self, mark: str) -> str:
+        """Returns the Kubernetes node that a template with that mark prefers. Only a template that changes
+        anyway follows the pod, so that a growth touches no existing controller."""
         return self.preferred if mark == self.mark else self.current or self.preferred
 
 
@@ -47,24 +47,24 @@ def read_placements(namespace: str, cluster_name: str, context: str | None = Non
     }
 
 
-def _host_names(kubectl: Kubectl, machines: set[str]) -> dict[str, str]:
+def _host_names(kubectl: Kubectl, node_names: set[str]) -> dict[str, str]:
     """Returns host name labels by the Node's name. They seldom differ, so it seldom lists all Nodes."""
 
     def read(selector: str) -> dict[str, str]:
         nodes = kubectl.items("/api/v1/nodes", {"labelSelector": selector})
         return {node["metadata"]["name"]: node["metadata"]["labels"][HOSTNAME_KEY] for node in nodes}
 
-    values = sorted(machine for machine in machines if len(machine) <= LONGEST_LABEL)
+    values = sorted(node_name for node_name in node_names if len(node_name) <= LONGEST_LABEL)
     try:
         hosts = read(f"{HOSTNAME_KEY} in ({','.join(values)})") if values else {}
-        return hosts if machines <= hosts.keys() else read(HOSTNAME_KEY)
+        return hosts if node_names <= hosts.keys() else read(HOSTNAME_KEY)
     except (Unreadable, *MALFORMED_OBJECT_ERRORS):
         return {}
 
 
 def placements(controllers: Sequence[Object], pods: Sequence[Object]) -> dict[str, Placement]:
     """Raises one of `MALFORMED_OBJECT_ERRORS`."""
-    machines = {
+    node_names = {
         owner["name"]: pod["spec"]["nodeName"]
         for pod in sorted(pods, key=lambda pod: pod["metadata"]["creationTimestamp"])
         for owner in pod["metadata"].get("ownerReferences", ())
@@ -78,11 +78,11 @@ def placements(controllers: Sequence[Object], pods: Sequence[Object]) -> dict[st
         placements[name] = Placement(
             mark=template["metadata"]["annotations"][TEMPLATE_ANNOTATION],
             preferred=_named(terms[0]["preference"]) if terms else "",
-            current=machines.get(name, ""),
+            current=node_names.get(name, ""),
         )
     return placements
 
 
 def _named(term: Object) -> str:
-    """Up to 0.3.0, a template names its machine by `matchFields`."""
+    """Up to 0.3.0, a template names its Kubernetes node by `matchFields`."""
     return str((term.get("matchExpressions") or term["matchFields"])[0]["values"][0])

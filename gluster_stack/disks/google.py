@@ -23,7 +23,7 @@ from gluster_stack.values.validators import Check, between, each, format_value, 
 
 DRIVER: Final = "pd.csi.storage.gke.io"
 ZONE_KEY: Final = "topology.gke.io/zone"
-"""The label in which the driver records a machine's zone."""
+"""The label in which the driver records a Kubernetes node's zone."""
 
 OF_NEW_DISKS: Final = (
     *("description", "disk_encryption_key", "name", "project", "type", "zone"),

@@ -1,4 +1,4 @@
-"""Disks that a StorageClass provides, in any cloud or local to the machines.
+"""Disks that a StorageClass provides, in any cloud or local to the Kubernetes nodes.
 
 A node declares only its claim. The class determines the disk's type, its location, and whether it can grow.
 """

@@ -44,7 +44,7 @@ def _rate(metric: str, by: str) -> str:
 
 
 def _traffic(metric: str, by: str = "claim_namespace, claim") -> str:
-    """`rate` comes before `sum`, so that the reset of one machine's counter is recognized."""
+    """`rate` comes before `sum`, so that the reset of one Kubernetes node's counter is recognized."""
     return f"topk(10, sum by ({by}) (rate({_of(metric)}[2m])))"
 
 

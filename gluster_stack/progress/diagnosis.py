@@ -17,7 +17,7 @@ from gluster_sidecar.contract import (
     controller_name,
 )
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
-from gluster_sidecar.contract.pods import has_ended, machine_of
+from gluster_sidecar.contract.pods import has_ended, node_name_of
 
 from gluster_stack.connection import Object
 from gluster_stack.resources.service import IPV4_ONLY
@@ -27,7 +27,7 @@ class Cause(StrEnum):
     CLAIM = "claim"
     CRASH = "crash"
     IMAGE = "image"
-    MACHINE = "machine"
+    NODE = "machine"
     NETWORK = "network"
     OUTDATED = "outdated"
     """The pod has older settings, and the sidecars will replace it."""
@@ -44,17 +44,17 @@ class Trouble:
     """The controller of the pod, such as gluster-1, the claim, or the pod if nothing controls it."""
     cause: Cause
     why: str
-    machines: tuple[str, ...] = ()
-    """The machines of the affected pods, if the subject is a DaemonSet."""
+    node_names: tuple[str, ...] = ()
+    """The Kubernetes nodes of the affected pods, if the subject is a DaemonSet."""
     refused_at: str = field(default="", compare=False)
     """When the controller last failed to create a pod, if that is the trouble."""
 
     def __str__(self) -> str:
         """
-        >>> str(Trouble("gluster-csi", Cause.MACHINE, "the node does not answer", ("a", "b", "c", "d")))
+        >>> str(Trouble("gluster-csi", Cause.NODE, "the node does not answer", ("a", "b", "c", "d")))
         'gluster-csi on a, b, c and 1 more: the node does not answer'
         """
-        named, more = ", ".join(self.machines[:3]), len(self.machines) - 3
+        named, more = ", ".join(self.node_names[:3]), len(self.node_names) - 3
         where = f" on {named}" + (f" and {more} more" if more > 0 else "") if named else ""
         return f"{self.subject}{where}: {self.why}"
 
@@ -64,17 +64,17 @@ _VOLUME: Final = ("FailedAttachVolume", "FailedMapVolume", "FailedMount", "Faile
 """Event reasons, the most informative first."""
 _CLAIM: Final = ("ProvisioningFailed", "VolumeMismatch")
 PRIVILEGED: Final = "pod-security.kubernetes.io/enforce=privileged"
-"""Label of a namespace that may have pods on the machines' network."""
+"""Label of a namespace that may have pods on the Kubernetes nodes' network."""
 
 
 def that_count(pods: Sequence[Object]) -> list[Object]:
     """Leaves out the pods that have ended, and those of a DaemonSet that wait behind their predecessor."""
     alive = [pod for pod in pods if not has_ended(pod)]
-    placed = {(owner_of(pod)["name"], machine_of(pod)) for pod in alive if pod["spec"].get("nodeName")}
+    placed = {(owner_of(pod)["name"], node_name_of(pod)) for pod in alive if pod["spec"].get("nodeName")}
     return [
         pod
         for pod in alive
-        if pod["spec"].get("nodeName") or (owner_of(pod)["name"], machine_of(pod)) not in placed
+        if pod["spec"].get("nodeName") or (owner_of(pod)["name"], node_name_of(pod)) not in placed
     ]
 
 
@@ -209,8 +209,8 @@ def _of_pod(pod: Object, said: _Events) -> Trouble | None:
     found = next(_causes(pod, status, said), None)
     if found is None:
         return None
-    machines = (str(pod["spec"].get("nodeName") or ""),) if owner.get("kind") == "DaemonSet" else ()
-    return Trouble(owner["name"], *found, machines)
+    node_names = (str(pod["spec"].get("nodeName") or ""),) if owner.get("kind") == "DaemonSet" else ()
+    return Trouble(owner["name"], *found, node_names)
 
 
 def _causes(pod: Object, status: Object, said: _Events) -> Iterator[tuple[Cause, str]]:
@@ -221,16 +221,16 @@ def _causes(pod: Object, status: Object, said: _Events) -> Iterator[tuple[Cause,
     if scheduled.get("status") == "False":
         yield Cause.SCHEDULING, f"its pod cannot be scheduled: {_line(scheduled.get('message'))}"
     if pod["spec"].get("hostNetwork") and ":" in status.get("hostIP", ""):
-        yield Cause.NETWORK, f"the first address of {_machine(pod)} is IPv6, but {IPV4_ONLY}"
+        yield Cause.NETWORK, f"the first address of {_node_name(pod)} is IPv6, but {IPV4_ONLY}"
     for container in containers:
         yield from _of_container(pod, container, said)
     if not any("running" in (container.get("state") or {}) for container in containers):
         if why := said.last(uid, _VOLUME):
             yield Cause.VOLUME, f"its pod cannot start: {why}"
         elif scheduled and not containers:
-            yield Cause.MACHINE, f"{_machine(pod)} does not start its pod"
+            yield Cause.NODE, f"{_node_name(pod)} does not start its pod"
     elif all(container.get("ready") for container in containers):
-        yield Cause.MACHINE, f"{_machine(pod)} does not answer"
+        yield Cause.NODE, f"{_node_name(pod)} does not answer"
     elif owner_of(pod).get("name") == CLIENT:
         return  # it waits for its turn to take the mounts over, and `status` says why
     elif why := said.last(uid, ("Unhealthy",)):
@@ -269,17 +269,18 @@ def owner_of(pod: Object) -> Object:
     return next(iter(meta.get("ownerReferences") or ()), meta)
 
 
-def _machine(pod: Object) -> str:
-    """Describes the pod's machine. Omits the name for a DaemonSet's pod: `Trouble.machines` has it."""
+def _node_name(pod: Object) -> str:
+    """Describes the pod's Kubernetes node. Omits the name for a DaemonSet's pod: `Trouble.node_names` has
+    it."""
     everywhere = owner_of(pod).get("kind") == "DaemonSet"
     return "the node" if everywhere else f"node {pod['spec'].get('nodeName')}"
 
 
 def _merged(found: Sequence[Trouble]) -> tuple[Trouble, ...]:
-    """Merges troubles with the same subject and cause, keeping the first message and all machines."""
+    """Merges troubles with the same subject and cause, keeping the first message and all Kubernetes nodes."""
     merged: dict[tuple[str, Cause], Trouble] = {}
     for trouble in found:
         first = merged.setdefault((trouble.subject, trouble.cause), trouble)
-        machines = tuple(sorted({*first.machines, *trouble.machines} - {""}))
-        merged[trouble.subject, trouble.cause] = replace(first, machines=machines)
+        node_names = tuple(sorted({*first.node_names, *trouble.node_names} - {""}))
+        merged[trouble.subject, trouble.cause] = replace(first, node_names=node_names)
     return tuple(merged.values())

@@ -61,7 +61,7 @@ LAST_SECONDS: Final = 60 * POD_MINUTES - 30.0
 """After this time Pulumi's wait for a node is about to time out, so `up` ends with the reason."""
 PATIENCE_MINUTES: Final = {Cause.NETWORK: 1, Cause.POLICY: 2, Cause.IMAGE: 5, Cause.START: 5, Cause.CRASH: 5}
 """`up` ends when a node has had one of these troubles for so long, because they need a person. The others may
-pass: an autoscaler adds a machine, a disk is detached from a dead one, a brick heals."""
+pass: an autoscaler adds a Kubernetes node, a disk is detached from a dead one, a brick heals."""
 REPEAT_SECONDS: Final = 60.0
 """The reason is repeated this long before the wait for the settled object can time out."""
 

@@ -1,4 +1,4 @@
-"""The permissions with which the CSI driver keeps a ReadWriteOnce PVC on one machine."""
+"""The permissions with which the CSI driver keeps a ReadWriteOnce PVC on one Kubernetes node."""
 
 from __future__ import annotations
 

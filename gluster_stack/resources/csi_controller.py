@@ -45,7 +45,7 @@ _FLAGS: Final[Mapping[str, tuple[str, ...]]] = {
     "csi-snapshotter": ("--extra-create-metadata",),
 }
 FAILOVER_SECONDS: Final = 10
-"""How long the pod stays on a machine that Kubernetes has given up."""
+"""How long the pod stays on a Kubernetes node that Kubernetes has given up."""
 
 _READ: Final = ("get", "list", "watch")
 _SNAPSHOTS: Final = "snapshot.storage.k8s.io"
@@ -69,7 +69,7 @@ CLUSTER_RULES: Final[Rules] = (
     # The controller creates a class once the CRDs are there, and makes the driver its owner.
     (_SNAPSHOTS, "volumesnapshotclasses", (*_READ, "create")),
     ("storage.k8s.io", "csidrivers", ("get",)),
-    # Whether a machine that has a ReadWriteOnce claim is gone, with its pods.
+    # Whether a Kubernetes node that has a ReadWriteOnce claim is gone, with its pods.
     ("", "nodes", ("list", "watch")),
     ("", "pods", ("list",)),
 )

@@ -1,4 +1,4 @@
-"""The CSI driver on every machine, which lets any pod mount the volume through a claim.
+"""The CSI driver on every Kubernetes node, which lets any pod mount the volume through a claim.
 
 There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts, and is
 restarted. A new holder of the FUSE processes starts beside the old one, and takes its mounts over.
@@ -14,7 +14,7 @@ from typing import Final
 import pulumi
 from gluster_sidecar import contract
 from gluster_sidecar.contract import replacements
-from gluster_sidecar.contract.settings import MACHINES
+from gluster_sidecar.contract.settings import KUBE_NODES
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -37,7 +37,7 @@ from gluster_stack.resources.pod import (
 )
 from gluster_stack.resources.rbac import allow_cluster_reads, grant
 from gluster_stack.resources.scheduling import STAYS_TO_THE_END, mounting, priority_class
-from gluster_stack.resources.successors import after_predecessor, alone_on_machine, declare_turns
+from gluster_stack.resources.successors import after_predecessor, alone_on_node, declare_turns
 
 PLUGIN: Final = replacements.PLUGIN
 HOLDER: Final = contract.CLIENT
@@ -68,7 +68,7 @@ _HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
 RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
     ("", "pods", ("list", "watch")),  # the members' addresses, to resolve names without cluster DNS
     ("discovery.k8s.io", "endpointslices", ("list", "watch")),  # ... and which of them serve the volume
-    ("", "events", ("create",)),  # why a machine is not upgraded, or not filtered
+    ("", "events", ("create",)),  # why a Kubernetes node is not upgraded, or not filtered
 )
 """The holder's permissions: API group, resource, verbs."""
 
@@ -106,17 +106,17 @@ def declare_driver(
         role = layout.zones_role(args.namespace)
         needs += allow_cluster_reads(f"{name}-zones", {"nodes": ("get",)}, role, HOLDER, args, opts)
     pods = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
-    # The same for both, so that a destroy ends them together. Only then do they clean their machine.
+    # The same for both, so that a destroy ends them together. Only then do they clean their Kubernetes node.
     rights = (*declare_turns(name, args, opts), *declare_attachment_rights(name, PLUGIN, args, opts))
     later = pulumi.ResourceOptions.merge(pods, pulumi.ResourceOptions(depends_on=[*rolled, *rights]))
     declared = (driver, _declare_holder(name, args, later), _declare_plugin(name, args, later))
-    if args.access == MACHINES:
+    if args.access == KUBE_NODES:
         return (*declared, _declare_filter(name, args, pods))
     return declared
 
 
 def _may_span_zones(args: GlusterClusterArgs) -> bool:
-    """Only then does a holder look for the copies in its machine's zone."""
+    """Only then does a holder look for the copies in its Kubernetes node's zone."""
     zones = args.zone_names()
     return len(zones) > 1 or not zones[0]
 
@@ -136,7 +136,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             *environment(args.settings(), _HOLDER_READS),
             core.EnvVarArgs(name="TINI_SUBREAPER", value="true"),
             from_field(contract.POD_VARIABLE, "metadata.name"),
-            *([from_field(contract.MACHINE_VARIABLE, "spec.nodeName")] if _may_span_zones(args) else []),
+            *([from_field(contract.NODE_NAME_VARIABLE, "spec.nodeName")] if _may_span_zones(args) else []),
         ],
         # It may wait for weeks, beside a holder that is too old to hand over.
         startup_probe=core.ProbeArgs(
@@ -170,7 +170,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         tolerations=[core.TolerationArgs(operator="Exists")],
         node_selector=dict(args.client_node_selector) or None,
         affinity=core.AffinityArgs(node_affinity=mounting(args)),
-        topology_spread_constraints=[alone_on_machine(HOLDER)],
+        topology_spread_constraints=[alone_on_node(HOLDER)],
         image_pull_secrets=pull_secrets(args),
         containers=[container],
         volumes=[
@@ -185,15 +185,15 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
 def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
     folder = contract.driver_folder(args.namespace, args.kubelet_folder)
     registry = str(PurePosixPath(contract.registration_socket(args.namespace, args.kubelet_folder)).parent)
-    machine = from_field(contract.MACHINE_VARIABLE, "spec.nodeName")
+    node_name = from_field(contract.NODE_NAME_VARIABLE, "spec.nodeName")
     # With encryption, a pod that reaches the ports is refused there.
-    knocks = args.access == MACHINES and not tls_secrets.is_wanted(args)
+    knocks = args.access == KUBE_NODES and not tls_secrets.is_wanted(args)
     container = core.ContainerArgs(
         name="plugin",
         image=args.image,
         image_pull_policy=args.image_pull_policy,
         args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if knocks else [])],
-        env=[*environment(args.settings(), _PLUGIN_READS), machine],
+        env=[*environment(args.settings(), _PLUGIN_READS), node_name],
         # Runs as root, because root owns the socket folders. It mounts nothing.
         security_context=confined(se_linux=unconfined()),
         volume_mounts=[
@@ -244,7 +244,7 @@ def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         containers=[container],
         volumes=empty_volumes([contract.RUN_DIRECTORY]),
     )
-    # The holder's account would let these machines read the clients' key.
+    # The holder's account would let these Kubernetes nodes read the clients' key.
     rights = grant(f"{name}-filter", FILTER, (*RULES, *_FILTER_RULES), args, opts, {"daemonsets": FILTER})
     after = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*rights]))
     return _daemon_set(f"{name}-filter", FILTER, args, spec, after)
@@ -259,8 +259,8 @@ def _daemon_set(
     marks: Mapping[str, str] | None = None,
 ) -> apps.DaemonSet:
     labels = layout.workload_labels(args.cluster_name, name)
-    # Pulumi would wait for every machine, so one that is down or cannot run the image would fail each `up`.
-    # It would also wait for holders that cannot hand over while they are in use.
+    # Pulumi would wait for every Kubernetes node, so one that is down or cannot run the image would fail each
+    # `up`. It would also wait for holders that cannot hand over while they are in use.
     annotations = {"pulumi.com/skipAwait": "true"}
     # The leader paces the new pods. With a smaller surge, one that must wait would block the others.
     surge = apps.RollingUpdateDaemonSetArgs(max_surge="100%", max_unavailable=0)

@@ -24,7 +24,7 @@ from gluster_stack.resources import tls_secrets
 from gluster_stack.values.outputs import when_known
 
 JOIN_MINUTES: Final = 20
-"""A machine may have to fetch the image and attach the disk first."""
+"""A Kubernetes node may have to fetch the image and attach the disk first."""
 
 DRAIN_MINUTES: Final = 360
 """Enough to move 1 TB at 50 MB/s. After a timeout the drain continues, and the next `up` waits again."""

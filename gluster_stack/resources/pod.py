@@ -20,7 +20,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import rbac
-from gluster_stack.resources.scheduling import KEEPS_MACHINE, OS_KEY, fitting, preferring, priority_class
+from gluster_stack.resources.scheduling import KEEPS_NODE, OS_KEY, fitting, preferring, priority_class
 from gluster_stack.values.outputs import when_known
 
 DAEMON_COMMAND: Final = ("python3", "-m", "gluster_sidecar.daemon")
@@ -48,16 +48,16 @@ def pod_template(
     node: layout.Node,
     mark: pulumi.Input[str],
     zone: str = "",
-    machine: pulumi.Input[str] = "",
+    node_name: pulumi.Input[str] = "",
 ) -> core.PodTemplateSpecArgs:
     """`mark` is `mark_of(args)`, which the sidecars use to find outdated pods. `zone`, if given, restricts
-    the pod to that zone. It prefers `machine`."""
+    the pod to that zone. It prefers `node_name`."""
     labels = {**layout.selector(node, args.environment), **layout.node_labels(node, args.cluster_name)}
     return core.PodTemplateSpecArgs(
         metadata=meta.ObjectMetaArgs(
-            labels=labels, annotations={**KEEPS_MACHINE, contract.TEMPLATE_ANNOTATION: mark}
+            labels=labels, annotations={**KEEPS_NODE, contract.TEMPLATE_ANNOTATION: mark}
         ),
-        spec=_pod(args, node, _affinity(args, node, zone, machine)),
+        spec=_pod(args, node, _affinity(args, node, zone, node_name)),
     )
 
 
@@ -86,7 +86,7 @@ def _plain(value: Any) -> Any:
 def _pod(args: GlusterClusterArgs, node: layout.Node, affinity: core.AffinityArgs) -> core.PodSpecArgs:
     return core.PodSpecArgs(
         service_account_name=rbac.NAME,
-        # glusterd and bricks are reached by the addresses of the machines, as in the original.
+        # glusterd and bricks are reached by the addresses of the Kubernetes nodes, as in the original.
         host_network=True,
         dns_policy="ClusterFirstWithHostNet",
         # A variable for each Service would grow with the cluster.
@@ -168,7 +168,7 @@ def http_probe(path: str, port: int, *, period: int, failures: int) -> core.Prob
 
 def unconfined() -> core.SELinuxOptionsArgs:
     """Returns the SELinux type of a container that connects to the socket of a privileged one. The policy
-    denies that to the ordinary type. Machines without SELinux ignore it."""
+    denies that to the ordinary type. Kubernetes nodes without SELinux ignore it."""
     return core.SELinuxOptionsArgs(type="spc_t")
 
 
@@ -224,19 +224,21 @@ def _identity(node: layout.Node) -> list[core.EnvVarArgs]:
 
 
 def _affinity(
-    args: GlusterClusterArgs, node: layout.Node, zone: str, machine: pulumi.Input[str]
+    args: GlusterClusterArgs, node: layout.Node, zone: str, node_name: pulumi.Input[str]
 ) -> core.AffinityArgs:
-    """Allows one node per machine: two copies there would be lost together, and host ports would clash.
+    """Allows one node per Kubernetes node: two copies there would be lost together, and host ports would
+    clash.
 
-    A controller creates a pod while its predecessor still occupies the machine, so the scheduler would pick
-    another. It therefore fits no Linux machine until the predecessor is gone. It needs its disk anyway.
+    A controller creates a pod while its predecessor still occupies the Kubernetes node, so the scheduler
+    would pick another. It therefore fits no Linux Kubernetes node until the predecessor is gone. It needs its
+    disk anyway.
     """
     predecessor = core.PodAffinityTermArgs(
         label_selector=meta.LabelSelectorArgs(match_labels=dict(layout.selector(node, args.environment))),
         topology_key=OS_KEY,
     )
     return core.AffinityArgs(
-        node_affinity=when_known(lambda name: preferring(name, fitting(args, zone)), machine),
+        node_affinity=when_known(lambda name: preferring(name, fitting(args, zone)), node_name),
         pod_anti_affinity=core.PodAntiAffinityArgs(
             required_during_scheduling_ignored_during_execution=[gluster_pods(), predecessor]
         ),
@@ -244,7 +246,7 @@ def _affinity(
 
 
 def gluster_pods() -> core.PodAffinityTermArgs:
-    """Machines that run a node of any storage cluster in this namespace."""
+    """Kubernetes nodes that run a node of any storage cluster in this namespace."""
     return core.PodAffinityTermArgs(
         label_selector=meta.LabelSelectorArgs(match_labels={"role": "gluster"}),
         topology_key="kubernetes.io/hostname",

@@ -8,7 +8,7 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar.contract import CLIENT, LEASE_NAME, endpoint_slice_name
-from gluster_sidecar.contract.settings import MACHINES
+from gluster_sidecar.contract.settings import KUBE_NODES
 from pulumi_kubernetes.coordination import v1 as coordination
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -83,7 +83,7 @@ RULES: Final[Rules] = (
             "get",  # which sidecar is the leader
             "update",  # to take, renew and release it as a compare-and-swap
             "create",  # in case it was deleted
-            "list",  # which machines are fenced
+            "list",  # which Kubernetes nodes are fenced
             "watch",  # ... without polling
         ),
     ),
@@ -108,7 +108,7 @@ RULES: Final[Rules] = (
         "events",
         (
             "create",  # to report actions, refusals and waits where operators look (invariant `say-why`)
-            "list",  # which machines report that their clocks are off
+            "list",  # which Kubernetes nodes report that their clocks are off
         ),
     ),
 )
@@ -144,12 +144,12 @@ def declare_access(
 ) -> tuple[pulumi.Resource, ...]:
     """Declares what must exist before the first sidecar starts and until the last one stops."""
     granted = grant(f"{name}-sidecar", NAME, RULES, args, opts, only(args.cluster_name))
-    # Machines decide who may connect to glusterd and the bricks; volumes, which claims get Events.
-    users, machines = layout.users_role(args.namespace), layout.machines_role(args.namespace)
+    # Kubernetes nodes decide who may connect to glusterd and the bricks; volumes, which claims get Events.
+    users, node_names = layout.users_role(args.namespace), layout.kube_nodes_role(args.namespace)
     reads = [*allow_cluster_reads(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
-    if args.access == MACHINES:
+    if args.access == KUBE_NODES:
         reads += allow_cluster_reads(
-            f"{name}-machines", {"nodes": ("list", "watch")}, machines, NAME, args, opts
+            f"{name}-machines", {"nodes": ("list", "watch")}, node_names, NAME, args, opts
         )
     room = {"nodes": ("get",), "pods": ("list",)}
     reads += allow_cluster_reads(f"{name}-room", room, layout.room_role(args.namespace), NAME, args, opts)

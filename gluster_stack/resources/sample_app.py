@@ -46,7 +46,8 @@ def declare_sample_app(
             core.VolumeMountArgs(
                 name=_VOLUME,
                 mount_path=MOUNT_POINT,
-                # If the client on this machine dies, the new client's mount reaches this container too.
+                # If the client on this Kubernetes node dies, the new client's mount reaches this container
+                # too.
                 mount_propagation="HostToContainer",
             ),
             core.VolumeMountArgs(name="tmp", mount_path="/tmp"),
@@ -93,7 +94,8 @@ def _check(*, period: int, failures: int) -> core.ProbeArgs:
 
 
 def _affinity(args: GlusterClusterArgs) -> core.AffinityArgs:
-    """Prefers machines without a brick. It is no requirement: in a small cluster every machine has one."""
+    """Prefers Kubernetes nodes without a brick. It is no requirement: in a small cluster every Kubernetes
+    node has one."""
     term = core.WeightedPodAffinityTermArgs(weight=100, pod_affinity_term=gluster_pods())
     return core.AffinityArgs(
         node_affinity=fitting(args),

@@ -28,8 +28,9 @@ HIGHEST_PRIORITY: Final = 1_000_000_000
 MOST_CRITICAL_PODS: Final = "100k"
 """More than any cluster needs: the quota must exist, but shall not limit."""
 
-KEEPS_MACHINE: Final = jobs.KEEPS_MACHINE
-"""A node requests little CPU, so an autoscaler would remove its machine as idle and take a copy offline."""
+KEEPS_NODE: Final = jobs.KEEPS_NODE
+"""A node requests little CPU, so an autoscaler would remove its Kubernetes node as idle and take a copy
+offline."""
 STAYS_TO_THE_END: Final = {"cluster-autoscaler.kubernetes.io/enable-ds-eviction": "false"}
 """The autoscaler would evict the driver together with the pods that still write through it."""
 
@@ -39,7 +40,7 @@ CLIENT_NOT_PREEMPTED: Final = "a client is not preempted by its successor of ano
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
 OS_KEY: Final = "kubernetes.io/os"
 ZONE_KEY: Final = "topology.kubernetes.io/zone"
-NO_MACHINES: Final = kubelet.NO_MACHINES
+NO_NODES: Final = kubelet.NO_NODES
 
 
 def priority_class(args: GlusterClusterArgs) -> pulumi.Input[str]:
@@ -53,20 +54,22 @@ def non_preempting_class(args: GlusterClusterArgs) -> str:
 
 
 def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs | None:
-    """Selects the machines that can run the image, in `zone` if given. Returns None if no restriction is
-    needed: Google keeps pods off its Arm and Windows machines with taints."""
+    """Selects the Kubernetes nodes that can run the image, in `zone` if given. Returns None if no restriction
+    is needed: Google keeps pods off its Arm and Windows Kubernetes nodes with taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], ZONE_KEY: [zone] if zone else []}
     if args.storage_class or args.architectures:
         wanted[OS_KEY] = ["linux"]
     return _only(_expressions("In", wanted))
 
 
-def preferring(machine: str, required: core.NodeAffinityArgs | None) -> core.NodeAffinityArgs | None:
-    """Adds a preference for the machine with that host name label, if one is given. Karpenter before May
-    2025 would ignore a pod that names it by `matchFields`."""
-    if not machine or len(machine) > layout.LONGEST_LABEL:
+def preferring(node_name: str, required: core.NodeAffinityArgs | None) -> core.NodeAffinityArgs | None:
+    """Adds a preference for the Kubernetes node with that host name label, if one is given. Karpenter before
+    May 2025 would ignore a pod that names it by `matchFields`."""
+    if not node_name or len(node_name) > layout.LONGEST_LABEL:
         return required
-    named = core.NodeSelectorTermArgs(match_expressions=_expressions("In", {layout.HOSTNAME_KEY: [machine]}))
+    named = core.NodeSelectorTermArgs(
+        match_expressions=_expressions("In", {layout.HOSTNAME_KEY: [node_name]})
+    )
     return core.NodeAffinityArgs(
         required_during_scheduling_ignored_during_execution=(
             required.required_during_scheduling_ignored_during_execution if required else None
@@ -78,9 +81,9 @@ def preferring(machine: str, required: core.NodeAffinityArgs | None) -> core.Nod
 
 
 def mounting(args: GlusterClusterArgs) -> core.NodeAffinityArgs | None:
-    """Selects the machines that can mount the volume. Meant for pods that tolerate all taints."""
+    """Selects the Kubernetes nodes that can mount the volume. Meant for pods that tolerate all taints."""
     wanted = {ARCHITECTURE_KEY: [*args.architectures], OS_KEY: ["linux"]}
-    unwanted = {key: [value] for key, value in NO_MACHINES.items()}
+    unwanted = {key: [value] for key, value in NO_NODES.items()}
     return _only([*_expressions("In", wanted), *_expressions("NotIn", unwanted)])
 
 
@@ -112,8 +115,8 @@ def declare_scheduling(
         f"{name}-budget",
         metadata=meta.ObjectMetaArgs(name=BUDGET_NAME, namespace=args.namespace, labels=labels),
         spec=policy.PodDisruptionBudgetSpecArgs(
-            # A pod is Ready when its brick is in sync. So draining machines one by one waits for the heals in
-            # between and never takes a second copy down.
+            # A pod is Ready when its brick is in sync. So draining Kubernetes nodes one by one waits for the
+            # heals in between and never takes a second copy down.
             max_unavailable=1,
             selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
         ),
@@ -159,10 +162,10 @@ def _no_preemption(
 ) -> admission.ValidatingAdmissionPolicySpecArgs:
     """Keeps new pods from preempting the old ones with these labels while a roll raises their priority.
 
-    A controller creates the new pod while the old one still has the machine. If no other machine is free, the
-    scheduler takes that of a node with the lower priority, even against the budget. A new client would
-    preempt its predecessor. The scheduler marks its victim before it deletes it, and gives up if that is
-    refused. Its user's name differs among clusters.
+    A controller creates the new pod while the old one still has the Kubernetes node. If no other Kubernetes
+    node is free, the scheduler takes that of a node with the lower priority, even against the budget. A new
+    client would preempt its predecessor. The scheduler marks its victim before it deletes it, and gives up if
+    that is refused. Its user's name differs among clusters.
     """
     marked = (
         "object.status.?conditions.orValue([]).exists(one, one.type == 'DisruptionTarget'"

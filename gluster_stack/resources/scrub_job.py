@@ -1,8 +1,8 @@
 """The CronJob that compares the copies on a schedule.
 
 Only the privileged container of a node can read the attributes of GlusterFS, and `exec` into it means root on
-the machine. RBAC cannot limit the command, so an admission policy allows just the read-only inventory of a
-brick. The permissions depend on the policy: Pulumi creates them after it and deletes them before it.
+the Kubernetes node. RBAC cannot limit the command, so an admission policy allows just the read-only inventory
+of a brick. The permissions depend on the policy: Pulumi creates them after it and deletes them before it.
 """
 
 from __future__ import annotations

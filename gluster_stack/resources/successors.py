@@ -18,7 +18,7 @@ from gluster_stack.layout import HOSTNAME_KEY
 from gluster_stack.resources.rbac import allow, declare_lease
 
 
-def alone_on_machine(workload: str) -> core.TopologySpreadConstraintArgs:
+def alone_on_node(workload: str) -> core.TopologySpreadConstraintArgs:
     """Unlike an anti-affinity, this ignores a terminating predecessor, whose mounts must be taken over in
     time. Nor does it hold back a successor of an earlier release."""
     return core.TopologySpreadConstraintArgs(

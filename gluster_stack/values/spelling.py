@@ -13,11 +13,11 @@ from typing import Any, Final
 
 from gluster_sidecar.codec import folded
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.contract.settings import LOG_LEVELS, MACHINES, OPEN
+from gluster_sidecar.contract.settings import KUBE_NODES, LOG_LEVELS, OPEN
 from gluster_sidecar.contract.volume_options import DURABILITY, PROFILES
 
 CHOICES: Final[Mapping[str, tuple[str, ...]]] = {
-    "access": (MACHINES, OPEN),
+    "access": (KUBE_NODES, OPEN),
     "encryption": ("none", "tls"),
     "profile": (*PROFILES,),
     "durability": (*DURABILITY,),

@@ -22,7 +22,7 @@ def encode(value: object) -> Any:
     if is_dataclass(value):
         kind: Any = type(value)
         pairs = ((item, getattr(value, item.name)) for item in _fields(kind))
-        return {_key(item): encode(held) for item, held in pairs if held != _default(item)}
+        return {stored_key(item): encode(held) for item, held in pairs if held != _default(item)}
     if isinstance(value, datetime):
         return value.isoformat()
     if isinstance(value, frozenset):
@@ -66,7 +66,7 @@ def _decode(kind: Any, value: Any) -> Any:
 
 
 def _made(kind: Any, value: Mapping[str, Any]) -> Any:
-    kinds, known = _kinds(kind), {_key(item): item.name for item in _fields(kind)}
+    kinds, known = _kinds(kind), {stored_key(item): item.name for item in _fields(kind)}
     given = {known[key]: _decode(kinds[known[key]], held) for key, held in value.items() if key in known}
     try:
         return kind(**given)
@@ -84,8 +84,8 @@ def _kinds(kind: Any) -> Mapping[str, Any]:
     return get_type_hints(kind)
 
 
-def _key(item: Field[Any]) -> str:
-    """A renamed field keeps its key, so that bundles and leaders of other releases stay readable."""
+def stored_key(item: Field[Any]) -> str:
+    """A renamed field keeps its key, so that what is stored or published stays readable."""
     return str(item.metadata.get("stored", item.name))
 
 

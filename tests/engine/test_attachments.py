@@ -132,7 +132,7 @@ def test_a_publish_keeps_its_attachment_until_it_has_failed(machines, new_volume
 def test_a_delayed_detach_fails_after_a_new_publish(api, machines, new_volume):
     (first, _), volume, attachments = machines, new_volume(), Attachments(api, "default")
     first.mount(volume)
-    (before,) = attachments.of_machine(first.name)
+    (before,) = attachments.of_node(first.name)
     first.mount(volume, "next")
     with pytest.raises(Conflict):
         attachments.write(before, ())

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from gluster_sidecar.common.firewall.rules import table_name
 from gluster_sidecar.common.gluster.cli import READ_SECONDS
-from gluster_sidecar.common.system.run_files import MACHINES_FILE, START_FILE, UNCLEAN_FILE
+from gluster_sidecar.common.system.run_files import KUBE_NODES_FILE, START_FILE, UNCLEAN_FILE
 from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.errors import ActionError
 
@@ -200,6 +200,6 @@ def listed(*addresses: str) -> str:
     """Returns a shell command that writes the list of the cluster's machines, as a sidecar does."""
     lines = "".join(f"{one}\\n" for one in addresses)
     return (
-        f'mkdir -p /run/gluster-sidecar; printf "{lines}" > {MACHINES_FILE}.new;'
-        f" mv {MACHINES_FILE}.new {MACHINES_FILE}"
+        f'mkdir -p /run/gluster-sidecar; printf "{lines}" > {KUBE_NODES_FILE}.new;'
+        f" mv {KUBE_NODES_FILE}.new {KUBE_NODES_FILE}"
     )

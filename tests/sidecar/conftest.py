@@ -16,7 +16,7 @@ def kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 case "$*" in
 *watch=true*) while [ ! -e {tmp_path}/changed ]; do sleep 0.05; done; echo '{{}}'; exec sleep 600 ;;
 *"config view"*) printf storage ;;
-*"get --raw /api/v1/nodes"*) cat {tmp_path}/machines ;;
+*"get --raw /api/v1/nodes"*) cat {tmp_path}/kube_nodes ;;
 *"/namespaces/storage/configmaps?"*) cat {tmp_path}/maps ;;
 *"/namespaces/storage/pods?"*) cat {tmp_path}/pods ;;
 *"/namespaces/storage/events?"*) cat {tmp_path}/events ;;

@@ -83,7 +83,7 @@ class Written:
             namespace=NAMESPACE,
             maps=tuple(maps),
             pods=tuple(self._pod(node) for node in nodes),
-            machines=tuple(self._machine(node) for node in nodes),
+            kube_nodes=tuple(self._machine(node) for node in nodes),
             lease={"spec": {"holderIdentity": f"gluster-{world.leader}-x", "renewTime": stamp(renewed)}},
             events=tuple(_event(world.now, *event) for event in self.events),
         )

@@ -1,4 +1,4 @@
-"""Programs that were written for a release run with today's package."""
+"""Programs that follow the last release's manual run with today's package."""
 
 from __future__ import annotations
 
@@ -9,13 +9,12 @@ import signal
 import sys
 from pathlib import Path
 
-import pytest
 import yaml
 from gluster_sidecar.contract.metrics import METRICS
 
 import gluster_stack
 from gluster_stack.component_provider import host
-from lab.releases import FIRST, RELEASES, V0_1_0
+from lab.releases import V0_4_0
 from tests.releases import source
 from tests.stack.examples import POOL
 from tests.stack.recording import (
@@ -29,8 +28,6 @@ from tests.stack.recording import (
     run,
     settings,
 )
-
-WITH_EXAMPLES = pytest.mark.parametrize("release", RELEASES[1:])
 
 
 def of_file(file: Path, config: dict[str, str], **variables: object) -> Recording:
@@ -51,25 +48,22 @@ def defaults(project: Path) -> dict[str, str]:
     return settings(**{key: item["default"] for key, item in declared.items()})
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_its_program_runs_with_all_its_settings(release: str) -> None:
-    config = defaults(source(release))
-    old, new = of_file(source(release) / "__main__.py", config), record_main(config)
-    assert {urn for urn in new.requests if "Stash::kubernetes-cluster" not in urn} <= old.requests.keys()
+def test_its_program_runs_with_all_its_settings() -> None:
+    config = defaults(source(V0_4_0))
+    old, new = of_file(source(V0_4_0) / "__main__.py", config), record_main(config)
+    assert new.requests.keys() == old.requests.keys()
     assert old.outputs == new.outputs
 
 
-@WITH_EXAMPLES
-def test_its_example_for_google_runs(release: str) -> None:
-    example = source(release) / "examples/gke"
+def test_its_example_for_google_runs() -> None:
+    example = source(V0_4_0) / "examples/gke"
     found = of_file(example / "program.py", defaults(example))
     assert len(found.of(CONTROLLER)) == len(found.of(DISK)) == 3
     assert found.of(POOL)
 
 
-@WITH_EXAMPLES
-def test_its_example_in_yaml_fits_the_schema(release: str) -> None:
-    declared = yaml.safe_load((source(release) / "examples/yaml/Pulumi.yaml").read_text())["resources"]
+def test_its_example_in_yaml_fits_the_schema() -> None:
+    declared = yaml.safe_load((source(V0_4_0) / "examples/yaml/Pulumi.yaml").read_text())["resources"]
     schema = json.loads(host().schema or "")["resources"]
     ours = [one for one in declared.values() if one["type"].startswith("gluster-stack:")]
     assert len(ours) == 2
@@ -80,19 +74,15 @@ def test_its_example_in_yaml_fits_the_schema(release: str) -> None:
         )
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_the_first_program_in_its_docs_runs(release: str, tmp_path: Path) -> None:
-    page = "docs/clients.md" if release == FIRST else "examples/README.md"
-    code = re.findall(r"```python\n(.*?)```", (source(release) / page).read_text(), re.DOTALL)[0]
+def test_the_first_program_in_its_docs_runs(tmp_path: Path) -> None:
+    page = (source(V0_4_0) / "examples/README.md").read_text()
+    code = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
     (program := tmp_path / "program.py").write_text(code)
-    assert of_file(program, defaults(source(release)), args=arguments()).of(VOLUME)
+    assert of_file(program, defaults(source(V0_4_0)), args=arguments()).of(VOLUME)
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_its_metrics_are_there(release: str) -> None:
-    prefix = "gluster_sidecar_" if release == FIRST else ""
-    module = "metrics.py" if release in (FIRST, V0_1_0) else "contract/metrics.py"
-    table = (source(release) / "sidecar/gluster_sidecar" / module).read_text()
-    names = {prefix + name for name in re.findall(r'^    "(\w+)": ', table, re.MULTILINE)}
+def test_its_metrics_are_there() -> None:
+    table = (source(V0_4_0) / "sidecar/gluster_sidecar/contract/metrics.py").read_text()
+    names = set(re.findall(r'^    "(\w+)": ', table, re.MULTILINE))
     assert len(names) >= 20
     assert names <= METRICS.keys()

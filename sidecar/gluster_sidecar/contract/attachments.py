@@ -1,4 +1,4 @@
-"""Which PVCs belong to one machine at a time, and when a machine loses them. Pure."""
+"""Which PVCs belong to one Kubernetes node at a time, and when a Kubernetes node loses them. Pure."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from .objects import MULTI_ATTACH_ANNOTATION
 from .refusal import invalid
 
 LEASE_PREFIX: Final = "gluster-attachment-"
-"""With a PersistentVolume's UID, it names the Lease that lists the machines which have mounted it."""
+"""With a PersistentVolume's UID, it names the Lease that lists the Kubernetes nodes which have mounted it."""
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
-"""The taint with which an operator tells Kubernetes that a machine is off."""
+"""The taint with which an operator tells Kubernetes that a Kubernetes node is off."""
 FORGET_SECONDS: Final = 3600.0
 """How long a deleted Node stays fenced. By then its connections have timed out, and it may open no others."""
 
 
 def is_single_node(modes: Collection[str]) -> bool:
-    """Whether these access modes let one machine write, and no more.
+    """Whether these access modes let one Kubernetes node write, and no more.
 
     >>> [is_single_node(["ReadOnlyMany", *more]) for more in ([], ["ReadWriteOnce"], ["ReadWriteMany"])]
     [False, True, False]
@@ -26,8 +26,8 @@ def is_single_node(modes: Collection[str]) -> bool:
 
 
 def is_exclusive(volume: Mapping[str, Any], claim: Mapping[str, Any]) -> bool:
-    """Whether a second machine must wait. The PVC's annotation overrides the PersistentVolume's attribute of
-    the same name, which volumes from before 0.4.0 lack. Raises Refusal for a bad value."""
+    """Whether a second Kubernetes node must wait. The PVC's annotation overrides the PersistentVolume's
+    attribute of the same name, which volumes from before 0.4.0 lack. Raises Refusal for a bad value."""
     attributes = volume["spec"]["csi"].get("volumeAttributes") or {}
     marks = {**attributes, **(claim["metadata"].get("annotations") or {})}
     return is_single_node(volume["spec"]["accessModes"]) and not parse_switch(

@@ -61,7 +61,7 @@ class Parameters:
     hold_seconds: int = 10
     """How long a snapshot or a clone may hold the writers of its source."""
     multi_attach: bool = False
-    """Whether several machines may mount a ReadWriteOnce claim at once."""
+    """Whether several Kubernetes nodes may mount a ReadWriteOnce claim at once."""
 
 
 def parameters(given: Mapping[str, str]) -> Parameters:
@@ -228,13 +228,13 @@ class Report:
     omitted: int = 0
     """How many more entries there are. A ConfigMap holds only a megabyte."""
     without_limits: tuple[str, ...] = ()
-    """The machines whose clients are of a release that knows no limits."""
+    """The Kubernetes nodes whose clients are of a release that knows no limits."""
     multi_attached: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False)
-    """The ReadWriteOnce claims that several machines have mounted, with these machines."""
+    """The ReadWriteOnce claims that several Kubernetes nodes have mounted, with these Kubernetes nodes."""
     fenced: tuple[str, ...] = ()
-    """The machines that have lost such a claim, and have not unmounted it yet."""
+    """The Kubernetes nodes that have lost such a claim, and have not unmounted it yet."""
     old_plugins: tuple[str, ...] = ()
-    """The machines whose plugins mount such a claim without asking who has it."""
+    """The Kubernetes nodes whose plugins mount such a claim without asking who has it."""
     set_aside: tuple[Entry, ...] = ()
     """Newest first. They are not among `entries`, where an older release would take them for PVCs."""
     set_aside_omitted: int = 0

@@ -1,4 +1,4 @@
-"""The name of a storage cluster's CSI driver, and its paths on every machine. Pure."""
+"""The name of a storage cluster's CSI driver, and its paths on every Kubernetes node. Pure."""
 
 from __future__ import annotations
 
@@ -20,7 +20,8 @@ PLUGIN_HEALTH_PORT: Final = 9808
 """The CSI plugin's /healthz, /readyz and /traffic, which the controller reads, on its pod's own address."""
 
 CLIENT: Final = "gluster-client"
-"""Name of the DaemonSet whose pods hold the FUSE processes of their machines, and their label `name`."""
+"""Name of the DaemonSet whose pods hold the FUSE processes of their Kubernetes nodes, and their label
+`name`."""
 CLIENT_CONTAINER: Final = "holder"
 CLIENT_FOLDER: Final = "/run/gluster-clients"
 """A folder private to that container. It holds the mount of each FUSE process and `MOUNT.turn`, the lock to
@@ -36,16 +37,18 @@ POD_VARIABLE: Final = "GLUSTER_CSI_POD"
 FILTER_ONLY: Final = "--filter-only"
 """With this argument, the holder's program filters the traffic of pods and mounts nothing."""
 NO_FILTER: Final = "--no-filter"
-"""With this argument, it leaves the filter to `FILTER`. A stack of 0.1.0 has that on some machines only."""
+"""With this argument, it leaves the filter to `FILTER`. A stack of 0.1.0 has that on some Kubernetes nodes
+only."""
 FILTER: Final = "gluster-filter"
-"""Name of the DaemonSet whose pods filter the traffic of their machines' pods, and their label `name`."""
+"""Name of the DaemonSet whose pods filter the traffic of their Kubernetes nodes' pods, and their label
+`name`."""
 KNOCK_AT: Final = "--knock-at="
 """With this argument and the name of the clients' Service, the plugin tries to reach `KNOCK_PORT` there.
 These are arguments, because older images ignore those, and refuse variables that they do not know."""
 
 ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 """Kubernetes' label for a node's zone."""
-MACHINE_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
+NODE_NAME_VARIABLE: Final = "GLUSTER_CSI_MACHINE"
 """Environment of the CSI plugin: the name of the Kubernetes node that it runs on."""
 
 

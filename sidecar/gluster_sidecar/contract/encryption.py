@@ -1,4 +1,4 @@
-"""Whether connections between machines are encrypted, and where the keys are. Pure."""
+"""Whether connections between Kubernetes nodes are encrypted, and where the keys are. Pure."""
 
 from __future__ import annotations
 
@@ -9,26 +9,26 @@ from .objects import DOMAIN
 
 
 class Stage(StrEnum):
-    """A stage of enabling encryption. Machines that are one stage apart can still connect to each other, so a
-    cluster in use moves one stage at a time."""
+    """A stage of enabling encryption. Kubernetes nodes that are one stage apart can still connect to each
+    other, so a cluster in use moves one stage at a time."""
 
     OFFERED = "offered"
-    """Machines accept encrypted connections but still open unencrypted ones."""
+    """Kubernetes nodes accept encrypted connections but still open unencrypted ones."""
     USED = "used"
-    """Machines open encrypted connections but still accept unencrypted ones."""
+    """Kubernetes nodes open encrypted connections but still accept unencrypted ones."""
     REQUIRED = "required"
-    """Machines open and accept only encrypted connections."""
+    """Kubernetes nodes open and accept only encrypted connections."""
 
 
 ENCRYPTED: Final = "tls"
 """Value of `PlanKey.ENCRYPTION`."""
 
 AUTHORITY: Final = "gluster-authority"
-"""Secret with the certificate and key of the certificate authority that all machines trust. Only the sidecars
-use it: they sign their nodes' certificates themselves."""
+"""Secret with the certificate and key of the certificate authority that all Kubernetes nodes trust. Only the
+sidecars use it: they sign their nodes' certificates themselves."""
 
 CLIENT_CERTIFICATE: Final = "gluster-client-certificate"
-"""Secret with the certificate and key of the machines that mount the volume, kept by the sidecars."""
+"""Secret with the certificate and key of the Kubernetes nodes that mount the volume, kept by the sidecars."""
 
 CERTIFICATE: Final = "tls.crt"
 KEY: Final = "tls.key"

@@ -13,16 +13,16 @@ WORKLOADS: Final = (BACKUP, SCRUB)
 """The values of their label `name`."""
 JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
 START_SECONDS: Final = 1800
-"""How long a Job may be without a running pod: enough to add a machine and pull the image."""
+"""How long a Job may be without a running pod: enough to add a Kubernetes node and pull the image."""
 
-KEEPS_MACHINE: Final = {
+KEEPS_NODE: Final = {
     "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
     "karpenter.sh/do-not-disrupt": "true",
 }
-"""Our pods request little CPU, so an autoscaler would remove their machine as idle."""
+"""Our pods request little CPU, so an autoscaler would remove their Kubernetes node as idle."""
 POD_LABELS: Final = {"sidecar.istio.io/inject": "false", "kuma.io/sidecar-injection": "disabled"}
 POD_ANNOTATIONS: Final = {
-    **KEEPS_MACHINE,
+    **KEEPS_NODE,
     "linkerd.io/inject": "disabled",
     "consul.hashicorp.com/connect-inject": "false",
 }

@@ -9,7 +9,7 @@ PULL_FAILURES: Final = frozenset(
 )
 """The reasons for a container that waits because it has no image."""
 
-NO_MACHINES: Final = {"type": "virtual-kubelet", "eks.amazonaws.com/compute-type": "fargate"}
+NO_NODES: Final = {"type": "virtual-kubelet", "eks.amazonaws.com/compute-type": "fargate"}
 """Labels of virtual Kubernetes nodes, which cannot mount anything."""
 
 EVICTION_PERCENT: Final = 15

@@ -38,7 +38,7 @@ class Metric:
 SET: Final = "set"
 """The replica set's number, as in the status object."""
 NODE: Final = "gluster_node"
-"""The node's number. Not `node`, which most scrapers set to the name of the machine."""
+"""The node's number. Not `node`, which most scrapers set to the name of the Kubernetes node."""
 
 
 def _of_node(text: str, *labels: str) -> Metric:

@@ -174,7 +174,7 @@ CLUSTER_DOMAIN: Final = "cluster.local"
 
 @lru_cache(maxsize=4096)
 def host_name(node: int, namespace: str, domain: str = CLUSTER_DOMAIN) -> str:
-    """Name of the node in the pool and in every brick; it outlives pod, address and machine."""
+    """Name of the node in the pool and in every brick; it outlives pod, address and Kubernetes node."""
     return f"{controller_name(node)}.{namespace}.svc.{domain}"
 
 

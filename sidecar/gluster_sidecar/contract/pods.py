@@ -9,10 +9,10 @@ def has_ended(pod: Mapping[str, Any]) -> bool:
     return (pod.get("status") or {}).get("phase") in ("Succeeded", "Failed")
 
 
-def machine_of(pod: Mapping[str, Any]) -> str:
-    """Also knows it for a pending pod of a DaemonSet, which names the machine by affinity."""
+def node_name_of(pod: Mapping[str, Any]) -> str:
+    """Also knows it for a pending pod of a DaemonSet, which names the Kubernetes node by affinity."""
     affinity = (pod["spec"].get("affinity") or {}).get("nodeAffinity") or {}
     match affinity.get("requiredDuringSchedulingIgnoredDuringExecution"):
-        case {"nodeSelectorTerms": [{"matchFields": [{"operator": "In", "values": [str(machine)]}]}]}:
-            return machine
+        case {"nodeSelectorTerms": [{"matchFields": [{"operator": "In", "values": [str(node_name)]}]}]}:
+            return node_name
     return str(pod["spec"].get("nodeName") or "")

@@ -21,7 +21,7 @@ class Code(StrEnum):
     ABORTED = "ABORTED"
     """Another call for the same target or client is in progress. The kubelet retries."""
     UNAVAILABLE = "UNAVAILABLE"
-    """The cluster, or the holder on this machine, does not respond. The kubelet retries."""
+    """The cluster, or the holder on this Kubernetes node, does not respond. The kubelet retries."""
     RESOURCE_EXHAUSTED = "RESOURCE_EXHAUSTED"
     OUT_OF_RANGE = "OUT_OF_RANGE"
     UNIMPLEMENTED = "UNIMPLEMENTED"

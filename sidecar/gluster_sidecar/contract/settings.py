@@ -19,7 +19,7 @@ from gluster_sidecar.errors import SettingsError
 from . import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER, host_name
 
 PREFIX: Final = "GLUSTER_SIDECAR_"
-MACHINES: Final = "machines"
+KUBE_NODES: Final = "machines"
 OPEN: Final = "open"
 LOG_LEVELS: Final = ("debug", "info", "warning", "error")
 _DNS_LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
@@ -128,13 +128,13 @@ class Settings:
     """The DNS suffix of Services in this Kubernetes cluster."""
 
     kubelet_folder: str = _setting("KUBELET_FOLDER", _matching(_FOLDER, "an absolute path"), KUBELET_FOLDER)
-    """The kubelet's root directory on the machines."""
+    """The kubelet's root directory on the Kubernetes nodes."""
 
-    access: str = _setting("ACCESS", _one_of(MACHINES, OPEN), MACHINES)
-    """Who may connect to glusterd and the bricks: this cluster's machines, or everybody."""
+    access: str = _setting("ACCESS", _one_of(KUBE_NODES, OPEN), KUBE_NODES)
+    """Who may connect to glusterd and the bricks: this cluster's Kubernetes nodes, or everybody."""
 
     client_networks: tuple[str, ...] = _setting("CLIENT_NETWORKS", _networks, ())
-    """Networks that may connect in addition to the machines."""
+    """Networks that may connect in addition to the Kubernetes nodes."""
 
     authority: str = _setting("AUTHORITY", _matching(_DNS_NAME, "the name of a Secret"), AUTHORITY)
     """Secret with the authority that signs certificates, where connections are encrypted."""

@@ -11,8 +11,8 @@ from typing import Final
 
 COMMON: Final[Mapping[str, str]] = MappingProxyType(
     {
-        # A machine that loses power does not close its connections. Clients wait one to two times this many
-        # seconds; the default is 42.
+        # A Kubernetes node that loses power does not close its connections. Clients wait one to two times
+        # this many seconds; the default is 42.
         "network.ping-timeout": "10",
         # ... and give up on bytes that are not acknowledged after this long.
         "client.tcp-user-timeout": "5",
@@ -88,7 +88,7 @@ _SMALL_FILES: Final = {
     "network.inode-lru-limit": "200000",
     "performance.cache-invalidation": "on",
     "performance.md-cache-timeout": "600",
-    # It would call a file missing that another machine has just created.
+    # It would call a file missing that another Kubernetes node has just created.
     "performance.nl-cache": "off",
     # Contents are cached too, and without this they are validated against cached attributes: after another
     # client rewrote a file with the same length, reads kept returning the old contents.

@@ -2,7 +2,7 @@
 
 The `controller` provisions claims. Without it, existing ones keep working.
 
-Every machine runs two separate pods, because the main complaint about earlier drivers was that mounts died
+Every node runs two separate pods, because the main complaint about earlier drivers was that mounts died
 with the driver.
 
 - The `plugin` speaks gRPC with the kubelet and mounts nothing. It may be restarted, upgraded or crash at any

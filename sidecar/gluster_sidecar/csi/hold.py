@@ -1,6 +1,6 @@
-"""`python3 -m gluster_sidecar.csi.hold`: the process that holds this machine's mounts.
+"""`python3 -m gluster_sidecar.csi.hold`: the process that holds this node's mounts.
 
-It does as little as possible. If it crashes, every pod that uses the volume on this machine pauses, and loses
+It does as little as possible. If it crashes, every pod that uses the volume on this node pauses, and loses
 its locks.
 """
 
@@ -26,8 +26,8 @@ from gluster_sidecar.contract import (
     CLIENT_CERTIFICATE,
     CLIENT_FOLDER,
     FILTER_ONLY,
-    MACHINE_VARIABLE,
     NO_FILTER,
+    NODE_NAME_VARIABLE,
     POD_VARIABLE,
     driver_folder,
 )
@@ -92,10 +92,12 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
         EventRecorder(api, os.uname().nodename, USERS_SECONDS),
     )
     pod_events = PodEventRecorder(record, recorder, slices.objects)
-    # /run is an emptyDir. If a client's mount ever showed there on the machine, the kubelet would empty it.
+    # /run is an emptyDir. If a client's mount ever showed there on the node, the kubelet would empty it.
     PLACE.mkdir(exist_ok=True)
     mounts.lay_private(str(PLACE))
-    near_hosts = Zones(api, os.environ.get(MACHINE_VARIABLE, ""), node_pods.objects, settings.host).near_hosts
+    near_hosts = Zones(
+        api, os.environ.get(NODE_NAME_VARIABLE, ""), node_pods.objects, settings.host
+    ).near_hosts
     holder = Holder(
         PLACE,
         LOGS,

@@ -1,4 +1,4 @@
-"""Removes the driver's files from the machine, when its last pod there ends with nothing mounted.
+"""Removes the driver's files from the node, when its last pod there ends with nothing mounted.
 
 A restart loses nothing by that: both pods create their sockets when they start, and a missing record is an
 empty one. So neither has to tell a restart from a destroy (invariant `guest-on-machines`).

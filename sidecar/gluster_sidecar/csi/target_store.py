@@ -1,4 +1,4 @@
-"""Records the published targets on the machine's disk, so that a new holder can resume."""
+"""Records the published targets on the node's disk, so that a new holder can resume."""
 
 from __future__ import annotations
 

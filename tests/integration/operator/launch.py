@@ -41,5 +41,5 @@ def _reports(lost):
     world.lost = world.down = lost
     world.used, world.free = dict.fromkeys(world.pods, storage.USED), dict.fromkeys(world.pods, storage.FREE)
     objects = cluster.objects()
-    kinds = {"configmaps": objects.maps, "pods": objects.pods, "nodes": objects.machines}
+    kinds = {"configmaps": objects.maps, "pods": objects.pods, "nodes": objects.kube_nodes}
     return json.dumps([(kind, item) for kind, items in kinds.items() for item in items])

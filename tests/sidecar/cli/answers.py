@@ -38,7 +38,7 @@ def damaged(draw: st.DataObject, value: Any) -> Any:
 
 
 def store(folder: Path, objects: Objects) -> None:
-    for name in ("maps", "pods", "events", "machines"):
+    for name in ("maps", "pods", "events", "kube_nodes"):
         (folder / name).write_text(json.dumps({"items": getattr(objects, name)}))
     (folder / "lease").write_text(json.dumps(objects.lease))
 

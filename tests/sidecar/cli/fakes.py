@@ -92,7 +92,7 @@ class Stored:
         self.before_write: Callable[[], None] = lambda: None
 
     def get(self, path: str, query: object) -> Object:
-        kinds = {"configmaps": "maps", "pods": "pods", "events": "events", "nodes": "machines"}
+        kinds = {"configmaps": "maps", "pods": "pods", "events": "events", "nodes": "kube_nodes"}
         kind = path.rpartition("/")[2]
         if kind in kinds:
             return {"items": deepcopy(getattr(self.objects, kinds[kind]))}

@@ -45,7 +45,7 @@ def changed(name: str, change: Callable[[Object], object]) -> View:
 
 @given(st.data())
 def test_malformed_input_causes_no_traceback(data: st.DataObject) -> None:
-    field = data.draw(st.sampled_from(("maps", "pods", "machines", "events", "lease")))
+    field = data.draw(st.sampled_from(("maps", "pods", "kube_nodes", "events", "lease")))
     value = getattr(HEALTHY, field)
     found = damaged(data, value)
     if field != "lease" and not isinstance(found, tuple):
@@ -82,9 +82,9 @@ def test_unreadable_objects_are_never_healthy(kind: str) -> None:
 
 
 def test_forbidden_zones_do_not_hide_the_remaining_status() -> None:
-    view = status(replace(HEALTHY, machines=(), missing={"machines": "machines: forbidden"}))
+    view = status(replace(HEALTHY, kube_nodes=(), missing={"kube_nodes": "kube_nodes: forbidden"}))
     assert view.level is Level.HEALTHY
-    assert view.unknown == ("machines: forbidden",)
+    assert view.unknown == ("kube_nodes: forbidden",)
 
 
 def test_a_pod_that_is_about_to_be_ready_does_not_contradict_itself() -> None:
@@ -149,8 +149,8 @@ def test_it_reads_through_kubectl(kubectl: Path, monkeypatch: pytest.MonkeyPatch
     reader = Reader(Kubectl.of(None, ()), clock=lambda: START)
     objects = reader.read()
     assert objects == replace(HEALTHY, namespace="storage")
-    (kubectl / "machines").unlink()
-    assert "No such file" in reader.read().missing["machines"]
+    (kubectl / "kube_nodes").unlink()
+    assert "No such file" in reader.read().missing["kube_nodes"]
 
 
 def test_it_reads_again_at_a_change_and_leaves_no_watch(kubectl: Path) -> None:

@@ -59,7 +59,7 @@ def test_a_whole_set_may_not_be_lost(shell: Shell) -> None:
 
 @pytest.mark.parametrize("verb", ["drain", "lose"])
 def test_can_i_accepts_a_machine_without_storage_and_rejects_a_typo(shell: Shell, verb: str) -> None:
-    shell.objects = replace(states.catching_up(), machines=({"metadata": {"name": "m1"}},))
+    shell.objects = replace(states.catching_up(), kube_nodes=({"metadata": {"name": "m1"}},))
     assert shell.run("can-i", verb, "m1").startswith("YES: no storage node runs on m1")
     assert shell.run("can-i", verb, "m11", code=2) == shell.run("can-i", verb, "", code=2) == ""
     shell.objects = replace(shell.objects, pods=shell.objects.pods[:-1])

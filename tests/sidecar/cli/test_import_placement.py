@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 import pytest
-from gluster_sidecar.cli.commands.imports.placement import machine_for
+from gluster_sidecar.cli.commands.imports.placement import node_name_for
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.objects import MULTI_ATTACH_ANNOTATION
@@ -33,7 +33,7 @@ def machine(phase="Running", **modes):
         return {"items": [{"spec": {"csi": DRIVERS[name], "accessModes": [modes[name]]}}]}
 
     claims = [claim(name, mode=mode, volumeName=name) for name, mode in modes.items()]
-    return machine_for(SimpleNamespace(namespace="gluster", get=get), "team", claims)
+    return node_name_for(SimpleNamespace(namespace="gluster", get=get), "team", claims)
 
 
 def test_the_claim_that_allows_one_machine_decides():

@@ -102,7 +102,7 @@ class Outage:
         self._now += seconds
         for _ in range(2):  # the second sees what the first has written
             self._detacher.round()
-        leases = Attachments(self.api, "storage").of_machine("a")
+        leases = Attachments(self.api, "storage").of_node("a")
         return {"fence" if lease.is_fence else "attachment" for lease in leases}
 
 

@@ -64,7 +64,7 @@ def test_a_waiting_successor_does_not_delay_a_shutdown():
     deleted = replace(old, is_terminating=True)
     assert not is_being_replaced(old, [old, new])
     assert is_being_replaced(deleted, [deleted, new])
-    assert not is_being_replaced(deleted, [deleted, replace(new, machine="b")])
+    assert not is_being_replaced(deleted, [deleted, replace(new, node_name="b")])
 
 
 def test_status_names_each_machine_that_waits_with_its_reason():

@@ -56,9 +56,9 @@ def test_holders_get_single_machines_only_if_the_copies_may_span_zones(four: Rec
         assert (rule["resources"], rule["verbs"]) == (["nodes"], ["get"])
         (subject,) = spread.one(CLUSTER_BINDING, "gluster-zones").object["subjects"]
         assert subject["name"] == contract.CLIENT
-        assert contract.MACHINE_VARIABLE in strings(spread.one(DAEMON_SET, "gluster-client").object)
+        assert contract.NODE_NAME_VARIABLE in strings(spread.one(DAEMON_SET, "gluster-client").object)
     assert not [role for role in four.of(CLUSTER_ROLE) if role.name.endswith("-zones")]
-    assert contract.MACHINE_VARIABLE not in strings(four.one(DAEMON_SET, "gluster-client").object)
+    assert contract.NODE_NAME_VARIABLE not in strings(four.one(DAEMON_SET, "gluster-client").object)
 
 
 def test_the_role_has_the_listed_rules_and_no_wildcard(four: Recording) -> None:

@@ -100,7 +100,7 @@ class Bundle:
         view = self.reader.with_clients(status(objects))
         self._files["status.txt"] = _clean("\n".join(screen(view, 110))).encode()
         self._files["status.json"] = _json(document(view))
-        for kind in ("maps", "pods", "machines", "events", "lease"):
+        for kind in ("maps", "pods", "kube_nodes", "events", "lease"):
             self._files[f"objects/{kind}.json"] = _json(getattr(objects, kind))
         self._missing |= {f"objects/{kind}.json": why for kind, why in objects.missing.items()}
         with ThreadPoolExecutor(4) as pool:

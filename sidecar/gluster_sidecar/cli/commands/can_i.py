@@ -8,7 +8,7 @@ from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
 from gluster_sidecar.storage_node.status import what_if
 from gluster_sidecar.storage_node.status.overview import status
-from gluster_sidecar.storage_node.status.snapshot import machine_names
+from gluster_sidecar.storage_node.status.snapshot import kube_node_names
 
 
 def register(commands: Subparsers) -> None:
@@ -30,8 +30,8 @@ def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     objects = reader.read()
     view = status(objects)
-    machines = () if options.verb == "remove" else machine_names(objects)
-    if other := what_if.without_node(view, machines, options.what):
+    node_names = () if options.verb == "remove" else kube_node_names(objects)
+    if other := what_if.without_node(view, node_names, options.what):
         answer = other
     elif not (nodes := what_if.named(view, options.what)):
         raise UsageError("name a Kubernetes node or a storage node")

@@ -1,8 +1,9 @@
 """Finds the sets that hold a file or folder, by querying a client that has the volume mounted.
 
-Every machine has a pod that runs the FUSE processes for its other pods (`csi.hold`). There GlusterFS reports
-the bricks of an entry in a virtual extended attribute. A process that accesses the mount of a hung client
-never exits. So the query takes the same lock as every other access there, and at most one process gets stuck.
+Every Kubernetes node has a pod that runs the FUSE processes for its other pods (`csi.hold`). There GlusterFS
+reports the bricks of an entry in a virtual extended attribute. A process that accesses the mount of a hung
+client never exits. So the query takes the same lock as every other access there, and at most one process gets
+stuck.
 """
 
 from __future__ import annotations
@@ -64,9 +65,9 @@ def mount_of(volume: str, mounts: str, path: str = "") -> str:
     return ""
 
 
-def sets_with(source: Source, volume: str, path: str, machines: Collection[str]) -> tuple[int, ...]:
-    """Returns the sets that hold the entry. `machines` run pods that use the volume. Raises Unavailable."""
-    pods = sorted(pod for machine, pod in client_pods(source).items() if machine in machines)
+def sets_with(source: Source, volume: str, path: str, node_names: Collection[str]) -> tuple[int, ...]:
+    """Returns the sets that hold the entry. `node_names` run pods that use the volume. Raises Unavailable."""
+    pods = sorted(pod for node_name, pod in client_pods(source).items() if node_name in node_names)
     for pod in pods[:MOST_PODS]:
         mounts = source.execute(pod, CLIENT_CONTAINER, ("cat", "/proc/self/mounts"))
         if place := mount_of(volume, mounts, path):
@@ -80,14 +81,14 @@ def sets_with(source: Source, volume: str, path: str, machines: Collection[str])
 
 
 def client_pods(source: Source) -> dict[str, str]:
-    """Returns the name of the running client pod of each machine. Raises Unavailable."""
+    """Returns the name of the running client pod of each Kubernetes node. Raises Unavailable."""
     found, query = dict[str, str](), {"labelSelector": f"name={CLIENT}"}
     for item in source.get(f"/api/v1/namespaces/{source.namespace}/pods", query).get("items") or ():
         match item:
             case {
                 "metadata": {"name": str(name)},
-                "spec": {"nodeName": str(machine)},
+                "spec": {"nodeName": str(node_name)},
                 "status": {"phase": "Running"},
-            } if machine not in found or client_pod(item).is_ready:  # not one that waits to take over
-                found[machine] = name
+            } if node_name not in found or client_pod(item).is_ready:  # not one that waits to take over
+                found[node_name] = name
     return found

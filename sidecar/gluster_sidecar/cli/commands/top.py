@@ -33,7 +33,7 @@ from gluster_sidecar.storage_node.status.users import User
 from .lookup import table, wrong_namespace_error
 
 MOST_PODS: Final = 3
-MOST_MACHINES: Final = 5
+MOST_NODES: Final = 5
 """For each PVC. The JSON has all."""
 
 Users = tuple[tuple[Claim, ...], tuple[User, ...], Mapping[str, str]]
@@ -119,14 +119,14 @@ def screen(namespace: str, shown: Traffic, hidden: Mapping[str, str]) -> Iterato
 
 def _rows(claim: ClaimTraffic) -> Iterator[tuple[str, ...]]:
     """A PVC on one node takes one line. Any other has its sum first."""
-    name, machines = name_of(claim), claim.machines
-    if len(machines) != 1 or machines[0].rates != claim.rates:
-        nodes = count(len(machines), "node", "nodes") if machines else "?"
+    name, node_names = name_of(claim), claim.node_names
+    if len(node_names) != 1 or node_names[0].rates != claim.rates:
+        nodes = count(len(node_names), "node", "nodes") if node_names else "?"
         yield name, nodes, *figures(claim.rates, is_complete=claim.is_complete), ""
         name = ""
     own = claim.claim.partition("/")[0] + "/"
-    for row in machines[:MOST_MACHINES]:
+    for row in node_names[:MOST_NODES]:
         pods = first_few([pod.removeprefix(own) for pod in row.pods], MOST_PODS)
-        yield name, row.machine, *figures(row.rates), pods
-    if more := len(machines[MOST_MACHINES:]):
+        yield name, row.node_name, *figures(row.rates), pods
+    if more := len(node_names[MOST_NODES:]):
         yield "", f"and {more} more", *[""] * len(HEADS), ""

@@ -11,7 +11,7 @@ from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.errors import SidecarError
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.reader import Reader
-from gluster_sidecar.storage_node.status.snapshot import machine_names
+from gluster_sidecar.storage_node.status.snapshot import kube_node_names
 from gluster_sidecar.storage_node.status.users import User, of_path, who, with_client_pods
 
 from .locate import client_pods, path_of, sets_with
@@ -31,12 +31,12 @@ def execute(options: argparse.Namespace) -> int:
     objects = reader.read()
     view, (known, using) = status(objects), read_users(reader)
     if not options.what.startswith("/"):
-        print_lines(*who(view, known, using, options.what, machine_names(objects)))
+        print_lines(*who(view, known, using, options.what, kube_node_names(objects)))
         return 0
     path, held = path_of(options.what), tuple[int, ...]()
     try:
         volume = view.volume.name if view.volume else ""
-        held = sets_with(reader.source, volume, path, {user.machine for user in using})
+        held = sets_with(reader.source, volume, path, {user.node_name for user in using})
     except Unavailable as error:
         print_lines(f"which set holds it is not known: {error}")
     print_lines(*of_path(view, known, using, path, held))

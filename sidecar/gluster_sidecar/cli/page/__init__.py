@@ -10,7 +10,7 @@ The script only refreshes the document and helps to search it.
 `document`   renders the page: `drawing` the sets, `charts` the charts, `lists` the rest
 `html`       builds HTML as a tree
 `server`     serves HTTP; knows nothing of Kubernetes
-`serving`    watches the cluster and updates a board, on an operator's machine or in a pod
+`serving`    watches the cluster and updates a board, on an operator's workstation or in a pod
 `main`       is the entry point of the pod
 ===========  ==============================================================================
 """

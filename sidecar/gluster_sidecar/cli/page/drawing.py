@@ -95,7 +95,7 @@ def _set_words(one: Set) -> str:
 
 def _copy(copy: Copy, *, needed: bool) -> Element:
     node = f"storage node {copy.node}" if copy.node else copy.brick
-    where = ", ".join(filter(None, (copy.machine, copy.zone))) or "Kubernetes node not known"
+    where = ", ".join(filter(None, (copy.node_name, copy.zone))) or "Kubernetes node not known"
     room = copy.room
     disk = f"disk {room.percent} % used, {size(room.free)} free" if room else "disk not known"
     is_short = room is not None and is_full(room.used, room.free)

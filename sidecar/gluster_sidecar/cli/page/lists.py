@@ -55,7 +55,7 @@ def copies(sets: Sequence[Set]) -> Element:
     for one in sets:
         for copy in one.copies:
             node = str(copy.node or copy.brick)
-            where = tag("td", copy.machine or "?", " ", tag("small", copy.zone or "?"))
+            where = tag("td", copy.node_name or "?", " ", tag("small", copy.zone or "?"))
             state = tag("td", mark(copy.state), copy_words(copy))
             disk = f"{copy.room.percent} %" if copy.room else "?"
             rows.append(
@@ -88,7 +88,7 @@ def copies(sets: Sequence[Set]) -> Element:
 def idle(nodes: Sequence[Idle]) -> Iterator[Element]:
     lines = []
     for one in nodes[:MOST_IDLE]:
-        where = ", ".join(filter(None, (one.machine, one.zone))) or "Kubernetes node not known"
+        where = ", ".join(filter(None, (one.node_name, one.zone))) or "Kubernetes node not known"
         said = f"{one.state}: {one.why}" if one.why else one.state
         lines.append(
             tag("li", tag("strong", f"storage node {one.node}"), tag("span", where), tag("span", said))
@@ -162,7 +162,7 @@ def _set_aside(report: Report) -> Iterator[Element]:
 
 
 def _claim(claim: Claim, row: Listed, users: Sequence[User], hidden: Mapping[str, str]) -> Element:
-    pods = [tag("li", user.pod, " ", tag("small", user.machine or "no node yet")) for user in users]
+    pods = [tag("li", user.pod, " ", tag("small", user.node_name or "no node yet")) for user in users]
     if len(pods) > MOST_PODS:
         pods[MOST_PODS:] = [tag("li", f"and {count(len(pods) - MOST_PODS, 'more pod', 'more pods')}")]
     shows: tuple[Child, ...] = (

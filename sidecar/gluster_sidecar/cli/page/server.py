@@ -14,7 +14,7 @@ from gluster_sidecar.common.system.http_server import BoundedServer
 
 MOST_CALLERS: Final = 16
 HEALTH: Final = "healthz"
-"""The only path served to other machines or pods."""
+"""The only path served to other Kubernetes nodes or pods."""
 LOCAL: Final = ("127.0.0.1", "localhost", "[::1]")
 IDLE_SECONDS: Final = 5
 """The server closes a connection that is idle for this long."""
@@ -46,8 +46,8 @@ def requested_path(path: str, key: str, host: str, client: str) -> str | None:
     >>> requested_path("/key/status.json", "key", "localhost:8080", "127.0.0.1")
     'status.json'
 
-    `host` is the Host header. Without a key it must name this machine, because a foreign page in the same
-    browser could point its own name at this address (DNS rebinding).
+    `host` is the Host header. Without a key it must name this Kubernetes node, because a foreign page in the
+    same browser could point its own name at this address (DNS rebinding).
     """
     if not ipaddress.ip_address(client).is_loopback:
         return HEALTH if path == f"/{HEALTH}" else None

@@ -1,4 +1,4 @@
-"""Follows the cluster and serves the page, on an operator's machine or in a pod."""
+"""Follows the cluster and serves the page, on an operator's workstation or in a pod."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from gluster_sidecar.common.formats.traffic import Report
 from gluster_sidecar.storage_node.status.backup import with_affected_claims
-from gluster_sidecar.storage_node.status.clients import by_machine, promised_to
+from gluster_sidecar.storage_node.status.clients import by_node, promised_to
 from gluster_sidecar.storage_node.status.json_output import document
 from gluster_sidecar.storage_node.status.traffic import busiest
 from gluster_sidecar.storage_node.status.view import Clients, Happened, Promised, Set, View
@@ -69,7 +69,7 @@ class PageState:
 
     def use(self, use: Use) -> None:
         with self._lock:
-            self._clients = Clients(unknown=use.unknown) if use.unknown else by_machine(use.users, use.hidden)
+            self._clients = Clients(unknown=use.unknown) if use.unknown else by_node(use.users, use.hidden)
             self._promised = None if use.unknown else promised_to(use.claims)
             self._change(use=use)
 

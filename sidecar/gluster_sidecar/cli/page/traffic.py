@@ -11,7 +11,7 @@ from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.storage_node.status.traffic import (
     HEADS,
     ClaimTraffic,
-    MachineTraffic,
+    NodeTraffic,
     figures,
     name_of,
     notes,
@@ -22,7 +22,7 @@ from .html import prose, tag
 from .lists import Use, table
 
 MOST_CLAIMS: Final = 20
-MOST_MACHINES: Final = 5
+MOST_NODES: Final = 5
 MOST_PODS: Final = 3
 
 
@@ -47,17 +47,19 @@ def section(report: Report | str, use: Use) -> Iterator[Element]:
 
 def _row(claim: ClaimTraffic) -> Element:
     shared = tag("small", f" with {first_few(claim.shared_with, MOST_PODS)}") if claim.shared_with else None
-    machines = [_machine(row, has_share=len(claim.machines) > 1) for row in claim.machines[:MOST_MACHINES]]
-    if more := len(claim.machines[MOST_MACHINES:]):
-        machines.append(tag("li", f"and {more} more"))
+    node_names = [
+        _node_name(row, has_share=len(claim.node_names) > 1) for row in claim.node_names[:MOST_NODES]
+    ]
+    if more := len(claim.node_names[MOST_NODES:]):
+        node_names.append(tag("li", f"and {more} more"))
     return tag(
         "tr",
         tag("th", tag("strong", name_of(claim)), shared, scope="row"),
         *(tag("td", cell) for cell in figures(claim.rates, is_complete=claim.is_complete)),
-        tag("td", tag("ul", *machines)),
+        tag("td", tag("ul", *node_names)),
     )
 
 
-def _machine(row: MachineTraffic, *, has_share: bool) -> Element:
+def _node_name(row: NodeTraffic, *, has_share: bool) -> Element:
     share = f" ({figures(row.rates)[0]} requests/s)" if has_share else ""
-    return tag("li", f"{row.machine}{share} ", tag("small", first_few(row.pods, MOST_PODS)))
+    return tag("li", f"{row.node_name}{share} ", tag("small", first_few(row.pods, MOST_PODS)))

@@ -1,1 +1,1 @@
-"""The nftables tables that close the storage to all but the machines of the cluster."""
+"""The nftables tables that close the storage to all but the Kubernetes nodes of the cluster."""

@@ -1,8 +1,8 @@
 """Finds out whether the storage's ports are really closed to pods.
 
 Some pod networks, such as Cilium with BPF masquerading in tunnel mode, send a pod's packets past netfilter
-with the address of its machine. Both tables then load, and stop nothing. So the plugin, which is on the pod
-network, knocks at a port that the same rules close. A node that hears it reports itself as exposed.
+with the address of its Kubernetes node. Both tables then load, and stop nothing. So the plugin, which is on
+the pod network, knocks at a port that the same rules close. A node that hears it reports itself as exposed.
 """
 
 from __future__ import annotations
@@ -28,14 +28,16 @@ log = logging.getLogger(__name__)
 EVERY_SECONDS: Final = 20.0
 ANSWER_SECONDS: Final = 2.0
 NODES: Final = 2
-"""The number of nodes that a plugin tries. One of them is on another machine, which may go another way."""
+"""The number of nodes that a plugin tries. One of them is on another Kubernetes node, which may go another
+way."""
 FORGOTTEN_SECONDS: Final = 3 * EVERY_SECONDS
-MOST_MACHINES: Final = 100
+MOST_NODES: Final = 100
 _PATH: Final = re.compile(r"/([a-z0-9.-]{1,253})/([0-9.]{7,15})")
 
 
-def knock(service: str, machine: str, port: int = KNOCK_PORT) -> None:
-    """Tries the first nodes behind `service`, and tells them the machine and the pod's own address."""
+def knock(service: str, node_name: str, port: int = KNOCK_PORT) -> None:
+    """Tries the first nodes behind `service`, and tells them the Kubernetes node and the pod's own
+    address."""
     try:
         found = socket.getaddrinfo(service, port, socket.AF_INET, socket.SOCK_STREAM)
     except OSError as error:
@@ -43,14 +45,14 @@ def knock(service: str, machine: str, port: int = KNOCK_PORT) -> None:
         return
     for address in sorted({str(where[0]) for *_, where in found})[:NODES]:
         with contextlib.suppress(OSError), socket.create_connection((address, port), ANSWER_SECONDS) as line:
-            line.sendall(f"GET /{machine}/{line.getsockname()[0]} HTTP/1.0\r\n\r\n".encode())
+            line.sendall(f"GET /{node_name}/{line.getsockname()[0]} HTTP/1.0\r\n\r\n".encode())
             while line.recv(1024):
                 pass
 
 
-def keep_knocking(service: str, machine: str, stop: threading.Event) -> None:
+def keep_knocking(service: str, node_name: str, stop: threading.Event) -> None:
     while not stop.wait(EVERY_SECONDS):
-        knock(service, machine)
+        knock(service, node_name)
 
 
 @dataclass(slots=True)
@@ -60,7 +62,7 @@ class ExposureListener:
     allowed: Sequence[Network]
     clock: Callable[[], float] = now
     _heard: dict[str, tuple[float, bool]] = field(default_factory=dict)
-    """By machine: when its pod knocked last, and whether it had knocked before."""
+    """By Kubernetes node: when its pod knocked last, and whether it had knocked before."""
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def run(self, stop: threading.Event, port: int = KNOCK_PORT) -> None:
@@ -71,7 +73,7 @@ class ExposureListener:
 
     def hear(self, path: str) -> tuple[int, str]:
         try:
-            machine, address = found.groups() if (found := _PATH.fullmatch(path)) else ("", "")
+            node_name, address = found.groups() if (found := _PATH.fullmatch(path)) else ("", "")
             pod = ip_address(address)
         except ValueError:
             return 404, "known: /NODE/ADDRESS\n"
@@ -79,19 +81,20 @@ class ExposureListener:
             heard = self._recent()
             if (
                 not any(pod in network for network in self.allowed)
-                and len(heard.keys() - {machine}) < MOST_MACHINES
+                and len(heard.keys() - {node_name}) < MOST_NODES
             ):
-                self._heard = {**heard, machine: (self.clock(), machine in heard)}
+                self._heard = {**heard, node_name: (self.clock(), node_name in heard)}
         return 200, "heard\n"
 
     def wrong(self) -> str:
-        """Says that pods get through; empty if none does. One knock may precede a new machine's filter."""
-        machines = sorted(machine for machine, (_, again) in self._recent().items() if again)
-        if not machines:
+        """Says that pods get through; empty if none does. One knock may precede a new Kubernetes node's
+        filter."""
+        node_names = sorted(node_name for node_name, (_, again) in self._recent().items() if again)
+        if not node_names:
             return ""
-        more = f" and {len(machines) - 1} more" if machines[1:] else ""
+        more = f" and {len(node_names) - 1} more" if node_names[1:] else ""
         return (
-            f"pods on node {machines[0]}{more} get past the firewall, because the pod network hides them"
+            f"pods on node {node_names[0]}{more} get past the firewall, because the pod network hides them"
             " behind their node: run `pulumi config set encryption tls` and `pulumi up`"
         )
 

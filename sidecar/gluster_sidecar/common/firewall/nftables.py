@@ -1,4 +1,4 @@
-"""Maintains one nftables table in this machine's network namespace, and touches no other."""
+"""Maintains one nftables table in this Kubernetes node's network namespace, and touches no other."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.common.system import processes
-from gluster_sidecar.common.system.run_files import FENCED_FILE, MACHINES_FILE, RULES_FILE, put
+from gluster_sidecar.common.system.run_files import FENCED_FILE, KUBE_NODES_FILE, RULES_FILE, put
 from gluster_sidecar.errors import SidecarError
 
-from .rules import LEASE_SECONDS, Network, for_machines, parse, removal
+from .rules import LEASE_SECONDS, Network, for_kube_nodes, parse, removal
 
 log = logging.getLogger(__name__)
 
@@ -22,9 +22,9 @@ TURN_SECONDS: Final = 5.0
 """The interval between checks that the table is unchanged."""
 RENEW_SECONDS: Final = 60.0
 FIRST_SECONDS: Final = 10.0
-"""How long a start of glusterd waits for the machines to be known."""
+"""How long a start of glusterd waits for the Kubernetes nodes to be known."""
 NFT_SECONDS: Final = 10.0
-NO_MACHINES: Final = "the Kubernetes nodes are not known yet"
+NO_NODES: Final = "the Kubernetes nodes are not known yet"
 
 
 class FilterError(SidecarError):
@@ -42,19 +42,19 @@ def nft(*words: str) -> str:
     return answer.output
 
 
-def machines_rules(
+def kube_node_rules(
     table: str,
     clients: list[Network],
-    file: Path = Path(MACHINES_FILE),
+    file: Path = Path(KUBE_NODES_FILE),
     fenced_file: Path = Path(FENCED_FILE),
 ) -> str:
-    """Returns rules that admit `clients` and the machines that the sidecar last reported.
+    """Returns rules that admit `clients` and the Kubernetes nodes that the sidecar last reported.
 
-    Returns an empty string while no machines are known. The ports are then as open as without a table:
-    unknown does not mean "nobody", and copies that cannot reach each other are worse.
+    Returns an empty string while no Kubernetes nodes are known. The ports are then as open as without a
+    table: unknown does not mean "nobody", and copies that cannot reach each other are worse.
     """
     known = _networks(file)
-    return for_machines(table, (*known, *clients), _networks(fenced_file)) if known else ""
+    return for_kube_nodes(table, (*known, *clients), _networks(fenced_file)) if known else ""
 
 
 def _networks(file: Path) -> list[Network]:
@@ -109,7 +109,7 @@ class PacketFilter:
         try:
             with self._busy:
                 self._keep(self.wanted() or self._rules)
-            self.wrong = "" if self._rules else NO_MACHINES
+            self.wrong = "" if self._rules else NO_NODES
         except (FilterError, OSError) as error:
             if self.clock() - self._made_at >= LEASE_SECONDS:
                 self.wrong = str(error)

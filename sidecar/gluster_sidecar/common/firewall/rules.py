@@ -1,11 +1,12 @@
 """Builds the nftables tables that restrict access to glusterd and its bricks. Pure.
 
 GlusterFS has no authentication: any client that reaches these ports can read and change all files. The rules
-filter only new connections. So a wrong list never breaks running I/O, and the machine's outgoing connections
-keep working even if their source port is in the brick range. Only a fenced machine loses its connections.
+filter only new connections. So a wrong list never breaks running I/O, and the Kubernetes node's outgoing
+connections keep working even if their source port is in the brick range. Only a fenced Kubernetes node loses
+its connections.
 
 Sets are declared with `typeof`. For `type`, nft 1.1.3 stores a description of the key that crashes each nft
-before 1.1.1 on the machine, kube-proxy's among them.
+before 1.1.1 on the Kubernetes node, kube-proxy's among them.
 """
 
 from __future__ import annotations
@@ -22,9 +23,9 @@ LEASE_SECONDS: Final = 300
 """The ports expire from a table this long after it was last loaded. So the table survives a restart of its
 owner, and does not block other users of the ports once the owner is gone for good."""
 UNFILTERED: Final = "PodsNotFiltered"
-"""The reason of the Event by which a machine reports that it cannot load the table for its pods."""
+"""The reason of the Event by which a Kubernetes node reports that it cannot load the table for its pods."""
 UNFILTERED_SECONDS: Final = 300
-"""The interval at which the machine repeats that Event."""
+"""The interval at which the Kubernetes node repeats that Event."""
 _ESTABLISHED: Final = "tcp flags & (syn | ack) != syn accept"
 
 
@@ -34,12 +35,12 @@ def parse(words: Iterable[str]) -> list[Network]:
 
 
 def table_name(namespace: str) -> str:
-    """Names the table that filters incoming traffic on the storage machines of this namespace."""
+    """Names the table that filters incoming traffic on the Kubernetes nodes of this namespace."""
     return f"gluster-{namespace}"
 
 
 def pods_table_name(namespace: str) -> str:
-    """Names the table that filters traffic from pods on every machine."""
+    """Names the table that filters traffic from pods on every Kubernetes node."""
     return f"gluster-{namespace}.forward"
 
 
@@ -58,8 +59,8 @@ def removal(table: str) -> str:
     return f"table inet {table}\ndelete table inet {table}\n"
 
 
-def for_machines(table: str, allowed: Iterable[Network], fenced: Iterable[Network] = ()) -> str:
-    """Returns the table for a storage machine: only `allowed` and local processes may connect."""
+def for_kube_nodes(table: str, allowed: Iterable[Network], fenced: Iterable[Network] = ()) -> str:
+    """Returns the table for a Kubernetes node: only `allowed` and local processes may connect."""
     return _table(
         table,
         "input",
@@ -75,10 +76,11 @@ def for_machines(table: str, allowed: Iterable[Network], fenced: Iterable[Networ
 
 
 def for_pods(table: str, storage: Iterable[Network], clients: Iterable[Network]) -> str:
-    """Returns the table that keeps a machine's forwarded traffic, mainly from pods, off the storage machines.
+    """Returns the table that keeps a Kubernetes node's forwarded traffic, mainly from pods, off the
+    Kubernetes nodes.
 
-    A storage machine might mistake that traffic for this machine's own: many pod networks masquerade outgoing
-    traffic with the machine's address, and so do NodePort Services.
+    A Kubernetes node might mistake that traffic for this Kubernetes node's own: many pod networks masquerade
+    outgoing traffic with the Kubernetes node's address, and so do NodePort Services.
     """
     return _table(
         table,

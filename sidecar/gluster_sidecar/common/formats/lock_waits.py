@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 _LINE: Final = re.compile(r"(.+): (\S+) waits for (\S+)")
@@ -14,18 +14,18 @@ class LockWait:
     """A request that is blocked on an internal lock of a brick."""
 
     path: str
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     holder: str
-    """The machine that has the lock."""
+    """The Kubernetes node that has the lock."""
 
     def __str__(self) -> str:
-        return f"{self.path}: {self.machine} waits for {self.holder}"
+        return f"{self.path}: {self.node_name} waits for {self.holder}"
 
 
 def parse_lock_waits(text: str) -> tuple[LockWait, ...]:
     """Skips lines of another form.
 
     >>> parse_lock_waits("/a: b waits for c: kn1 waits for kn2\\ndamaged")
-    (LockWait(path='/a: b waits for c', machine='kn1', holder='kn2'),)
+    (LockWait(path='/a: b waits for c', node_name='kn1', holder='kn2'),)
     """
     return tuple(LockWait(*found.groups()) for found in map(_LINE.fullmatch, text.splitlines()) if found)

@@ -1,7 +1,7 @@
 """The traffic of provisioned claims, on its way from the clients to those who show it. Pure.
 
 A holder adds up what its FUSE processes count. The plugin serves that as a `Reading`. The controller compares
-the readings of all machines, and publishes a `Report`.
+the readings of all Kubernetes nodes, and publishes a `Report`.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ NO_COUNTS: Final[Counts] = (0, 0, 0, 0, 0)
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The counters of one machine. Both mappings are keyed by the name of a claim's folder."""
+    """The counters of one Kubernetes node. Both mappings are keyed by the name of a claim's folder."""
 
     epoch: str
     """Changes when the counters start again. A hand-over keeps it."""
     clock: float
-    """Seconds on the machine's monotonic clock."""
+    """Seconds on the Kubernetes node's monotonic clock."""
     counts: Mapping[str, Counts] = field(default_factory=dict)
     handles: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The volume handles through which pods have mounted the folder."""
@@ -77,8 +77,8 @@ class FolderTraffic:
     title: str
     """`NAMESPACE/NAME` of its PVC; empty if not known."""
     rates: Rates
-    """The sum of the machines that have answered."""
-    machines: Mapping[str, Rates] = field(default_factory=dict, hash=False)
+    """The sum of the Kubernetes nodes that have answered."""
+    node_names: Mapping[str, Rates] = field(default_factory=dict, hash=False, metadata={"stored": "machines"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,9 +87,9 @@ class Report:
     folders: tuple[FolderTraffic, ...] = ()
     """Those that had requests, the busiest first."""
     unknown: Mapping[str, str] = field(default_factory=dict, hash=False)
-    """The machines whose traffic is not known, and why."""
+    """The Kubernetes nodes whose traffic is not known, and why."""
     is_shortened: bool = False
-    """If so, a folder or a machine that is not listed may have had requests too."""
+    """If so, a folder or a Kubernetes node that is not listed may have had requests too."""
 
 
 def folder_of(directory: str) -> str:

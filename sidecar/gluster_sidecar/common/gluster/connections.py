@@ -51,7 +51,7 @@ def brick_clients() -> int | None:
 
 
 def is_serving() -> bool:
-    """Whether a glusterd or a brick listens on this machine."""
+    """Whether a glusterd or a brick listens on this Kubernetes node."""
     return _accepted({GLUSTERD_PORT, *_BRICK_PORTS}) is not None
 
 

@@ -13,8 +13,8 @@ _CTIME: Final = struct.Struct(">9xqq")
 def volume_ctime(path: str) -> float | None:
     """Returns the time of an entry's last change, in seconds since the epoch; None if it has none.
 
-    A change has the same time on every copy. The disk's ctime is by that machine's clock, and also changes
-    with each mark and heal.
+    A change has the same time on every copy. The disk's ctime is by that Kubernetes node's clock, and also
+    changes with each mark and heal.
     """
     try:
         seconds, nanoseconds = _CTIME.unpack_from(os.getxattr(path, XATTR, follow_symlinks=False))

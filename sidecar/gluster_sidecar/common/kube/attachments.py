@@ -1,10 +1,10 @@
-"""The Leases that list which machines have mounted a ReadWriteOnce PVC.
+"""The Leases that list which Kubernetes nodes have mounted a ReadWriteOnce PVC.
 
-A Lease never expires, because a silent machine may still write. Each change is a compare-and-swap.
+A Lease never expires, because a silent Kubernetes node may still write. Each change is a compare-and-swap.
 Kubernetes' own VolumeAttachments would bind existing PVCs too, and a CSIDriver cannot switch them on later.
 
-A machine that loses a PVC by force gets a second Lease, its fence. The storage nodes drop its traffic until
-it has unmounted that PVC and deleted the fence.
+A Kubernetes node that loses a PVC by force gets a second Lease, its fence. The storage nodes drop its traffic
+until it has unmounted that PVC and deleted the fence.
 """
 
 from __future__ import annotations
@@ -35,18 +35,18 @@ class Attachment:
     uid: str
     claim: str
     """`NAMESPACE/NAME`."""
-    machines: frozenset[str] = frozenset()
+    node_names: frozenset[str] = frozenset()
     version: str = ""
     """Empty while there is no Lease."""
     is_fence: bool = False
 
     @property
     def name(self) -> str:
-        suffix = f".fence-{_digest(*self.machines)}" if self.is_fence else ""
+        suffix = f".fence-{_digest(*self.node_names)}" if self.is_fence else ""
         return f"{LEASE_PREFIX}{self.uid}{suffix}"
 
-    def fence(self, machine: str) -> Attachment:
-        return replace(self, machines=frozenset([machine]), version="", is_fence=True)
+    def fence(self, node_name: str) -> Attachment:
+        return replace(self, node_names=frozenset([node_name]), version="", is_fence=True)
 
 
 def parse(lease: Object) -> Attachment:
@@ -55,19 +55,19 @@ def parse(lease: Object) -> Attachment:
         volume=next((owner["name"] for owner in metadata.get("ownerReferences") or ()), ""),
         uid=metadata["name"].removeprefix(LEASE_PREFIX).partition(".")[0],
         claim=(metadata.get("annotations") or {}).get(_CLAIM, ""),
-        machines=frozenset(filter(None, holders.split(","))),
+        node_names=frozenset(filter(None, holders.split(","))),
         version=metadata["resourceVersion"],
         is_fence=FENCE_LABEL in (metadata.get("labels") or {}),
     )
 
 
-def _digest(*machines: str) -> str:
+def _digest(*node_names: str) -> str:
     """A Node's name may be too long for a label."""
-    return hashlib.sha256(",".join(machines).encode()).hexdigest()[:16]
+    return hashlib.sha256(",".join(node_names).encode()).hexdigest()[:16]
 
 
-def _label_of(machine: str) -> str:
-    return f"attached.{DOMAIN}/{_digest(machine)}"
+def _label_of(node_name: str) -> str:
+    return f"attached.{DOMAIN}/{_digest(node_name)}"
 
 
 class Attachments:
@@ -83,8 +83,8 @@ class Attachments:
             return parse(lease)
         return Attachment(metadata["name"], metadata["uid"], f"{claim['namespace']}/{claim['name']}")
 
-    def of_machine(self, machine: str) -> list[Attachment]:
-        return [*map(parse, self._api.get(self.path, {"labelSelector": _label_of(machine)})["items"])]
+    def of_node(self, node_name: str) -> list[Attachment]:
+        return [*map(parse, self._api.get(self.path, {"labelSelector": _label_of(node_name)})["items"])]
 
     def exists(self, attachment: Attachment) -> bool:
         return find(self._api, f"{self.path}/{attachment.name}") is not None
@@ -94,10 +94,10 @@ class Attachments:
         query = {"labelSelector": label}
         return Informer(self._api, self.path, query, changed, keep=lambda lease: {"attachment": parse(lease)})
 
-    def write(self, before: Attachment, machines: Collection[str]) -> None:
+    def write(self, before: Attachment, node_names: Collection[str]) -> None:
         """Raises Conflict if the Lease has changed since `before` was read."""
-        name, marks = before.name, [*map(_label_of, machines), *([FENCE_LABEL] if before.is_fence else [])]
-        if not machines:
+        name, marks = before.name, [*map(_label_of, node_names), *([FENCE_LABEL] if before.is_fence else [])]
+        if not node_names:
             self._api.delete(f"{self.path}/{name}", {"preconditions": {"resourceVersion": before.version}})
             return
         owner = {"apiVersion": "v1", "kind": "PersistentVolume", "name": before.volume, "uid": before.uid}
@@ -108,7 +108,7 @@ class Attachments:
             "annotations": {_CLAIM: before.claim},
             "ownerReferences": [owner],
         }
-        lease = {"metadata": metadata, "spec": {"holderIdentity": ",".join(sorted(machines))}}
+        lease = {"metadata": metadata, "spec": {"holderIdentity": ",".join(sorted(node_names))}}
         if before.version:
             self._api.replace(f"{self.path}/{name}", lease)
         else:

@@ -1,4 +1,4 @@
-"""Compares this machine's clock with the API server's, and reports by an Event if it is off.
+"""Compares this Kubernetes node's clock with the API server's, and reports by an Event if it is off.
 
 An Event is all that a client pod may write. A right clock costs no request.
 """
@@ -79,12 +79,12 @@ class ClockReporter:
     def _post(self, seconds: int) -> bool:
         query = {"fieldSelector": f"metadata.name={self.pod}"}
         for pod in self.api.get(f"/api/v1/namespaces/{self.namespace}/pods", query)["items"]:
-            machine = pod["spec"].get("nodeName", "")
-            message = describe_offset(machine, seconds)
+            node_name = pod["spec"].get("nodeName", "")
+            message = describe_offset(node_name, seconds)
             log.warning("%s", message)
             about = ("Pod", self.namespace, self.pod, pod["metadata"]["uid"])
             # Not queued: a report that arrives late would pass for a current one.
-            recorder = EventRecorder(self.api, machine)
+            recorder = EventRecorder(self.api, node_name)
             recorder.put(Event(*about, CLOCK_REASON, message, warning=bool(seconds)))
             recorder.send()
             return recorder.is_empty

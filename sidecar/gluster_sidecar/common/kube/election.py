@@ -2,8 +2,8 @@
 controller the claims.
 
 This module only acquires, renews and releases it. Timestamps from other
-machines are never compared with our clock: a lease counts as expired when WE have not seen it renewed for its
-whole duration (as in client-go's leader election).
+Kubernetes nodes are never compared with our clock: a lease counts as expired when WE have not seen it renewed
+for its whole duration (as in client-go's leader election).
 
 A step may take minutes, so a separate thread (`LeaseRenewer`) renews the lease. The loop checks the lease
 before each step, and starts no step if it could not be renewed.

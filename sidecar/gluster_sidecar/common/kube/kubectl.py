@@ -1,4 +1,4 @@
-"""Runs `kubectl` on an operator's machine, for the stack and for `kubectl gluster`.
+"""Runs `kubectl` on an operator's workstation, for the stack and for `kubectl gluster`.
 
 Avoids `system.processes.run`, which needs system features that macOS lacks. It would also take the terminal
 away from a credential plugin that prompts for a password.

@@ -20,7 +20,7 @@ class Pod:
     name: str
     created: datetime
     address: str | None
-    """The machine's address, because the pod uses the host network; None until it has one."""
+    """The Kubernetes node's address, because the pod uses the host network; None until it has one."""
     running: bool
     ready: bool
     terminating: bool
@@ -41,7 +41,7 @@ class Blame:
 
 @dataclass(frozen=True, slots=True)
 class Unclean:
-    """A machine's start without a clean shutdown before it, that is, after a power cut."""
+    """A Kubernetes node's start without a clean shutdown before it, that is, after a power cut."""
 
     life: str
     """Identifies this start."""
@@ -95,7 +95,7 @@ class Member:
     disk: str = ""
     """Why its disk accepts no writes, as last reported; empty if it accepts them."""
     exposed: str = ""
-    """Why its ports are open to everyone instead of only to machines; empty if they are not."""
+    """Why its ports are open to everyone instead of only to Kubernetes nodes; empty if they are not."""
     encryption: Stage | None = None
     """The stage in which it opens and accepts connections."""
     plain: frozenset[str] = frozenset()
@@ -172,7 +172,7 @@ class Plan:
     options: Mapping[str, str] = field(default_factory=dict)
     """Volume options that win over our own."""
     encrypted: bool = False
-    """Whether connections between machines must be encrypted."""
+    """Whether connections between Kubernetes nodes must be encrypted."""
     holds_op_version: bool = False
     """Whether the operating version must stay, so that an upgrade can be undone."""
     grace_seconds: int | None = None

@@ -32,7 +32,7 @@ class Service:
     ended: tuple[str, ...] = ()
     """The unresponsive processes that the daemon killed last: one sentence each, with the time."""
     exposed: str = ""
-    """Why the ports are open to everyone instead of only to machines; empty if they are not."""
+    """Why the ports are open to everyone instead of only to Kubernetes nodes; empty if they are not."""
     crashed: bool = False
     """Whether a brick that served has ended although glusterd did not stop it."""
 
@@ -113,7 +113,8 @@ class Own:
     blames: Mapping[str, Blame] | None = None
     """As `Member.blames`, of this node's brick as it is now; None while it does not run."""
     asks_to_start: bool = False
-    """Whether the daemon has reported how the machine stopped and awaits permission to start glusterd."""
+    """Whether the daemon has reported how the Kubernetes node stopped and awaits permission to start
+    glusterd."""
     unclean: Unclean | None = None
     """The power cut, if there was one and it is still open (`planner.crash_recovery.open_cut`)."""
     unclean_since: datetime | None = None

@@ -95,7 +95,7 @@ class Volume:
     split_brain: int | None = None
     """Entries of which no copy is known to be right."""
     clients: Mapping[str, Mapping[str, int]] | None = None
-    """Per brick, the number of clients from each machine; None if not queried or not answered."""
+    """Per brick, the number of clients from each Kubernetes node; None if not queried or not answered."""
 
     @property
     def heals_itself(self) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
 
@@ -18,7 +18,7 @@ class WorkloadPod:
     workload: str
     """Its label `name`."""
     owner_kind: str
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     """Where it runs, or where its DaemonSet wants it; otherwise empty."""
     requests: Resources
     created: datetime
@@ -29,7 +29,7 @@ class WorkloadPod:
     """The scheduler has tried it in vain."""
     is_running: bool
     is_ready: bool
-    """By its kubelet's last word. A machine that dies says nothing about the template."""
+    """By its kubelet's last word. A Kubernetes node that dies says nothing about the template."""
     has_ended: bool
 
     @property

@@ -9,9 +9,9 @@ _CLOCK: Final = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)  # the sim
 
 
 def now() -> float:
-    """Returns the seconds of a clock that all containers of a machine share and that cannot be set.
+    """Returns the seconds of a clock that all containers of a Kubernetes node share and that cannot be set.
 
-    Unlike `time.monotonic`, it runs while the machine is suspended (clock_gettime(2)). Otherwise a resumed
-    leader would rely on a lease that expired long ago.
+    Unlike `time.monotonic`, it runs while the Kubernetes node is suspended (clock_gettime(2)). Otherwise a
+    resumed leader would rely on a lease that expired long ago.
     """
     return time.clock_gettime(_CLOCK)

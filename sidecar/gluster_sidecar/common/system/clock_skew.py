@@ -1,4 +1,4 @@
-"""How far this machine's clock has been from the API server's, which only the sidecar can see.
+"""How far this Kubernetes node's clock has been from the API server's, which only the sidecar can see.
 
 After a power cut, one node names a time, and the others search their disks for what has changed since. Each
 widens that search by its own clock's error.

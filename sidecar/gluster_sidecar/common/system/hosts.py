@@ -27,7 +27,7 @@ def merged(text: str, addresses: Mapping[str, str]) -> str:
     """Returns `text` with our block of addresses updated and placed first.
 
     glusterd names a peer by the first name that a reverse lookup gives. A pod on the host network gets the
-    machine's hosts file, which may have another name for that address.
+    Kubernetes node's hosts file, which may have another name for that address.
 
     The file is written in place while others read it. So each name keeps its line, no line crosses the end of
     a `PAGE`, and the block only grows, by whole pages: a reader finds each name with its old or new address.

@@ -78,11 +78,11 @@ REPLACED_FILE: Final = f"{_FOLDER}/replaced"
 """From the sidecar: `planner.replaced.fenced`, one brick a line. The brick reads it whenever a client
 connects."""
 
-MACHINES_FILE: Final = f"{_FOLDER}/machines"
-"""From the sidecar: addresses of the cluster's machines, one a line."""
+KUBE_NODES_FILE: Final = f"{_FOLDER}/machines"
+"""From the sidecar: addresses of the cluster's Kubernetes nodes, one a line."""
 
 FENCED_FILE: Final = f"{_FOLDER}/fenced"
-"""From the sidecar: addresses of the fenced machines, one a line."""
+"""From the sidecar: addresses of the fenced Kubernetes nodes, one a line."""
 
 NODES_FILE: Final = f"{_FOLDER}/node-addresses.json"
 """Private to the sidecar: see `controller.fences`."""

@@ -1,7 +1,7 @@
 """Loads certificates and keys for encrypted connections from Secrets into memory.
 
-A node signs its own certificate with the authority's key. Machines that mount the volume get a certificate
-from the nodes, and cannot sign others.
+A node signs its own certificate with the authority's key. Kubernetes nodes that mount the volume get a
+certificate from the nodes, and cannot sign others.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ log = logging.getLogger(__name__)
 
 TURN_SECONDS: Final = 600
 """How long a new authority is trusted before it signs, and how long it signs before the old one is dropped.
-Every machine sees it much sooner (`stage.CHECK_SECONDS`)."""
+Every Kubernetes node sees it much sooner (`stage.CHECK_SECONDS`)."""
 AUTHORITY_LEFT_DAYS: Final = 365
 """A generated authority that expires sooner than this is replaced."""
 ENDS: Final = "ends"
@@ -118,7 +118,7 @@ class NodeKeys:
 
 @dataclass(frozen=True, slots=True)
 class ClientKeys:
-    """Fetches the keys of a machine that mounts the volume."""
+    """Fetches the keys of a Kubernetes node that mounts the volume."""
 
     api: Api
     settings: Settings

@@ -123,7 +123,7 @@ class Auditor:
         self.is_urgent = False
         """While inodes are scarce, each claim that has changed is counted."""
         self.has_unmetered_clients = False
-        """Whether a machine has a client of 0.1.0, which gives no sign of its writes."""
+        """Whether a node has a client of 0.1.0, which gives no sign of its writes."""
 
     def watch(self, report_seconds: float = REPORT_SECONDS) -> None:
         """Applies the counts that have ended, and finds out which are due."""

@@ -19,7 +19,7 @@ from .records import Record
 from .store import Store
 
 LOCK_SECONDS: Final = 60.0
-"""The bricks free the locks of a dead machine sooner."""
+"""The bricks free the locks of a dead node sooner."""
 _PREFIX: Final = "copy-"
 
 

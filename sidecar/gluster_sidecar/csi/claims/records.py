@@ -73,7 +73,7 @@ class Record:
     state: State = State.CREATING
     trashed: datetime | None = None
     is_exclusive: bool = False
-    """Whether one machine mounts it at a time. No claim from before 0.4.0 has that."""
+    """Whether one node mounts it at a time. No claim from before 0.4.0 has that."""
     aside: SetAside | None = None
     """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
     it for an orphan and keeps it. `copied` is its usage."""

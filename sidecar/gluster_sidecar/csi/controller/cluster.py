@@ -195,6 +195,6 @@ def _claim(item: Object) -> Object:
 
 
 def _client(pod: Object) -> Object:
-    machine = "" if has_ended(pod) else pod["spec"].get("nodeName", "")
-    is_old = bool(machine) and LIMITS_ANNOTATION not in (pod["metadata"].get("annotations") or {})
-    return {"metadata": {"name": pod["metadata"]["name"]}, "machine": machine, "is_old": is_old}
+    node_name = "" if has_ended(pod) else pod["spec"].get("nodeName", "")
+    is_old = bool(node_name) and LIMITS_ANNOTATION not in (pod["metadata"].get("annotations") or {})
+    return {"metadata": {"name": pod["metadata"]["name"]}, "machine": node_name, "is_old": is_old}

@@ -1,4 +1,4 @@
-"""Takes ReadWriteOnce PVCs from machines that are gone, and reports those that several machines use."""
+"""Takes ReadWriteOnce PVCs from nodes that are gone, and reports those that several nodes use."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from gluster_sidecar.errors import ApiError
 log = logging.getLogger(__name__)
 
 FENCE_SECONDS: Final = 15.0
-"""The storage nodes get this long to fence a machine, in case that it is not really off."""
+"""The storage nodes get this long to fence a Kubernetes node, in case that it is not really off."""
 DETACHED: Final = "node {} is deleted or out of service, so another node may mount this PVC now"
 SHARED: Final = (
     "this ReadWriteOnce PVC is mounted on {} at once, which can damage a database. To allow one node at"
@@ -43,11 +43,11 @@ class Detacher:
         self._fenced_at: dict[str, float] = {}
         """Since when each fence has been in its present state, by its name."""
         self._states: dict[str, tuple[str, bool]] = {}
-        """Each fence's version, and whether its machine has a Node."""
+        """Each fence's version, and whether its node has a Node."""
         self.fenced: tuple[str, ...] = ()
-        """The fenced machines that have a Node."""
+        """The fenced nodes that have a Node."""
         self.multi_attached: Mapping[str, tuple[str, ...]] = {}
-        """The machines of each PVC that has several."""
+        """The nodes of each PVC that has several."""
 
     def round(self) -> None:
         """Raises ApiError."""
@@ -65,12 +65,12 @@ class Detacher:
             except ApiError as error:
                 log.warning("PVC %s is not detached yet: %s", lease.claim, error)
         self.fenced = tuple(
-            sorted({name for fence in fences for name in fence.machines if name in in_service})
+            sorted({name for fence in fences for name in fence.node_names if name in in_service})
         )
-        shared = {item.claim: tuple(sorted(item.machines)) for item in attached if len(item.machines) > 1}
-        for claim, machines in shared.items():
-            if self.multi_attached.get(claim) != machines:
-                self._warn(claim, "StorageMultiAttached", SHARED.format(" and ".join(machines)))
+        shared = {item.claim: tuple(sorted(item.node_names)) for item in attached if len(item.node_names) > 1}
+        for claim, node_names in shared.items():
+            if self.multi_attached.get(claim) != node_names:
+                self._warn(claim, "StorageMultiAttached", SHARED.format(" and ".join(node_names)))
         self.multi_attached = shared
 
     def stop(self) -> None:
@@ -79,32 +79,32 @@ class Detacher:
 
     def _time_fences(self, fences: Iterable[Attachment], nodes: Mapping[str, bool], now: float) -> None:
         """The time starts again for a new fence of the same name, and when its Node is deleted."""
-        states = {fence.name: (fence.version, fence.machines <= nodes.keys()) for fence in fences}
+        states = {fence.name: (fence.version, fence.node_names <= nodes.keys()) for fence in fences}
         unchanged = {
             name: at for name, at in self._fenced_at.items() if states.get(name) == self._states[name]
         }
         self._fenced_at, self._states = dict.fromkeys(states, now) | unchanged, states
 
     def _review(self, lease: Attachment, in_service: Mapping[str, bool], now: float) -> None:
-        for machine in sorted(lease.machines):
+        for node_name in sorted(lease.node_names):
             if lease.is_fence:
-                if machine not in in_service and now >= self._fenced_at[lease.name] + FORGET_SECONDS:
+                if node_name not in in_service and now >= self._fenced_at[lease.name] + FORGET_SECONDS:
                     self._attachments.write(lease, ())
-            elif not in_service.get(machine) and not self._has_pod(lease.claim, machine):
-                self._detach(lease, machine, now)
+            elif not in_service.get(node_name) and not self._has_pod(lease.claim, node_name):
+                self._detach(lease, node_name, now)
 
-    def _detach(self, attachment: Attachment, machine: str, now: float) -> None:
-        fence = attachment.fence(machine)
+    def _detach(self, attachment: Attachment, node_name: str, now: float) -> None:
+        fence = attachment.fence(node_name)
         if fence.name not in self._fenced_at:
-            self._attachments.write(fence, fence.machines)
+            self._attachments.write(fence, fence.node_names)
         elif now >= self._fenced_at[fence.name] + FENCE_SECONDS:
-            self._attachments.write(attachment, attachment.machines - {machine})
-            self._warn(attachment.claim, "StorageForceDetached", DETACHED.format(machine))
+            self._attachments.write(attachment, attachment.node_names - {node_name})
+            self._warn(attachment.claim, "StorageForceDetached", DETACHED.format(node_name))
 
-    def _has_pod(self, claim: str, machine: str) -> bool:
-        """A pod that Kubernetes has not deleted would go on running when its machine returns."""
+    def _has_pod(self, claim: str, node_name: str) -> bool:
+        """A pod that Kubernetes has not deleted would go on running when its node returns."""
         namespace, _, name = claim.partition("/")
-        query = {"fieldSelector": f"spec.nodeName={machine},status.phase!=Failed,status.phase!=Succeeded"}
+        query = {"fieldSelector": f"spec.nodeName={node_name},status.phase!=Failed,status.phase!=Succeeded"}
         pods = self._api.get(f"/api/v1/namespaces/{namespace}/pods", query)["items"]
         return any(name in claims_of(pod).values() for pod in pods)
 

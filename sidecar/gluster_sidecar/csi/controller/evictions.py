@@ -1,4 +1,4 @@
-"""Evicts the pods that have a dead mount, of which their machine's holder tells in an Event on the pod.
+"""Evicts the pods that have a dead mount, of which their node's holder tells in an Event on the pod.
 
 Either it has mounted the volume again: the new mount reaches a running container only through mount
 propagation, and never through a `subPath`. Or the file or folder of a `subPath` is gone. An eviction respects
@@ -37,7 +37,7 @@ Pod = tuple[str, str, str]
 def dead_claim(pod: Object, ours: Collection[str], remounted: str, subpath_of: str = "") -> str:
     """Returns a claim of `ours` whose mount is dead in a running container; empty if there is none.
 
-    `remounted` and the containers' times are from the same machine's clock. Raises one of
+    `remounted` and the containers' times are from the same node's clock. Raises one of
     `MALFORMED_OBJECT_ERRORS`.
 
     With `subpath_of`, only a subPath of that container was dead at that time.

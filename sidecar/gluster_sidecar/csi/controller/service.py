@@ -223,7 +223,7 @@ class Controller:
 
 
 def _modes(capabilities: Sequence[csi.VolumeCapability]) -> tuple[str, ...]:
-    """Returns Kubernetes' names of the access modes. Refuses now what no machine could mount later."""
+    """Returns Kubernetes' names of the access modes. Refuses now what no node could mount later."""
     given(volume_capabilities=capabilities)
     for capability in capabilities:
         mount_options.normal(capability.mount.mount_flags)

@@ -1,4 +1,4 @@
-"""Collects the traffic counters of all machines, for Prometheus and for the ConfigMap `gluster-traffic`."""
+"""Collects the traffic counters of all nodes, for Prometheus and for the ConfigMap `gluster-traffic`."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.contract import CLIENT, PLUGIN_HEALTH_PORT, TRAFFIC_NAME
 from gluster_sidecar.contract.claims import REPORT_KEY
 from gluster_sidecar.contract.metrics import Samples
-from gluster_sidecar.contract.pods import has_ended, machine_of
+from gluster_sidecar.contract.pods import has_ended, node_name_of
 from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.csi.rpc import LONGEST_ANSWER
 from gluster_sidecar.errors import ObservationError
@@ -39,14 +39,14 @@ from .cluster import User
 ANSWER_SECONDS: Final = 3.0
 WORKERS: Final = 32
 MOST_FOLDERS: Final = 300
-MOST_MACHINES: Final = 700
+MOST_NODES: Final = 700
 """Of all folders together. The report is written often, so it must stay small."""
 HEARTBEAT: Final = timedelta(seconds=30)
 """An unchanged report is written again after this time, to show that it still holds."""
 JUST_STARTED: Final = "the counting has only just begun"
 
 Readings = Mapping[str, Reading]
-"""By machine."""
+"""By node."""
 
 
 class Collector:
@@ -85,20 +85,20 @@ class Collector:
             self._publish(shortened(report(self._now(), before, readings, unknown, titles)))
 
     def _read_all(self, pods: list[Object]) -> tuple[Readings, dict[str, str]]:
-        """Returns the readings, and a reason for each machine without one."""
-        # During an upgrade, a machine has several pods. The newest with an address wins.
+        """Returns the readings, and a reason for each node without one."""
+        # During an upgrade, a node has several pods. The newest with an address wins.
         ordered = sorted(pods, key=lambda pod: (bool(pod["address"]), pod["created"]))
         addresses = {pod["machine"]: pod["address"] for pod in ordered if pod["machine"]}
         with ThreadPoolExecutor(WORKERS) as pool:
             answers = {
-                machine: pool.submit(fetch, address, self._port) for machine, address in addresses.items()
+                node_name: pool.submit(fetch, address, self._port) for node_name, address in addresses.items()
             }
         readings, unknown = dict[str, Reading](), dict[str, str]()
-        for machine, answer in answers.items():
+        for node_name, answer in answers.items():
             try:
-                readings[machine] = answer.result()
+                readings[node_name] = answer.result()
             except ObservationError as error:
-                unknown[machine] = str(error)
+                unknown[node_name] = str(error)
         return readings, unknown
 
     def _publish(self, new: Report) -> None:
@@ -115,13 +115,13 @@ def _pod(item: Object) -> Object:
     return {
         "metadata": {"name": metadata["name"]},
         "created": metadata.get("creationTimestamp", ""),
-        "machine": machine_of(item),
+        "machine": node_name_of(item),
         "address": (item.get("status") or {}).get("podIP", "") if is_serving else "",
     }
 
 
 def fetch(address: str, port: int) -> Reading:
-    """Asks one plugin. Raises ObservationError, whose text is the same for all machines with that fault."""
+    """Asks one plugin. Raises ObservationError, whose text is the same for all nodes with that fault."""
     if not address:
         raise ObservationError(f"no {PLUGIN} pod runs there")
     try:
@@ -157,12 +157,12 @@ def folder_titles(readings: Readings, volumes: Mapping[str, User]) -> dict[str, 
 def samples(readings: Readings, unknown: Mapping[str, str], titles: Mapping[str, str]) -> Samples:
     """The counters are the holders' own, so Prometheus sees their resets."""
     values = dict[tuple[str, ...], float]()
-    for machine in (*readings, *unknown):
-        values["gluster_machine_traffic_known", machine] = machine in readings
-    for machine, reading in readings.items():
+    for node_name in (*readings, *unknown):
+        values["gluster_machine_traffic_known", node_name] = node_name in readings
+    for node_name, reading in readings.items():
         for folder, (reads, writes, others, read_bytes, written_bytes) in reading.counts.items():
             if titles[folder]:
-                labels = (*titles[folder].split("/", 1), machine, folder)
+                labels = (*titles[folder].split("/", 1), node_name, folder)
                 for operation, requests in (("read", reads), ("write", writes), ("other", others)):
                     values[("gluster_claim_requests_total", *labels, operation)] = requests
                 values[("gluster_claim_read_bytes_total", *labels)] = read_bytes
@@ -174,16 +174,16 @@ def report(
     at: datetime, before: Readings, readings: Readings, unknown: Mapping[str, str], titles: Mapping[str, str]
 ) -> Report:
     by_folder, unknown = defaultdict[str, dict[str, Rates]](dict), dict(unknown)
-    for machine, reading in sorted(readings.items()):
-        last = before.get(machine)
+    for node_name, reading in sorted(readings.items()):
+        last = before.get(node_name)
         if last is None or last.epoch != reading.epoch or last.clock >= reading.clock:
-            unknown[machine] = JUST_STARTED
+            unknown[node_name] = JUST_STARTED
             continue
         for folder, rates in _rates(last, reading):
-            by_folder[folder][machine] = rates
+            by_folder[folder][node_name] = rates
     folders = [
-        FolderTraffic(folder, titles[folder], total(machines.values()), machines)
-        for folder, machines in by_folder.items()
+        FolderTraffic(folder, titles[folder], total(node_names.values()), node_names)
+        for folder, node_names in by_folder.items()
     ]
     return Report(at, tuple(sorted(folders, key=lambda entry: (-entry.rates.load, entry.folder))), unknown)
 
@@ -198,17 +198,19 @@ def _rates(last: Reading, reading: Reading) -> Iterator[tuple[str, Rates]]:
 
 
 def shortened(whole: Report) -> Report:
-    """Keeps the busiest folders with their whole sums, and the busiest of their machines."""
+    """Keeps the busiest folders with their whole sums, and the busiest of their nodes."""
     folders = whole.folders[:MOST_FOLDERS]
     pairs = sorted(
-        (-rates.load, entry.folder, machine) for entry in folders for machine, rates in entry.machines.items()
+        (-rates.load, entry.folder, node_name)
+        for entry in folders
+        for node_name, rates in entry.node_names.items()
     )
-    if folders == whole.folders and len(pairs) <= MOST_MACHINES:
+    if folders == whole.folders and len(pairs) <= MOST_NODES:
         return whole
-    kept = {(folder, machine) for _, folder, machine in pairs[:MOST_MACHINES]}
+    kept = {(folder, node_name) for _, folder, node_name in pairs[:MOST_NODES]}
     folders = tuple(
         replace(
-            entry, machines={m: rates for m, rates in entry.machines.items() if (entry.folder, m) in kept}
+            entry, node_names={m: rates for m, rates in entry.node_names.items() if (entry.folder, m) in kept}
         )
         for entry in folders
     )

@@ -1,4 +1,4 @@
-"""Reads the mounts of the machine's running containers from /proc."""
+"""Reads the mounts of the node's running containers from /proc."""
 
 from __future__ import annotations
 

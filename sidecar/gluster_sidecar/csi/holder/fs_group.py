@@ -2,7 +2,7 @@
 
 The kubelet would change every file of the volume at every pod start, while other pods use it. So the driver
 takes over (VOLUME_MOUNT_GROUP) and does only what is safe on a shared volume: it changes the folder itself,
-once, and nothing below it. `regroup` does the rest for a claim that machines do not share.
+once, and nothing below it. `regroup` does the rest for a claim that nodes do not share.
 """
 
 from __future__ import annotations

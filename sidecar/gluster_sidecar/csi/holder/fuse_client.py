@@ -41,7 +41,7 @@ _NO_VOLUME: Final = "failed to fetch volume file"
 
 class Client:
     """Not thread-safe: a caller holds `lock` to start, stop or mount the client, at most until that operation
-    times out. `key` identifies the client on this machine. `turn` is the lock file that a process holds while
+    times out. `key` identifies the client on this node. `turn` is the lock file that a process holds while
     it accesses the mount, see `filesystem`."""
 
     def __init__(

@@ -46,7 +46,7 @@ def service_name(settings: Settings) -> str:
 
 
 def addresses(pods: Iterable[Object]) -> dict[int, str]:
-    """Returns the address of each node's machine. If a node has two pods, the newer one wins."""
+    """Returns the address of each node's Kubernetes node. If a node has two pods, the newer one wins."""
     found = [seen for item in pods if (seen := pod(item)) is not None]
     return {p.node: p.address for p in sorted(found, key=lambda p: p.created) if p.address}
 
@@ -121,7 +121,7 @@ class Names:
         return self._stage
 
     def members(self) -> list[str]:
-        """Returns the last known addresses of the storage machines."""
+        """Returns the last known addresses of the nodes."""
         with self._lock:
             return sorted(self._nodes.values())
 
@@ -129,7 +129,7 @@ class Names:
         """Returns the clients' Service and some serving members, the reachable ones first. The members are
         random, so that the clients of a large cluster do not all depend on the same few.
 
-        Without this order, a client that tries a powered-off machine first waits two minutes for the TCP
+        Without this order, a client that tries a powered-off node first waits two minutes for the TCP
         timeout. A member that is not serving may not know the volume yet, which would make the client exit.
         """
         with self._lock:

@@ -68,7 +68,7 @@ def _rebuild(target: str, stack: Sequence[Mount], kept: Sequence[Mount], scratch
 
 
 def _followed(groups: Collection[int]) -> set[int]:
-    """Returns the `groups` that propagate to a container's mount, in any mount namespace of the machine."""
+    """Returns the `groups` that propagate to a container's mount, in any mount namespace of the node."""
     return {group for found in containers.namespaces() for group in followed(found, groups)}
 
 

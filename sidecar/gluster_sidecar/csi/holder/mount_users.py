@@ -1,6 +1,6 @@
 """Tells whether containers still have this holder's mounts.
 
-The record cannot: when a machine shuts down, the kubelet or the plugin ends first, and nothing is
+The record cannot: when a node shuts down, the kubelet or the plugin ends first, and nothing is
 unpublished.
 """
 
@@ -19,11 +19,11 @@ from gluster_sidecar.contract import CLIENT_FOLDER
 from .mounts import FUSE
 
 _OF_KUBELET: Final = re.compile(r"/pods/[^/]+/(volumes|volume-subpaths)/")
-"""The machine's own processes have these mounts, and so has each pod that sees the machine's files."""
+"""The node's own processes have these mounts, and so has each pod that sees the node's files."""
 
 
 def any_running() -> bool:
-    """Needs the machine's PID namespace. It never accesses a mount, which may hang."""
+    """Needs the node's PID namespace. It never accesses a mount, which may hang."""
     devices = {mount.device for mount in _mounts_of("self") if _is_of_holder(mount)}
     return any(
         mount.device in devices and not _is_of_holder(mount) and not _OF_KUBELET.search(mount.point)

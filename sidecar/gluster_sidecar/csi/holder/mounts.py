@@ -23,8 +23,8 @@ FLOOR: Final = "gluster-floor"
 _READ_ONLY: Final = 0x1
 _NOSUID, _NODEV, _NOEXEC, _NOSYMFOLLOW = 0x2, 0x4, 0x8, 0x100
 _HARMLESS: Final = _NOSUID | _NODEV
-"""Without these flags, root access to the volume on one machine would give root on all of them: through a
-set-uid program from a shell, or through a device node from a container."""
+"""Without these flags, root access to the volume on one Kubernetes node would give root on all of them:
+through a set-uid program from a shell, or through a device node from a container."""
 _REMOUNT: Final = 0x20
 _BIND: Final = 0x1000
 _PRIVATE: Final = 1 << 18

@@ -1,4 +1,4 @@
-"""Reports the state of the volume as Events on this machine's pods."""
+"""Reports the state of the volume as Events on this node's pods."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .client_reports import Limit, Loss
 from .subpaths import SubPath
 
 FEW_PODS: Final = 10
-"""If more pods than this use the volume on a machine, only their claims get Events about its state."""
+"""If more pods than this use the volume on a node, only their claims get Events about its state."""
 REMOUNTED: Final = (
     "the client of volume {} on this node ended, and the volume is mounted again: files that were open"
     " stay broken, and a container whose mount has no `mountPropagation: HostToContainer` must be restarted"

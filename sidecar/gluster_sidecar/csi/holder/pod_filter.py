@@ -1,5 +1,5 @@
-"""Blocks connections from this machine's pods to the storage machines, which could mistake them for the
-machine's own."""
+"""Blocks connections from this node's pods to the nodes, which could mistake them for the
+node's own."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ import threading
 from collections.abc import Callable, Iterable
 
 from gluster_sidecar.common.firewall import rules
-from gluster_sidecar.common.firewall.nftables import NO_MACHINES, TURN_SECONDS, PacketFilter
+from gluster_sidecar.common.firewall.nftables import NO_NODES, TURN_SECONDS, PacketFilter
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import FILTER
-from gluster_sidecar.contract.settings import MACHINES, Settings
+from gluster_sidecar.contract.settings import KUBE_NODES, Settings
 from gluster_sidecar.errors import ApiError
 
 from .hosts_file import watch_members
@@ -37,9 +37,9 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 def start(
     settings: Settings, api: Api, members: Callable[[], Iterable[str]], stop: threading.Event
 ) -> Callable[[], None]:
-    """Maintains the table in a thread. `members` returns the addresses of the storage machines.
+    """Maintains the table in a thread. `members` returns the addresses of the nodes.
 
-    Returns a function that removes this machine's tables, to be called after `stop`.
+    Returns a function that removes this node's tables, to be called after `stop`.
     """
     table = rules.pods_table_name(settings.namespace)
     clients = rules.parse(settings.client_networks)
@@ -54,16 +54,16 @@ def start(
         gate.open()
         stale.end()
 
-    if settings.access != MACHINES:
+    if settings.access != KUBE_NODES:
         remove()
         return remove
-    machine = os.uname().nodename
-    recorder = EventRecorder(api, machine, rules.UNFILTERED_SECONDS)
+    node_name = os.uname().nodename
+    recorder = EventRecorder(api, node_name, rules.UNFILTERED_SECONDS)
 
     def maintain(stop: threading.Event) -> None:
         while not stop.wait(TURN_SECONDS):
             # Report first, so that a turn that keeps raising is reported too.
-            if event := failure(settings, machine, gate.wrong):
+            if event := failure(settings, node_name, gate.wrong):
                 recorder.put(event)
             gate.turn()
             if not gate.wrong:  # an old holder's table filters until ours does
@@ -84,10 +84,10 @@ def is_dismissed(settings: Settings, api: Api) -> bool:
     return "deletionTimestamp" in daemon_set["metadata"]
 
 
-def failure(settings: Settings, machine: str, wrong: str) -> Event | None:
-    """Returns the Event for `PacketFilter.wrong`. A new cluster has no storage machines to protect yet."""
-    if wrong in ("", NO_MACHINES):
+def failure(settings: Settings, node_name: str, wrong: str) -> Event | None:
+    """Returns the Event for `PacketFilter.wrong`. A new cluster has no nodes to protect yet."""
+    if wrong in ("", NO_NODES):
         return None
-    message = f"node {machine} cannot keep its pods off the storage nodes: {wrong}"
+    message = f"node {node_name} cannot keep its pods off the storage nodes: {wrong}"
     about = ("Service", settings.namespace, settings.cluster_name, "")
     return Event(*about, rules.UNFILTERED, message, warning=True)

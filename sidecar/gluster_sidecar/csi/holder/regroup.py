@@ -23,7 +23,7 @@ THREADS: Final = 8
 
 
 class Walks:
-    """The processes of this machine, one for each claim. Thread-safe."""
+    """The processes of this node, one for each claim. Thread-safe."""
 
     def __init__(self) -> None:
         self._running: dict[str, tuple[int | None, subprocess.Popen[str]]] = {}

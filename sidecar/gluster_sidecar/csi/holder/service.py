@@ -86,7 +86,7 @@ class Holder:
             if is_ours(mounts.at(target)):
                 waiting.add(self._clients.of(use))
             else:
-                self._record.drop(target)  # the machine has rebooted: the kubelet publishes again
+                self._record.drop(target)  # the node has rebooted: the kubelet publishes again
         for target in self._record.aside():
             if not is_ours(mounts.at(target)):
                 self._record.drop(target)

@@ -1,4 +1,4 @@
-"""Removes the tables that other pods of ours have left on this machine, or still write."""
+"""Removes the tables that other pods of ours have left on this node, or still write."""
 
 from __future__ import annotations
 

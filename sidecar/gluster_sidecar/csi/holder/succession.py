@@ -1,4 +1,4 @@
-"""Decides which of a machine's client pods holds the mounts, and passes them from one to the next.
+"""Decides which of a node's client pods holds the mounts, and passes them from one to the next.
 
 The holder is the process that listens at the socket. A successor locks the driver's folder, pauses the
 holder, starts its clients on the same sessions, and puts its own socket in place. When the lock is free

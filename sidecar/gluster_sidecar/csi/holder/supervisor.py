@@ -1,4 +1,4 @@
-"""Starts, restarts and stops the FUSE processes of this machine.
+"""Starts, restarts and stops the FUSE processes of this node.
 
 At most one thread starts a client and one remounts its targets, however many calls wait for it.
 """

@@ -1,4 +1,4 @@
-"""Adds up the requests and bytes that this machine's FUSE processes count for each claim."""
+"""Adds up the requests and bytes that this node's FUSE processes count for each claim."""
 
 from __future__ import annotations
 

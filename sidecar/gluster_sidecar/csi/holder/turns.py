@@ -18,7 +18,7 @@ log = logging.getLogger(__name__)
 
 ASK_SECONDS: Final = 2
 STUCK_SECONDS: Final = 120
-"""A hand-over that takes longer loses its Lease, as does that of a machine that dies."""
+"""A hand-over that takes longer loses its Lease, as does that of a node that dies."""
 
 
 class Turns:

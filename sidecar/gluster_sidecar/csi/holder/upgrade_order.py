@@ -1,6 +1,7 @@
-"""When a new client pod takes over: after the nodes, and a few machines at a time.
+"""When a new client pod takes over: after the nodes, and a few Kubernetes nodes at a time.
 
-The new pods start on all machines that have room. Kubernetes deletes an old one when its successor is ready.
+The new pods start on all Kubernetes nodes that have room. Kubernetes deletes an old one when its successor is
+ready.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ log = logging.getLogger(__name__)
 
 AT_ONCE: Final = len(HAND_OVER_LEASES)
 TURN_SECONDS: Final = 60
-"""After each such time as many more may ask for a turn, so that stuck machines hold up no others for good."""
+"""After each such time as many more may ask for a turn, so that stuck nodes hold up no others for good."""
 REPEAT_SECONDS: Final = 1800
 """`status` needs the Event, and Kubernetes keeps one for an hour."""
 
@@ -45,9 +46,9 @@ def is_next(name: str, pods: Iterable[ClientPod], waited_seconds: float) -> bool
 
 
 def is_being_replaced(own: ClientPod, pods: Iterable[ClientPod]) -> bool:
-    """A pod that is stopped without being deleted ends with its machine, where no successor will start."""
+    """A pod that is stopped without being deleted ends with its node, where no successor will start."""
     staying = (pod for pod in pods if not pod.is_terminating and not pod.has_ended)
-    return own.is_terminating and any(pod.machine == own.machine for pod in staying)
+    return own.is_terminating and any(pod.node_name == own.node_name for pod in staying)
 
 
 class Surroundings:
@@ -82,7 +83,7 @@ class Surroundings:
 
 
 class InCluster(Surroundings):
-    """Watches the client pods only while its machine has two, because there is one for every machine."""
+    """Watches the client pods only while its node has two, because there is one for every node."""
 
     def __init__(
         self,

@@ -1,4 +1,4 @@
-"""`python3 -m gluster_sidecar.csi.plugin`: the CSI endpoint for this machine's kubelet.
+"""`python3 -m gluster_sidecar.csi.plugin`: the CSI endpoint for this node's kubelet.
 
 It makes and serves no mounts, so it can exit at any time without affecting any pod's I/O.
 """
@@ -21,7 +21,7 @@ from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import (
     KNOCK_AT,
-    MACHINE_VARIABLE,
+    NODE_NAME_VARIABLE,
     PLUGIN_HEALTH_PORT,
     driver_folder,
     driver_name,
@@ -50,19 +50,19 @@ def main() -> int:
     signals.on_stop(stop.set)
     try:
         settings = Settings.from_env(os.environ)
-        machine = os.environ.get(MACHINE_VARIABLE, "")
-        if not machine:
-            raise SettingsError([f"{MACHINE_VARIABLE} is not set: the pod's manifest must name its node"])
+        node_name = os.environ.get(NODE_NAME_VARIABLE, "")
+        if not node_name:
+            raise SettingsError([f"{NODE_NAME_VARIABLE} is not set: the pod's manifest must name its node"])
     except SettingsError as error:
         for problem in error.problems:
             print(f"csi plugin: {problem}", file=sys.stderr)
         return 2
     for service in (word.removeprefix(KNOCK_AT) for word in sys.argv if word.startswith(KNOCK_AT)):
-        keep_on("knocks", partial(keep_knocking, service, machine), stop, lambda: None)
-    return run(settings, machine, stop)
+        keep_on("knocks", partial(keep_knocking, service, node_name), stop, lambda: None)
+    return run(settings, node_name, stop)
 
 
-def run(settings: Settings, machine: str, stop: threading.Event) -> int:
+def run(settings: Settings, node_name: str, stop: threading.Event) -> int:
     """Serves until `stop`; exit code 1 if the kubelet refused the driver."""
     kubelet, name = settings.kubelet_folder, driver_name(settings.namespace)
     folder = Path(driver_folder(settings.namespace, kubelet))
@@ -78,9 +78,9 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
             refused.append(error)
             stop.set()
 
-    if attacher := _attacher(settings.namespace, machine, folder):
+    if attacher := _attacher(settings.namespace, node_name, folder):
         keep_on("attachments", attacher.run, stop, lambda: None)
-    node = Node(machine, settings.volume_name, ask, attacher)
+    node = Node(node_name, settings.volume_name, ask, attacher)
     services = {
         grpc_server.IDENTITY: Identity(name, node.is_ready).methods(),
         grpc_server.NODE: node.methods(),
@@ -94,7 +94,7 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     registration = grpc_server.registration_services(name, str(socket), on_registration)
     announced = Path(registration_socket(settings.namespace, kubelet))
     servers.append(grpc_server.server(announced, registration))
-    log.info("driver %s on %s", name, machine)
+    log.info("driver %s on %s", name, node_name)
     stop.wait()
     for server in servers:
         server.stop(STOP_SECONDS).wait()
@@ -103,22 +103,22 @@ def run(settings: Settings, machine: str, stop: threading.Event) -> int:
     if refused:
         print(f"csi plugin: the kubelet refuses {name}: {refused[0]}", file=sys.stderr)
     if attacher:
-        attacher.sweep()  # the machine may stay off
+        attacher.sweep()  # the node may stay off
     return 1 if refused else 0
 
 
-def _attacher(namespace: str, machine: str, folder: Path) -> Attacher | None:
+def _attacher(namespace: str, node_name: str, folder: Path) -> Attacher | None:
     """Returns None under the stack of a release before 0.4.0, which gives this pod no token."""
     ping = partial(rpc.call, folder / rpc.SOCKET, rpc.PING)
     try:
-        return Attacher(Api.in_cluster(os.environ), namespace, machine, folder / leftovers.RECORD, ping)
+        return Attacher(Api.in_cluster(os.environ), namespace, node_name, folder / leftovers.RECORD, ping)
     except ApiError as error:
         log.warning("several nodes can mount a ReadWriteOnce PVC until the stack is upgraded: %s", error)
         return None
 
 
 def _answer(holder: Path, path: str) -> tuple[int, str]:
-    """/healthz: this process runs; /readyz: the holder on this machine answers, too."""
+    """/healthz: this process runs; /readyz: the holder on this node answers, too."""
     if path == PATH:
         return traffic.answer(holder)
     if path == "/readyz":

@@ -1,4 +1,4 @@
-"""Attaches a ReadWriteOnce PVC to this machine before it is mounted, and detaches it after its last mount.
+"""Attaches a ReadWriteOnce PVC to this node before it is mounted, and detaches it after its last mount.
 
 The plugin does this, so that it also holds beside a holder of an earlier release. A pod starts only after a
 publish has succeeded within `attached`. From then on its target is in the holder's record.
@@ -30,7 +30,7 @@ SWEEP_SECONDS: Final = 120.0
 RETRY_SECONDS: Final = 3.0
 ATTEMPTS: Final = 10
 IN_USE: Final = (
-    "Multi-Attach error: PVC {claim} allows one node at a time, and is mounted on {machines}. This pod"
+    "Multi-Attach error: PVC {claim} allows one node at a time, and is mounted on {node_names}. This pod"
     " starts once it is unmounted there. If that node is down, or a rolling update is stuck, see"
     " docs/access-modes.md"
 )
@@ -56,9 +56,9 @@ class Attacher:
     answers `ping`, which raises Refusal."""
 
     def __init__(
-        self, api: Api, namespace: str, machine: str, record: Path, ping: Callable[[], object]
+        self, api: Api, namespace: str, node_name: str, record: Path, ping: Callable[[], object]
     ) -> None:
-        self._api, self._machine, self._record, self._ping = api, machine, record, ping
+        self._api, self._node_name, self._record, self._ping = api, node_name, record, ping
         self._attachments = Attachments(api, namespace)
         self._publishing = Counter[str]()
         self._lock = threading.Lock()
@@ -67,7 +67,7 @@ class Attacher:
 
     @contextmanager
     def attached(self, target: str, use: Use) -> Iterator[None]:
-        """Raises Refusal while another machine has the PVC."""
+        """Raises Refusal while another node has the PVC."""
         call = Counter([volume_of(target)])
         with self._lock:
             self._publishing += call
@@ -95,13 +95,13 @@ class Attacher:
     def _join(self, volume: Object, *, alone: bool) -> None:
         for attempts_left in reversed(range(ATTEMPTS)):
             attachment = self._attachments.of_volume(volume)
-            if alone and (others := attachment.machines - {self._machine}):
-                message = IN_USE.format(claim=attachment.claim, machines=", ".join(sorted(others)))
+            if alone and (others := attachment.node_names - {self._node_name}):
+                message = IN_USE.format(claim=attachment.claim, node_names=", ".join(sorted(others)))
                 raise Refusal(Code.UNAVAILABLE, message)
-            if self._attachments.exists(attachment.fence(self._machine)):
+            if self._attachments.exists(attachment.fence(self._node_name)):
                 raise Refusal(Code.UNAVAILABLE, FENCED.format(attachment.claim))
             try:
-                self._attachments.write(attachment, attachment.machines | {self._machine})
+                self._attachments.write(attachment, attachment.node_names | {self._node_name})
             except Conflict:
                 if not attempts_left:
                     raise
@@ -117,7 +117,7 @@ class Attacher:
             self._is_due.wait(SWEEP_SECONDS if self.sweep() else RETRY_SECONDS)
 
     def sweep(self) -> bool:
-        """Makes the Leases match this machine's mounts. Returns False if it must be repeated."""
+        """Makes the Leases match this node's mounts. Returns False if it must be repeated."""
         try:
             if not self._has_adopted:
                 self._adopt()
@@ -132,7 +132,7 @@ class Attacher:
         self._ping()
         for target, use in Record(self._record).all().items():
             if use.pod and (volume := self._attachable(volume_of(target), use)):
-                with suppress(Refusal):  # a fenced machine has lost it
+                with suppress(Refusal):  # a fenced node has lost it
                     self._join(volume, alone=False)
         self._has_adopted = True
 
@@ -144,7 +144,7 @@ class Attacher:
     def _detach_unused(self) -> None:
         """The order of the three readings matters. A publish that has written its Lease before the first is
         under way at the second, or recorded at the third. One that writes it later makes the change fail."""
-        attachments = self._attachments.of_machine(self._machine)
+        attachments = self._attachments.of_node(self._node_name)
         with self._lock:
             used = set(self._publishing)
         record = Record(self._record)
@@ -158,7 +158,7 @@ class Attacher:
         for attachment in attachments:
             volume = attachment.volume
             if volume not in used and not (volume in readers and self._attachable(volume, readers[volume])):
-                self._attachments.write(attachment, attachment.machines - {self._machine})
+                self._attachments.write(attachment, attachment.node_names - {self._node_name})
                 log.info("PVC %s is detached", attachment.claim)
 
 

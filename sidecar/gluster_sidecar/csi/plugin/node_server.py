@@ -30,7 +30,7 @@ never unmount it, and the pod stays Terminating."""
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    machine: str
+    node_name: str
     default_volume: str
     ask: Ask
     attacher: Attacher | None = None
@@ -48,7 +48,7 @@ class Node:
         }
 
     def is_ready(self) -> bool:
-        """Whether this machine's holder responds, because publishing needs it."""
+        """Whether this node's holder responds, because publishing needs it."""
         try:
             self.ask(rpc.PING)
         except Refusal:
@@ -56,7 +56,7 @@ class Node:
         return True
 
     def node_get_info(self, _: csi.NodeGetInfoRequest) -> csi.NodeGetInfoResponse:
-        return csi.NodeGetInfoResponse(node_id=self.machine)
+        return csi.NodeGetInfoResponse(node_id=self.node_name)
 
     def node_get_capabilities(self, _: csi.NodeGetCapabilitiesRequest) -> csi.NodeGetCapabilitiesResponse:
         capabilities = [csi.NodeServiceCapability(rpc=_Rpc(type=kind)) for kind in CAPABILITIES]
@@ -131,5 +131,5 @@ class Node:
 
 
 def unsupported(asked: object) -> Any:
-    """Refuses staging and expansion, for which a machine has nothing to do."""
+    """Refuses staging and expansion, for which a node has nothing to do."""
     raise Refusal(Code.UNIMPLEMENTED, f"{type(asked).__name__}: not a capability of this driver")

@@ -1,4 +1,4 @@
-"""Serves the holder's counters, because the holder is on the machine's network and listens on no port."""
+"""Serves the holder's counters, because the holder is on the node's network and listens on no port."""
 
 from __future__ import annotations
 

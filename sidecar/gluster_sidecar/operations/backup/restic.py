@@ -31,7 +31,7 @@ PROGRESS_SECONDS: Final = 5
 HEAP_SHARE: Final = 0.6
 """Of the container's memory. Go collects garbage harder as its heap nears this."""
 MOST_CORES: Final = 4
-"""restic keeps buffers for each: a gigabyte on a machine with 96."""
+"""restic keeps buffers for each: a gigabyte on a Kubernetes node with 96."""
 _CONFIDENTIAL: Final = re.compile("PASSWORD|SECRET|KEY|TOKEN|SAS|PROXY")
 _RETRY: Final = re.compile(r".*? returned error, retrying after \S+: (.*)")
 _REFUSED_DELETION: Final = re.compile(

@@ -91,7 +91,8 @@ class BackupLock:
         return item
 
     def _is_abandoned(self, pod: Object) -> bool:
-        """Whether it should have ended, but its machine does not answer. restic's own locks then decide."""
+        """Whether it should have ended, but its Kubernetes node does not answer. restic's own locks then
+        decide."""
         end = pod["metadata"].get("deletionTimestamp")
         return end is not None and datetime.fromisoformat(end) < self.clock()
 

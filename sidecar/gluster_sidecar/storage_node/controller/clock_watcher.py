@@ -22,7 +22,7 @@ log = logging.getLogger(__name__)
 EVERY_SECONDS: Final = 30.0
 PAGE: Final = 200
 MOST_REPORTED: Final = 50
-"""If the API server's own clock is wrong, every machine reports."""
+"""If the API server's own clock is wrong, every Kubernetes node reports."""
 
 
 @dataclass(frozen=True, slots=True)

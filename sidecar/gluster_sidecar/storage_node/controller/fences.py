@@ -1,4 +1,4 @@
-"""Finds the addresses of the machines that are fenced: see `kube.attachments`."""
+"""Finds the addresses of the Kubernetes nodes that are fenced: see `kube.attachments`."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Fences:
         """`nodes` has the addresses of all Nodes, by name."""
         self._remember(nodes)
         theirs = {address for name in self._seen.keys() & fenced for address in self._seen[name]}
-        # A new machine may have got the address of one that is gone.
+        # A new Kubernetes node may have got the address of one that is gone.
         return theirs.difference(*(nodes[name] for name in nodes.keys() - fenced))
 
     def _remember(self, nodes: Mapping[str, list[str]]) -> None:

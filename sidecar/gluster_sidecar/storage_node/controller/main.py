@@ -24,7 +24,7 @@ from gluster_sidecar.common.tls.secrets import NodeKeys
 from gluster_sidecar.common.tls.stage import Encryption
 from gluster_sidecar.contract import CLUSTER_LABEL, HEALTH_PORT, KIND_LABEL, NODE_LABEL
 from gluster_sidecar.contract.metrics import Samples
-from gluster_sidecar.contract.settings import MACHINES, Identity, Settings
+from gluster_sidecar.contract.settings import KUBE_NODES, Identity, Settings
 from gluster_sidecar.errors import ApiError, SettingsError
 from gluster_sidecar.storage_node import planner
 
@@ -141,7 +141,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     clocks.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
     ClockReporter(api, settings.namespace, identity.pod_name, clock_skew.record).start(loop.stop)
     daemon_watcher.follow(wake.set, loop.stop)
-    if settings.access == MACHINES:
+    if settings.access == KUBE_NODES:
         node_watcher.follow(api, settings.namespace)
     log.info("storage node %d, pod %s, %s", identity.node, identity.pod_name, settings)
     loop.run()

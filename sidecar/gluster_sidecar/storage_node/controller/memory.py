@@ -32,8 +32,8 @@ from gluster_sidecar.storage_node.planner.backoff import (
     Tries,
     trial,
 )
-from gluster_sidecar.storage_node.planner.rebalance import awaits_spread, late_machines
-from gluster_sidecar.storage_node.planner.rollout import absent_machines
+from gluster_sidecar.storage_node.planner.rebalance import awaits_spread, late_nodes
+from gluster_sidecar.storage_node.planner.rollout import absent_clients
 from gluster_sidecar.storage_node.report.rates import Paces
 
 from .resync import LOOK_SECONDS
@@ -104,8 +104,8 @@ class Memory:
             self._judge(volume, cluster.at)
             self._count_heals(volume, cluster.at)
             self._paces.see(cluster, volume)
-            late = bool(absent_machines(volume)) or (
-                awaits_spread(cluster, volume) and (volume.clients is None or late_machines(cluster, volume))
+            late = bool(absent_clients(volume)) or (
+                awaits_spread(cluster, volume) and (volume.clients is None or late_nodes(cluster, volume))
             )
             self._late_since = (self._late_since or cluster.at) if late else None
         own = replace(

@@ -1,7 +1,7 @@
-"""Watches the Nodes and passes the addresses of the cluster's machines to the daemon.
+"""Watches the Nodes and passes the addresses of the cluster's Kubernetes nodes to the daemon.
 
-A pod on the pod network has its own address, so it does not count as a machine. A pod on the host network has
-the machine's address, as the FUSE clients do.
+A pod on the pod network has its own address, so it does not count as a Kubernetes node. A pod on the host
+network has the Kubernetes node's address, as the FUSE clients do.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.attachments import FENCE_LABEL, Attachments
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.informer import Informer
-from gluster_sidecar.common.system.run_files import FENCED_FILE, MACHINES_FILE, put
+from gluster_sidecar.common.system.run_files import FENCED_FILE, KUBE_NODES_FILE, put
 from gluster_sidecar.errors import ApiError
 
 from .fences import Fences
@@ -37,7 +37,7 @@ def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
     """Returns the Nodes' addresses in the cluster's network, as two lists: valid and invalid.
 
     An external address counts only if a Node has no internal one: where outgoing traffic is masqueraded, pods
-    of other machines may appear under it.
+    of other Kubernetes nodes may appear under it.
     """
     found, strange = set[str](), set[str]()
     for node in nodes:
@@ -58,8 +58,8 @@ def _is_address(text: str) -> bool:
     return "%" not in text  # rejects an address that is scoped to one link
 
 
-def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(MACHINES_FILE)) -> str:
-    """Updates the file. If the machines are not known, leaves it unchanged and returns the reason."""
+def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(KUBE_NODES_FILE)) -> str:
+    """Updates the file. If the Kubernetes nodes are not known, leaves it unchanged and returns the reason."""
     try:
         found, strange = addresses(nodes())
     except ApiError as error:
@@ -76,7 +76,7 @@ def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(MAC
 
 
 def write_fences(leases: Iterable[Object], nodes: Iterable[Object], fences: Fences) -> None:
-    file, names = Path(FENCED_FILE), {name for lease in leases for name in lease["attachment"].machines}
+    file, names = Path(FENCED_FILE), {name for lease in leases for name in lease["attachment"].node_names}
     by_name = {node["metadata"]["name"]: addresses([node])[0] for node in nodes}
     fenced = sorted(fences.addresses(names, by_name))
     if fenced != (file.read_text().split() if file.exists() else []):
@@ -85,7 +85,8 @@ def write_fences(leases: Iterable[Object], nodes: Iterable[Object], fences: Fenc
 
 
 def follow(api: Api, namespace: str = "") -> None:
-    """Updates the files in its own thread, so that a new machine need not wait for a cycle of the loop."""
+    """Updates the files in its own thread, so that a new Kubernetes node need not wait for a cycle of the
+    loop."""
     changed = threading.Event()
     informer = Informer(api, NODES, {}, changed.set, keep=essentials)
     leases = Attachments(api, namespace).informer(FENCE_LABEL, changed.set)

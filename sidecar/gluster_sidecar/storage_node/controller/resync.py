@@ -4,8 +4,8 @@ A `gluster` command costs 75 ms of CPU time, and processing its output costs abo
 Every five seconds, that is several percent of a core on every node. While the cluster is healthy and no cheap
 signal has changed, a cycle would only repeat its decisions and reports. So the leader observes only every
 `LOOK_SECONDS`, and the others less often. Changes still show: a dead brick in its node's object, a dead
-machine in its pod, a changed pool or volume in glusterd's files, and a copy that lacks writes in the object
-of the node that has them.
+Kubernetes node in its pod, a changed pool or volume in glusterd's files, and a copy that lacks writes in the
+object of the node that has them.
 """
 
 from __future__ import annotations

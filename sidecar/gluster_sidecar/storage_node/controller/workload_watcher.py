@@ -17,7 +17,7 @@ from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse import workloads as parse
 from gluster_sidecar.common.model.workloads import WorkloadPod
 from gluster_sidecar.contract import CLUSTER_LABEL
-from gluster_sidecar.contract.pods import has_ended, machine_of
+from gluster_sidecar.contract.pods import has_ended, node_name_of
 from gluster_sidecar.contract.replacements import NO_ROOM_REASON
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
@@ -74,7 +74,7 @@ class WorkloadWatcher:
                 with self._attempt(pod, now):
                     self._delete(pod, "it has ended" if pod.has_ended else "the scheduler must try it again")
         for pod in workloads.blocked_controllers(pods):
-            self._report(pod, workloads.NO_MACHINE)
+            self._report(pod, workloads.NO_NODE)
         pending = cache(self._pending_pods)
         for replacement in workloads.due(pods, self._retry_at, self._let_in)[:MOST_AT_ONCE]:
             with self._attempt(replacement.new, now):
@@ -89,29 +89,29 @@ class WorkloadWatcher:
             log.warning("pod %s has to wait: %s", pod.name, error)
 
     def _replace(self, replacement: workloads.Replacement, pending: Sequence[Object], now: float) -> None:
-        new, machine = replacement.new, replacement.new.machine
-        node = self._api.get(f"/api/v1/nodes/{machine}")
-        nominated = (pod for pod in pending if pod["status"].get("nominatedNodeName") == machine)
-        room = parse.room(node, (*self._pods_on(machine), *nominated))
-        rivals = (parse.requests(pod) for pod in pending if machine_of(pod) in ("", machine))
+        new, node_name = replacement.new, replacement.new.node_name
+        node = self._api.get(f"/api/v1/nodes/{node_name}")
+        nominated = (pod for pod in pending if pod["status"].get("nominatedNodeName") == node_name)
+        room = parse.room(node, (*self._pods_on(node_name), *nominated))
+        rivals = (parse.requests(pod) for pod in pending if node_name_of(pod) in ("", node_name))
         waited = now - self._first_tried.setdefault(new.uid, now)
         if obstacle := workloads.obstacle(replacement, room, rivals, waited):
             self._report(new, obstacle)
             return
         if replacement.overlaps:
             bind(self._api, self._namespace, new)
-            log.info("starts pod %s on %s, beside %s", new.name, machine, replacement.old.name)
+            log.info("starts pod %s on %s, beside %s", new.name, node_name, replacement.old.name)
         else:
             self._delete(replacement.old, f"{new.name} takes its place")
         self._let_in[new.uid] = now
 
     def _pending_pods(self) -> list[Object]:
-        """Returns the pods that wait for a machine, but for those that a leader lets in."""
+        """Returns the pods that wait for a Kubernetes node, but for those that a leader lets in."""
         return [pod for pod in self._pods_on("") if not has_ended(pod) and not _is_driver(pod)]
 
-    def _pods_on(self, machine: str) -> list[Object]:
+    def _pods_on(self, node_name: str) -> list[Object]:
         """Reads the API server's cache, which has an index for this field."""
-        query = {"fieldSelector": f"spec.nodeName={machine}", "resourceVersion": "0"}
+        query = {"fieldSelector": f"spec.nodeName={node_name}", "resourceVersion": "0"}
         return list(self._api.get("/api/v1/pods", query)["items"])
 
     def _delete(self, pod: WorkloadPod, why: str) -> None:
@@ -127,13 +127,13 @@ class WorkloadWatcher:
 
 
 def bind(api: Api, namespace: str, pod: WorkloadPod) -> None:
-    """Assigns the pod to its machine in place of the scheduler. Raises ApiError."""
-    binding = {"metadata": {"name": pod.name, "uid": pod.uid}, "target": {"name": pod.machine}}
+    """Assigns the pod to its Kubernetes node in place of the scheduler. Raises ApiError."""
+    binding = {"metadata": {"name": pod.name, "uid": pod.uid}, "target": {"name": pod.node_name}}
     api.create(f"/api/v1/namespaces/{namespace}/pods/{pod.name}/binding", binding)
 
 
 def _is_driver(pod: Object) -> bool:
-    return CLUSTER_LABEL in pod["metadata"].get("labels", ()) and bool(machine_of(pod))
+    return CLUSTER_LABEL in pod["metadata"].get("labels", ()) and bool(node_name_of(pod))
 
 
 def _reduced(item: Object) -> Object:

@@ -107,7 +107,7 @@ class Checkpointer:
     def note(self, *, clean: bool = False) -> None:
         """Syncs the disk, and records the time unless the record of a power cut is still needed. `clean`
         means that all writers have stopped. Raises SidecarError or OSError."""
-        # Other machines search from this time, so it must not be later than the true one.
+        # Other Kubernetes nodes search from this time, so it must not be later than the true one.
         until = time.time() - clock_skew.read(self.skew_file).ahead  # noqa: TID251
         sync(self.disk)
         if self._is_unranked():

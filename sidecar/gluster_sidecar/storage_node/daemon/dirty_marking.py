@@ -36,7 +36,7 @@ from .own_disk import STATE, sync
 log = logging.getLogger(__name__)
 
 MARGIN_SECONDS: Final = 60
-"""The clock skew allowed between two machines, beyond what `clock_skew` knows."""
+"""The clock skew allowed between two Kubernetes nodes, beyond what `clock_skew` knows."""
 LOOK_SECONDS: Final = 0.5
 AGAIN_SECONDS: Final = 5.0
 """The pause after a failed attempt."""
@@ -89,7 +89,7 @@ class DirtyMarker:
         # Skip replaced bricks, which will never serve again.
         if marking.other in known or not known:
             count = self._mark_recent(marking)
-            sync(self.disk)  # this machine may be the next to lose power
+            sync(self.disk)  # this Kubernetes node may be the next to lose power
             said = "after a power cut, %d marks are set for a comparison with %s (names: %s, contents: %s)"
             log.warning(said, count, marking.other, marking.names, marking.contents)
         self._done[marking.name] = marking.answer

@@ -43,8 +43,8 @@ def configuration() -> str:
         "    option transport-type socket\n"
         "    option transport.socket.keepalive-time 10\n"
         "    option transport.socket.keepalive-interval 2\n"
-        # A command sent to a machine that lost power holds the volume's lock until the connection times out.
-        # Without this option (in seconds), TCP retransmits for up to 15 minutes.
+        # A command sent to a Kubernetes node that lost power holds the volume's lock until the connection
+        # times out. Without this option (in seconds), TCP retransmits for up to 15 minutes.
         "    option transport.tcp-user-timeout 10\n"
         "    option transport.socket.read-fail-log off\n"
         "    option ping-timeout 0\n"

@@ -239,7 +239,7 @@ class Watcher:
         works = spent - before > LEAST_WORK * (self.clock() - since)
         most = HUNG_SECONDS[part.kind] if part.process in self._started else STARTING_SECONDS
         most = max(most, WORKING_SECONDS) if works else most
-        # Require two probes: a paused machine can use up the whole time limit during a single one.
+        # Require two probes: a paused Kubernetes node can use up the whole time limit during a single one.
         long = asked > since and self.clock() - since >= most
         # On a hung disk the process may not be at fault, and could not be restarted.
         if long and not self.disk.wrong():

@@ -1,4 +1,5 @@
-"""Names the paths and machines of requests that have been waiting for a brick's internal lock for long.
+"""Names the paths and Kubernetes nodes of requests that have been waiting for a brick's internal lock for
+long.
 
 The bricks list them (patches/locks-long-waits.patch). Only this container can find the path of a GFID.
 """
@@ -27,8 +28,8 @@ NAMED: Final = 4
 REPORTS: Final = "lock-waits.*[0-9]"
 """Beside `LOCK_WAITS_FILE`. The suffix is the brick's process ID."""
 _WAIT: Final = re.compile(r"(\d+)\t([0-9a-f-]{36})\t([^\t]*)\t([^\t]*)\t(.*)", re.DOTALL)
-_MACHINE: Final = re.compile(r"-HOST:(\S+?)-PC_NAME:")
-"""A client has the host name of its machine."""
+_NODE_NAME: Final = re.compile(r"-HOST:(\S+?)-PC_NAME:")
+"""A client has the host name of its Kubernetes node."""
 
 
 def long_waits(report: str, path: Callable[[str], str]) -> Iterator[str]:
@@ -43,11 +44,11 @@ def long_waits(report: str, path: Callable[[str], str]) -> Iterator[str]:
         seconds, gfid, waiter, holder, name = found.groups()
         if int(seconds) >= LONG_SECONDS:
             where = f"{path(gfid).rstrip('/')}/{name}" if name else path(gfid)
-            yield str(LockWait(where, _machine(waiter), _machine(holder)))
+            yield str(LockWait(where, _node_name(waiter), _node_name(holder)))
 
 
-def _machine(client: str) -> str:
-    found = _MACHINE.search(client)
+def _node_name(client: str) -> str:
+    found = _NODE_NAME.search(client)
     return found[1] if found else "unknown"
 
 

@@ -22,7 +22,7 @@ from typing import Final
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.firewall import rules
 from gluster_sidecar.common.firewall.exposure import ExposureListener
-from gluster_sidecar.common.firewall.nftables import PacketFilter, machines_rules
+from gluster_sidecar.common.firewall.nftables import PacketFilter, kube_node_rules
 from gluster_sidecar.common.system import latency, logs, signals
 from gluster_sidecar.common.system.run_files import (
     BRICK_LATENCY_FILE,
@@ -37,7 +37,7 @@ from gluster_sidecar.common.system.run_files import (
     put,
 )
 from gluster_sidecar.common.system.threads import keep_on
-from gluster_sidecar.contract.settings import MACHINES, Identity, Settings
+from gluster_sidecar.contract.settings import KUBE_NODES, Identity, Settings
 from gluster_sidecar.errors import SettingsError, SidecarError
 
 from . import change_log, liveness, shd_watchdog
@@ -111,9 +111,9 @@ def main() -> int:
     marker.brick_may_run = True
     table = rules.table_name(settings.namespace)
     networks = rules.parse(settings.client_networks)
-    firewall = PacketFilter(table, partial(machines_rules, table, networks))
+    firewall = PacketFilter(table, partial(kube_node_rules, table, networks))
     exposure = ExposureListener(networks)
-    if settings.access == MACHINES:
+    if settings.access == KUBE_NODES:
         firewall.close(stop)
         keep_on("firewall", firewall.run, stop, firewall.distrust)
         keep_on("exposure listener", exposure.run, stop, lambda: None)
@@ -165,6 +165,6 @@ def main() -> int:
         lambda: watchdog.stuck,
     )
     if end_bricks(liveness.find_processes()):
-        firewall.open()  # nothing listens any more, and the pod may never return to this machine
+        firewall.open()  # nothing listens any more, and the pod may never return to this Kubernetes node
         checkpointer.end()
     return 0

@@ -30,7 +30,7 @@ REASONS: Final = {
     "the other disks are fuller": re.compile(r".* name:\((/.*)\)\} would result in .*"),
 }
 HOLDER: Final = re.compile(r"(/.*) is locked by CTX_ID:.*-HOST:(\S+)-PC_NAME:\S+")
-"""Logged by patches/dht-lock-holders.patch. A client has the host name of its machine."""
+"""Logged by patches/dht-lock-holders.patch. A client has the host name of its Kubernetes node."""
 
 
 def unmoved(log: str) -> list[str]:

@@ -46,7 +46,7 @@ def copies(cluster: Cluster) -> tuple[Member, list[Member]] | None:
 
 
 def awaited(cluster: Cluster) -> list[int]:
-    """Nodes that this node's glusterd waits for; none if its machine was stopped cleanly."""
+    """Nodes that this node's glusterd waits for; none if its Kubernetes node was stopped cleanly."""
     unclean, found = cluster.own.unclean, copies(cluster)
     if unclean is None or found is None:
         return []

@@ -1,4 +1,4 @@
-"""Turns encryption between machines on or off while the volume is in use."""
+"""Turns encryption between Kubernetes nodes on or off while the volume is in use."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ _ORDER: Final = (None, *Stage)
 
 
 def encrypt(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Moves one `Stage` at a time, once all nodes have the current one: machines further apart refuse each
-    other. A cluster without a pool starts at the last stage and never has unencrypted connections."""
+    """Moves one `Stage` at a time, once all nodes have the current one: Kubernetes nodes further apart refuse
+    each other. A cluster without a pool starts at the last stage and never has unencrypted connections."""
     plan, now = cluster.plan, cluster.notes.encryption
     begins = plan is None and pool_of(cluster).blank and cluster.notes.begins_encrypted
     if not begins and (plan is None or not plan.is_read):

@@ -28,7 +28,7 @@ RESTART_AFTER: Final = timedelta(seconds=60)
 
 SETTLED_AFTER: Final = timedelta(seconds=20)
 """How long a brick must be down, or the volume unknown, to rule out a command in progress. A pool command
-takes up to 8 s on a busy machine."""
+takes up to 8 s on a busy Kubernetes node."""
 
 JOINED_AFTER: Final = timedelta(minutes=3)
 """How long a node may take to rejoin the pool through its own restarts, `RESTART_AFTER` apart."""

@@ -19,7 +19,7 @@ def nodes_starting(cluster: Cluster) -> list[int]:
 
 
 def away_since(cluster: Cluster, node: int) -> datetime | None:
-    """Returns since when the node is away, by this machine's clock; None if it is not noted as away.
+    """Returns since when the node is away, by this Kubernetes node's clock; None if it is not noted as away.
 
     The note uses the clock of the leader that wrote it, and clocks may differ by more than the grace period.
     """

@@ -3,7 +3,8 @@
 A copy that misses a synced change is blamed by a mark that survives the cut, and GlusterFS follows such a
 mark whatever the ranking says (patches/afr-doubts.patch). So each pair of copies is ranked by itself. The
 ranking decides about unsynced changes, and about the synced ones that no mark protects (docs/failures.md).
-It reads no machine's clock: `Unclean.latest` is a time that came with a change, the same to all copies.
+It reads no Kubernetes node's clock: `Unclean.latest` is a time that came with a change, the same to all
+copies.
 """
 
 from __future__ import annotations

@@ -18,9 +18,9 @@ from .safety import why_unsafe
 from .sets import leaving_sets
 
 LATE_CLIENTS: Final = timedelta(minutes=1)
-LATE_MACHINES: Final = timedelta(minutes=10)
+LATE_NODES: Final = timedelta(minutes=10)
 """How long a rebalance waits for clients that may not know the new bricks: `LATE_CLIENTS` if some clients on
-their machine know them, `LATE_MACHINES` if none does."""
+their Kubernetes node know them, `LATE_NODES` if none does."""
 
 
 def watch_rebalance(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -90,15 +90,15 @@ def late_clients(cluster: Cluster, volume: Volume) -> str:
     and so looks like two clients of which one is late. That case gets the shorter timeout.
     """
     waited = waited_for_clients(cluster)
-    if waited >= LATE_MACHINES:
+    if waited >= LATE_NODES:
         return ""
     if volume.clients is None:
         return (
             "glusterd does not report which clients know of the new bricks" if waited < LATE_CLIENTS else ""
         )
-    late = late_machines(cluster, volume)
+    late = late_nodes(cluster, volume)
     if waited >= LATE_CLIENTS:
-        late = {machine: known for machine, known in late.items() if known == 0}
+        late = {node_name: known for node_name, known in late.items() if known == 0}
     return f"clients at {', '.join(sorted(late))} do not know of the new bricks yet" if late else ""
 
 
@@ -106,17 +106,17 @@ def waited_for_clients(cluster: Cluster) -> timedelta:
     return cluster.at - (cluster.own.clients_late_since or cluster.at)
 
 
-def late_machines(cluster: Cluster, volume: Volume) -> dict[str, int]:
+def late_nodes(cluster: Cluster, volume: Volume) -> dict[str, int]:
     """Returns the addresses with fewer connections to some new brick than to some old one, each with its
     number of connections to the new brick."""
     clients = volume.clients or {}
     fresh = volume.brick_ids - cluster.notes.balanced
     counts = [(brick in fresh, seen) for brick, seen in clients.items()]
     found = dict[str, int]()
-    for machine in {name for _, seen in counts for name in seen}:
-        knows = min((seen.get(machine, 0) for new, seen in counts if new), default=0)
-        if knows < max((seen.get(machine, 0) for new, seen in counts if not new), default=0):
-            found[machine] = knows
+    for node_name in {name for _, seen in counts for name in seen}:
+        knows = min((seen.get(node_name, 0) for new, seen in counts if new), default=0)
+        if knows < max((seen.get(node_name, 0) for new, seen in counts if not new), default=0):
+            found[node_name] = knows
     return found
 
 

@@ -59,7 +59,7 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         )
     elif volume and (unsafe := why_unsafe(cluster, volume)):
         yield Wait(f"waiting to replace the pod of storage node {first.node}: {unsafe}")
-    elif volume and (absent := absent_machines(volume)) and waited_for_clients(cluster) < LATE_CLIENTS:
+    elif volume and (absent := absent_clients(volume)) and waited_for_clients(cluster) < LATE_CLIENTS:
         yield Wait(
             f"waiting to replace the pod of storage node {first.node}: clients at {', '.join(absent)} have"
             " not reconnected to all copies"
@@ -75,7 +75,7 @@ def may_roll(cluster: Cluster) -> bool:
     return is_due and all(map(is_ready, pods))
 
 
-def absent_machines(volume: Volume) -> list[str]:
+def absent_clients(volume: Volume) -> list[str]:
     """Returns the addresses that reach only some copies of a set. A restart could cost them their locks."""
     absent = set[str]()
     for copies in volume.sets:

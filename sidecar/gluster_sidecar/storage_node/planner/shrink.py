@@ -70,8 +70,9 @@ def to_search(cluster: Cluster, node: int) -> str:
     """Returns the value of `MemberKey.SEARCH` for that node.
 
     A client that learns of a removal late keeps creating files on the leaving bricks, even in folders that
-    the removal has finished. On a busy machine GlusterFS reported that everything had moved while two files
-    remained on both copies. Once the bricks have left the volume, only an operator can recover such files.
+    the removal has finished. On a busy Kubernetes node GlusterFS reported that everything had moved while two
+    files remained on both copies. Once the bricks have left the volume, only an operator can recover such
+    files.
     """
     volume = cluster.volume
     removal = volume.removal if volume else None

@@ -1,8 +1,8 @@
 """Replaces the driver's pods without preemption, and clears ended pods away.
 
 These pods are critical, so the scheduler would evict applications for them. Their templates therefore make a
-new pod unschedulable beside its predecessor, which no preemption cures, and the leader lets it in. A machine
-without such a pod needs no leader. docs/design/upgrades.md has the reasons.
+new pod unschedulable beside its predecessor, which no preemption cures, and the leader lets it in. A
+Kubernetes node without such a pod needs no leader. docs/design/upgrades.md has the reasons.
 """
 
 from __future__ import annotations
@@ -18,10 +18,11 @@ from gluster_sidecar.contract import CLIENT, CONTROLLER, FILTER
 from gluster_sidecar.contract.replacements import PLUGIN
 
 RESTARTING_SHARE: Final = 0.25
-"""The share of the machines whose plugin, or filter, may be down. So a broken template spares the others."""
+"""The share of the Kubernetes nodes whose plugin, or filter, may be down. So a broken template spares the
+others."""
 CONTESTED_SECONDS: Final = 600
 """How long a plugin or filter waits for fear of pending pods. An old one may not protect the data."""
-NO_MACHINE: Final = (
+NO_NODE: Final = (
     "the new pod cannot be scheduled, so the old release still provisions PVCs (0.3.0 without enforcing"
     " ReadWriteOnce): make room, or add a node"
 )
@@ -48,7 +49,7 @@ def ended(pods: Sequence[WorkloadPod]) -> list[WorkloadPod]:
 def overlooked(pods: Sequence[WorkloadPod]) -> Iterator[WorkloadPod]:
     """Yields the pending clients whose working predecessor has since been deleted. The scheduler would retry
     them only when the mounts are gone, so they are recreated."""
-    for rivals in _by_machine(pods, CLIENT).values():
+    for rivals in _by_node(pods, CLIENT).values():
         if deletions := [pod.deleted for pod in rivals if pod.deleted and pod.is_running]:
             waiting = () if any(map(_stays, rivals)) else filter(_waits, rivals)
             yield from (pod for pod in waiting if pod.created <= max(deletions))
@@ -62,33 +63,33 @@ def blocked_controllers(pods: Sequence[WorkloadPod]) -> list[WorkloadPod]:
 def due(
     pods: Sequence[WorkloadPod], postponed: Collection[str] = (), let_in: Collection[str] = ()
 ) -> list[Replacement]:
-    """Returns the replacements to try now, at most one for each machine.
+    """Returns the replacements to try now, at most one for each Kubernetes node.
 
     `postponed` and `let_in` have UIDs of new pods. `pods` may not yet show that one was let in.
     """
-    workloads = {workload: _by_machine(pods, workload) for workload in (CLIENT, FILTER, PLUGIN)}
+    workloads = {workload: _by_node(pods, workload) for workload in (CLIENT, FILTER, PLUGIN)}
     # The room that one of our pods has left belongs to its successor.
     busy = {
-        machine
-        for machines in workloads.values()
-        for machine, rivals in machines.items()
+        node_name
+        for node_names in workloads.values()
+        for node_name, rivals in node_names.items()
         if not any(map(_stays, rivals)) or any(_waits(pod) and pod.uid in let_in for pod in rivals)
     }
     a_node_moves = any(pod.is_storage_node and not (pod.is_scheduled or pod.has_ended) for pod in pods)
     replacements = []
-    for workload, machines in workloads.items():
+    for workload, node_names in workloads.items():
         if workload == CLIENT:
-            most = 0 if a_node_moves else len(machines)
+            most = 0 if a_node_moves else len(node_names)
         else:
-            # A dead machine does not count: its old pod stays terminating, and its new one pending.
-            unready = (pod for rivals in machines.values() for pod in rivals if not pod.is_ready)
-            down = len({pod.machine for pod in unready if _stays(pod) or pod.uid in let_in})
-            most = math.ceil(RESTARTING_SHARE * len(machines)) - down
-        for machine, rivals in sorted(machines.items()):
+            # A dead Kubernetes node does not count: its old pod stays terminating, and its new one pending.
+            unready = (pod for rivals in node_names.values() for pod in rivals if not pod.is_ready)
+            down = len({pod.node_name for pod in unready if _stays(pod) or pod.uid in let_in})
+            most = math.ceil(RESTARTING_SHARE * len(node_names)) - down
+        for node_name, rivals in sorted(node_names.items()):
             match [*filter(_stays, rivals)], [*filter(_waits, rivals)]:
-                case [old], [new] if most > 0 and machine not in busy and new.uid not in postponed:
+                case [old], [new] if most > 0 and node_name not in busy and new.uid not in postponed:
                     replacements.append(Replacement(old, new))
-                    busy.add(machine)
+                    busy.add(node_name)
                     most -= 1
     return replacements
 
@@ -98,8 +99,8 @@ def obstacle(
 ) -> str:
     """Returns why the replacement could evict a pod, with the way out; empty if it could not.
 
-    `pending`: the requests of pods that wait for a machine. One of them takes what the old pod leaves if the
-    new pod, which comes first otherwise, is in the scheduler's backoff just then.
+    `pending`: the requests of pods that wait for a Kubernetes node. One of them takes what the old pod leaves
+    if the new pod, which comes first otherwise, is in the scheduler's backoff just then.
     """
     needed = replacement.new.requests
     freed = {name: amount + replacement.old.requests.get(name, 0) for name, amount in room.items()}
@@ -119,12 +120,12 @@ def _lacking(needed: Resources, room: Resources) -> list[str]:
     return [_WORDS.get(name, name) for name in sorted(short)]
 
 
-def _by_machine(pods: Sequence[WorkloadPod], workload: str) -> dict[str, list[WorkloadPod]]:
-    machines = defaultdict[str, list[WorkloadPod]](list)
+def _by_node(pods: Sequence[WorkloadPod], workload: str) -> dict[str, list[WorkloadPod]]:
+    node_names = defaultdict[str, list[WorkloadPod]](list)
     for pod in pods:
-        if pod.workload == workload and pod.machine and not pod.has_ended:
-            machines[pod.machine].append(pod)
-    return machines
+        if pod.workload == workload and pod.node_name and not pod.has_ended:
+            node_names[pod.node_name].append(pod)
+    return node_names
 
 
 def _stays(pod: WorkloadPod) -> bool:

@@ -33,7 +33,7 @@ def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
 
 
 def addresses(cluster: Cluster) -> Mapping[int, str]:
-    """Node numbers and the addresses of their machines."""
+    """Node numbers and the addresses of their Kubernetes nodes."""
     found = {}
     for node in sorted({pod.node for pod in cluster.pods}):
         pod = cluster.pod(node)

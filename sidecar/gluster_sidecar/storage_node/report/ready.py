@@ -26,7 +26,8 @@ def own_brick(cluster: Cluster) -> Brick | None:
 
 
 def readiness(cluster: Cluster, behind: int | None) -> Readiness:
-    """Decides whether this node is Ready, so that a machine is taken away only if another copy is in sync.
+    """Decides whether this node is Ready, so that a Kubernetes node is taken away only if another copy is in
+    sync.
 
     `behind` is the number of entries that its brick lacks. None means unknown, which is not Ready either
     (invariant `unknown-is-not-healthy`). Clients are still sent to the node (`endpoints`). Nothing here

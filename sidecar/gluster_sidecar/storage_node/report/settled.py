@@ -71,7 +71,7 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
         )
     if is_changing(cluster):
         yield "not all connections are encrypted yet" if plan.encrypted else "encryption is being turned off"
-    # An absent machine does not block `up` once a spare has replaced it.
+    # An absent Kubernetes node does not block `up` once a spare has replaced it.
     stood_in_for = plan.nodes - holders if len(serving) >= len(plan.nodes) else frozenset[int]()
     if volume and (kept := taken_back(cluster, volume)):
         yield f"the leader has yet to reset {', '.join(kept)}"

@@ -189,7 +189,7 @@ def lock_waits(cluster: Cluster) -> list[LockWait]:
 def _lock_waits(cluster: Cluster) -> Iterator[str]:
     for wait in lock_waits(cluster):
         yield (
-            f"node {wait.machine} has waited for over a minute for a lock on {wait.path} that node"
+            f"node {wait.node_name} has waited for over a minute for a lock on {wait.path} that node"
             f" {wait.holder} holds: see docs/runbooks/GlusterRequestBlocked.md"
         )
 

@@ -24,7 +24,7 @@ from .phrases import duration
 from .view import Backups, ClaimBackup, Runs, View
 
 CLOCK_SKEW: Final = timedelta(minutes=2)
-"""By the clock of its machine, a run may begin before it is due."""
+"""By the clock of its Kubernetes node, a run may begin before it is due."""
 GRACE: Final = timedelta(hours=1)
 MOST_AFFECTED: Final = 20
 MOST_IDLE: Final = timedelta(hours=12)

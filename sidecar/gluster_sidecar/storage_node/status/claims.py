@@ -139,13 +139,13 @@ def summary(found: Provisioned) -> Iterator[str]:
         )
     if found.unknown:
         yield f"Provisioned PVCs are not known: {found.unknown}"
-    if machines := found.without_limits:
+    if node_names := found.without_limits:
         yield (
-            f"Quotas are not enforced on {first_few(machines, MOST_NAMED)}: an old client runs there until"
+            f"Quotas are not enforced on {first_few(node_names, MOST_NAMED)}: an old client runs there until"
             " you drain the node (docs/how-to/upgrade.md)"
         )
     if shared := [
-        f"{item.claim} (on {first_few(item.machines, MOST_NAMED)})" for item in found.multi_attached
+        f"{item.claim} (on {first_few(item.node_names, MOST_NAMED)})" for item in found.multi_attached
     ]:
         yield (
             "Several Kubernetes nodes use one ReadWriteOnce PVC, which can damage a database:"

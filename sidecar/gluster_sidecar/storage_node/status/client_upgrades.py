@@ -1,4 +1,4 @@
-"""The machines whose driver has yet to be upgraded, and why."""
+"""The Kubernetes nodes whose driver has yet to be upgraded, and why."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from gluster_sidecar.common.kube.access import Source
 from gluster_sidecar.common.kube.parse.client_pods import client_pod, successors
 from gluster_sidecar.contract import CLIENT, CLIENT_WAITS_REASON, CONTROLLER, FILTER
 from gluster_sidecar.contract.amounts import first_few
-from gluster_sidecar.contract.pods import machine_of
+from gluster_sidecar.contract.pods import node_name_of
 from gluster_sidecar.contract.replacements import NO_ROOM_REASON, PLUGIN
 
 from .view import OutdatedClient
@@ -40,11 +40,11 @@ def outdated_clients(source: Source) -> tuple[OutdatedClient, ...]:
         elif pod.obstacle:
             reasons[pod.name] = f"the new pod does not run: {pod.obstacle}"
     return (
-        *(OutdatedClient(pod.machine, reasons.get(pod.name, IN_TURN)) for pod in waiting),
+        *(OutdatedClient(pod.node_name, reasons.get(pod.name, IN_TURN)) for pod in waiting),
         *(
-            OutdatedClient(machine_of(item), why, item["metadata"]["labels"]["name"])
+            OutdatedClient(node_name_of(item), why, item["metadata"]["labels"]["name"])
             for item in others
-            if (why := no_room.get(item["metadata"]["name"], IN_BATCHES if machine_of(item) else ""))
+            if (why := no_room.get(item["metadata"]["name"], IN_BATCHES if node_name_of(item) else ""))
         ),
     )
 
@@ -60,9 +60,9 @@ def _messages(source: Source, reason: str) -> dict[str, str]:
 
 
 def outdated_lines(clients: Iterable[OutdatedClient]) -> Iterator[str]:
-    machines = defaultdict[tuple[str, str], list[str]](list)
+    node_names = defaultdict[tuple[str, str], list[str]](list)
     for client in clients:
-        machines[client.workload, client.why].append(client.machine)
-    for (workload, why), names in list(machines.items())[:MOST_NAMED]:
+        node_names[client.workload, client.why].append(client.node_name)
+    for (workload, why), names in list(node_names.items())[:MOST_NAMED]:
         where = f" on {first_few(sorted(names), MOST_NAMED)}" if any(names) else ""
         yield f"Old {'client' if workload == CLIENT else workload}{where}: {why}"

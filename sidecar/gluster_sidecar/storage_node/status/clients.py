@@ -1,4 +1,4 @@
-"""The use of the volume: its pods by machine, and the capacity of its claims. Pure."""
+"""The use of the volume: its pods by Kubernetes node, and the capacity of its claims. Pure."""
 
 from __future__ import annotations
 
@@ -10,28 +10,28 @@ from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract.amounts import count, size
 
 from .users import User
-from .view import ClientMachine, Clients, Promised, Volume
+from .view import ClientNode, Clients, Promised, Volume
 
 MOST_NAMED: Final = 5
 
 
-def by_machine(using: Iterable[User], hidden: Mapping[str, str]) -> Clients:
+def by_node(using: Iterable[User], hidden: Mapping[str, str]) -> Clients:
     """`hidden` says for each namespace why its pods are not known. A pod with two claims counts once."""
-    pods = Counter({user.pod: user.machine for user in using if user.machine}.values())
-    busiest = sorted(pods, key=lambda machine: (-pods[machine], machine))
+    pods = Counter({user.pod: user.node_name for user in using if user.node_name}.values())
+    busiest = sorted(pods, key=lambda node_name: (-pods[node_name], node_name))
     spaces = count(len(hidden), "namespace", "namespaces")
     unknown = f"the pods of {spaces} were not read: {hidden[min(hidden)]}" if hidden else ""
-    return Clients(tuple(ClientMachine(machine, pods[machine]) for machine in busiest), unknown)
+    return Clients(tuple(ClientNode(node_name, pods[node_name]) for node_name in busiest), unknown)
 
 
 def client_words(clients: Clients) -> str:
-    machines = clients.machines
-    if not machines:
+    node_names = clients.node_names
+    if not node_names:
         return f"not known: {clients.unknown}" if clients.unknown else "no pod uses the volume"
-    pods = count(sum(one.pods for one in machines), "pod", "pods")
-    named = ", ".join(f"{one.machine} ({one.pods})" for one in machines[:MOST_NAMED])
-    more = f" and {len(machines) - MOST_NAMED} more" if machines[MOST_NAMED:] else ""
-    said = f"{pods} on {count(len(machines), 'node', 'nodes')}: {named}{more}"
+    pods = count(sum(one.pods for one in node_names), "pod", "pods")
+    named = ", ".join(f"{one.node_name} ({one.pods})" for one in node_names[:MOST_NAMED])
+    more = f" and {len(node_names) - MOST_NAMED} more" if node_names[MOST_NAMED:] else ""
+    said = f"{pods} on {count(len(node_names), 'node', 'nodes')}: {named}{more}"
     return f"at least {said}; {clients.unknown}" if clients.unknown else said
 
 

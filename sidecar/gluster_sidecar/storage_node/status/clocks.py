@@ -1,4 +1,4 @@
-"""The machines whose clocks are off. Pure."""
+"""The Kubernetes nodes whose clocks are off. Pure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MOST_NAMED: Final = 10
 
 def clock_troubles(maps: Iterable[Object]) -> Iterator[str]:
     if offsets := published_offsets(maps):
-        worst, *others = sorted(offsets, key=lambda machine: (-abs(offsets[machine]), machine))
+        worst, *others = sorted(offsets, key=lambda node_name: (-abs(offsets[node_name]), node_name))
         more = f" The time is also wrong on {first_few(others, MOST_NAMED)}." if others else ""
         yield (
             f"{describe_offset(worst, offsets[worst])}.{more}"

@@ -1,4 +1,4 @@
-"""Describes each copy: its state, its machine, its disk and how fast it heals. Pure."""
+"""Describes each copy: its state, its Kubernetes node, its disk and how fast it heals. Pure."""
 
 from __future__ import annotations
 
@@ -64,14 +64,14 @@ def _copy(
     state, entries, why = replica(snapshot.cluster, volume, replica_set, brick, host.silent, said)
     return Copy(
         node=brick.node,
-        machine=host.machine,
+        node_name=host.node_name,
         zone=host.zone,
         brick=brick.id,
         state=state,
         entries=entries,
         why=short(why, snapshot.cluster.namespace),
         arbiter=arbiter,
-        machine_answers=host.answers,
+        node_answers=host.answers,
         pod=host.pod,
         room=_disk(member),
         pending=member.heals if member else None,
@@ -128,5 +128,5 @@ def idle(snapshot: ClusterSnapshot, volume: Volume | None) -> tuple[Idle, ...]:
             )
             why = host.silent or snapshot.value(member_name(node), MemberKey.WHY)
             why = short(why, snapshot.cluster.namespace)
-            found.append(Idle(node, host.machine, host.zone, str(state), why, host.pod))
+            found.append(Idle(node, host.node_name, host.zone, str(state), why, host.pod))
     return tuple(found)

@@ -6,7 +6,7 @@ from dataclasses import fields, is_dataclass
 from datetime import datetime
 from typing import Any
 
-from gluster_sidecar.codec import camel_case
+from gluster_sidecar.codec import camel_case, stored_key
 
 from .view import EXIT, Set, View
 
@@ -22,7 +22,7 @@ def plain(value: object) -> object:
     if isinstance(value, Set):
         return {"number": value.number, "available": value.available, "copies": plain(value.copies)}
     if is_dataclass(value):
-        return {camel_case(item.name): plain(getattr(value, item.name)) for item in fields(value)}
+        return {camel_case(stored_key(item)): plain(getattr(value, item.name)) for item in fields(value)}
     if isinstance(value, datetime):
         return value.isoformat(timespec="seconds")
     if isinstance(value, tuple):

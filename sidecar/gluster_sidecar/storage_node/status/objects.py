@@ -21,7 +21,7 @@ class Objects:
     pods: tuple[Object, ...] = ()
     """The pods of the storage nodes."""
     lease: Object | None = None
-    machines: tuple[Object, ...] = ()
+    kube_nodes: tuple[Object, ...] = ()
     """The Kubernetes Node objects."""
     events: tuple[Object, ...] = ()
     missing: Mapping[str, str] = field(default_factory=dict)

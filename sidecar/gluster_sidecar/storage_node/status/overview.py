@@ -77,7 +77,7 @@ def status(objects: Objects) -> View:
         waits=(waits := _waits(seen)),
         split_brain=int(split_brain) if split_brain.isdecimal() and len(split_brain) < 19 else None,
         full=full_sets(seen.cluster, volume) if volume else (),
-        # Unreadable machines (zones) and Events do not affect the verdict.
+        # Unreadable Kubernetes nodes (zones) and Events do not affect the verdict.
         unknown=(*seen.wrong, *(why for kind, why in objects.missing.items() if kind in ("pods", "lease"))),
         spread_is_due=volume is not None and spread_is_due(seen.cluster, volume),
         loss=describe_loss(seen.cluster),
@@ -108,7 +108,8 @@ def status(objects: Objects) -> View:
 
 
 def _unfiltered(objects: Objects) -> Iterator[str]:
-    """Reports machines that cannot filter their pods. They repeat their Event for as long as that lasts."""
+    """Reports Kubernetes nodes that cannot filter their pods. They repeat their Event for as long as that
+    lasts."""
     events = tuple(one for one in objects.events if isinstance(one, dict) and one.get("reason") == UNFILTERED)
     since = objects.at - timedelta(seconds=2 * UNFILTERED_SECONDS)
     recent = {one.message for one in happened(replace(objects, events=events)) if one.at and one.at > since}
@@ -172,7 +173,7 @@ def _leader(objects: Objects, seen: ClusterSnapshot) -> Leader | None:
     return Leader(
         node=node,
         pod=pod,
-        machine=seen.host(node).machine,
+        node_name=seen.host(node).node_name,
         renewed_seconds=None if renewed is None else max(0, int((objects.at - renewed).total_seconds())),
         doing=short(waits, objects.namespace),
         next=next(others, None),

@@ -37,7 +37,7 @@ from gluster_sidecar.storage_node.report.observed import Observation, unpack
 from .backup import with_affected_claims
 from .claims import parse_report, provisioned
 from .client_upgrades import outdated_clients
-from .clients import by_machine, promised_to
+from .clients import by_node, promised_to
 from .objects import Objects
 from .phrases import parse_time
 from .traffic import busiest, parse_traffic
@@ -88,7 +88,7 @@ class Reader:
             "maps": (f"{core}/configmaps", {"labelSelector": KIND_LABEL}),
             "pods": (f"{core}/pods", {"labelSelector": NODE_LABEL}),
             "events": (f"{core}/events", {"fieldSelector": f"source={FIELD_MANAGER}"}),
-            "machines": ("/api/v1/nodes", {}),
+            "kube_nodes": ("/api/v1/nodes", {}),
             "lease": (self._lease, {}),
         }
         found, missing = dict[str, Object](), dict[str, str]()
@@ -101,14 +101,14 @@ class Reader:
 
         with ThreadPoolExecutor(len(wanted)) as pool:
             list(pool.map(read, wanted))
-        maps, pods, events, machines = (_items(found.get(name)) for name in list(wanted)[:4])
+        maps, pods, events, kube_nodes = (_items(found.get(name)) for name in list(wanted)[:4])
         return Objects(
             at=self._now(found.get("lease")),
             namespace=space,
             maps=maps,
             pods=pods,
             lease=found.get("lease"),
-            machines=machines,
+            kube_nodes=kube_nodes,
             events=events,
             missing=dict(sorted(missing.items())),
             elsewhere=() if maps or "maps" in missing else self.elsewhere(),
@@ -179,7 +179,7 @@ class Reader:
         if self._clients is None or abs(self.clock() - self._clients[0]) >= CLIENTS_AGE:
             try:
                 known, using, hidden = self.users(MOST_NAMESPACES)
-                found, promised = by_machine(using, hidden), promised_to(known)
+                found, promised = by_node(using, hidden), promised_to(known)
                 found = replace(found, outdated=outdated_clients(self.source))
             except SidecarError as error:
                 found, promised = Clients(unknown=str(error)), None

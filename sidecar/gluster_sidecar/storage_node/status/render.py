@@ -155,7 +155,7 @@ def _sets(sets: Sequence[Set], width: int) -> Iterator[tuple[str, CopyState | No
         for place, copy in enumerate(one.copies):
             node = str(copy.node or copy.brick)
             first = str(one.number) if place == 0 else ""
-            rows.append((first, node, copy.machine or "?", copy.zone or "?", copy_words(copy)))
+            rows.append((first, node, copy.node_name or "?", copy.zone or "?", copy_words(copy)))
             states.append(copy.state)
     if told:
         for lines, state in zip(_table(rows, width), states, strict=True):
@@ -201,7 +201,7 @@ def _idle(idle: Sequence[Idle], width: int) -> Iterator[str]:
         rows.append(
             (
                 str(one.node),
-                one.machine or "?",
+                one.node_name or "?",
                 one.zone or "?",
                 f"{one.state}: {one.why}" if one.why else one.state,
             )

@@ -39,12 +39,12 @@ T = TypeVar("T")
 class Host:
     """Where a node runs, according to Kubernetes."""
 
-    machine: str = ""
+    node_name: str = ""
     zone: str = ""
     silent: str = ""
     """Why the node's last report may be stale; empty while its sidecar runs."""
     answers: bool = True
-    """False if Kubernetes reports that the machine is not Ready."""
+    """False if Kubernetes reports that the Kubernetes node is not Ready."""
     pod: str = ""
     unready_since: datetime | None = None
     """Since when its pod has not been Ready; None if it is, or if that is not known."""
@@ -100,20 +100,20 @@ def picture(objects: Objects) -> ClusterSnapshot:
         pool=Pool("", {}, volume),
         holds_lease=True,
     )
-    machines = _by_name(objects.machines, "Node", wrong)
+    kube_nodes = _by_name(objects.kube_nodes, "Node", wrong)
     hosts = {}
     for node in members:
         pod = cluster.pod(node)
         of_pod = pods.get(pod.name) if pod else None
         named = f"Pod {pod.name}" if pod else f"the pod of storage node {node}"
-        host = _read(lambda it: _host(it, machines, objects.at), of_pod, named, wrong)
+        host = _read(lambda it: _host(it, kube_nodes, objects.at), of_pod, named, wrong)
         hosts[node] = replace(host or Host(silent="it has no pod"), pod=pod.name if pod else "")
     lease = _read(lambda it: dict(it.get("spec") or {}), objects.lease, f"Lease {LEASE_NAME}", wrong)
     return ClusterSnapshot(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))
 
 
-def machine_names(objects: Objects) -> frozenset[str]:
-    return frozenset(_by_name(objects.machines, "Node", []))
+def kube_node_names(objects: Objects) -> frozenset[str]:
+    return frozenset(_by_name(objects.kube_nodes, "Node", []))
 
 
 def _by_name(items: Iterable[Any], kind: str, wrong: list[str]) -> dict[str, Object]:
@@ -196,35 +196,35 @@ def _task(word: str, ended: str = "") -> Task | None:
     return Task(ended, TaskState(word)) if word else None
 
 
-def _host(pod: Object, machines: Mapping[str, Object], at: datetime) -> Host:
+def _host(pod: Object, kube_nodes: Mapping[str, Object], at: datetime) -> Host:
     """Raises one of `MALFORMED_OBJECT_ERRORS`."""
-    machine = str(pod.get("spec", {}).get("nodeName") or "")
-    item = machines.get(machine, {})
+    node_name = str(pod.get("spec", {}).get("nodeName") or "")
+    item = kube_nodes.get(node_name, {})
     zone = str(((item.get("metadata") or {}).get("labels") or {}).get(ZONE_LABEL, ""))
     conditions = {c["type"]: c for c in (item.get("status") or {}).get("conditions") or ()}
     ready = conditions.get("Ready", {"status": "True"})
-    host = Host(machine, zone, unready_since=_unready_since(pod))
+    host = Host(node_name, zone, unready_since=_unready_since(pod))
     if ready["status"] != "True":
         since = parse_time(ready.get("lastTransitionTime"))
         lasts = f" for {duration((at - since).total_seconds())}" if since else ""
         return replace(host, silent=f"its Kubernetes node has been NotReady{lasts}", answers=False)
     containers = pod.get("status", {}).get("containerStatuses") or ()
     waiting = {container["state"].get("waiting", {}).get("reason") for container in containers}
-    return replace(host, silent=_silence(pod, machine), cannot_start=bool(waiting & FAILED_STARTS))
+    return replace(host, silent=_silence(pod, node_name), cannot_start=bool(waiting & FAILED_STARTS))
 
 
 def _unready_since(pod: Object) -> datetime | None:
-    """A pod that has no machine yet has no such condition either."""
+    """A pod that has no Kubernetes node yet has no such condition either."""
     for condition in pod.get("status", {}).get("conditions") or ():
         if condition["type"] == "Ready":
             return None if condition["status"] == "True" else parse_time(condition.get("lastTransitionTime"))
     return parse_time(pod["metadata"].get("creationTimestamp"))
 
 
-def _silence(pod: Object, machine: str) -> str:
+def _silence(pod: Object, node_name: str) -> str:
     """Why the sidecar of that pod cannot have reported lately, as far as Kubernetes knows."""
     status = pod.get("status", {})
-    if not machine:
+    if not node_name:
         scheduled = [c for c in status.get("conditions") or () if c["type"] == "PodScheduled"]
         return (
             f"its pod is not scheduled: {scheduled[0].get('message', '') if scheduled else 'no reason given'}"

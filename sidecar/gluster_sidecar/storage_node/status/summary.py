@@ -168,7 +168,7 @@ def _weak(weak: Sequence[Set], sets: tuple[Set, ...]) -> str:
 def _heal(sets: tuple[Set, ...]) -> Iterator[str]:
     yield " ".join(("Wait for the copies to heal automatically.", *_keep(sets)))
     copies = [copy for one in sets for copy in one.copies]
-    if away := [copy.machine for copy in copies if copy.machine and not copy.machine_answers]:
+    if away := [copy.node_name for copy in copies if copy.node_name and not copy.node_answers]:
         yield (
             f"If node {away[0]} is gone for good, delete it so that its pod is rescheduled: kubectl delete"
             f" node {away[0]}"
@@ -202,7 +202,7 @@ def _why_unknown(facts: Facts) -> Iterator[str]:
 
 def place(copy: Copy) -> str:
     node = f"storage node {copy.node}" if copy.node else copy.brick
-    return f"{node} ({copy.machine})" if copy.machine else node
+    return f"{node} ({copy.node_name})" if copy.node_name else node
 
 
 def numbers(some: Sequence[Set], of: tuple[Set, ...]) -> str:

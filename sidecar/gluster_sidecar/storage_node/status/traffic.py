@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -33,8 +33,8 @@ _LOOK: Final = f"`kubectl describe pods -l name={CONTROLLER}` in the storage's n
 
 
 @dataclass(frozen=True, slots=True)
-class MachineTraffic:
-    machine: str
+class NodeTraffic:
+    node_name: str = field(metadata={"stored": "machine"})
     rates: Rates | None
     """None if not known."""
     pods: tuple[str, ...]
@@ -47,17 +47,17 @@ class ClaimTraffic:
     """`NAMESPACE/NAME`; empty for a folder whose PVC has gone."""
     folder: str
     rates: Rates | None
-    """The sum of the known machines; None if none is known."""
+    """The sum of the known Kubernetes nodes; None if none is known."""
     is_complete: bool
-    """False if it may have pods on a machine that the sum lacks."""
-    machines: tuple[MachineTraffic, ...]
+    """False if it may have pods on a Kubernetes node that the sum lacks."""
+    node_names: tuple[NodeTraffic, ...] = field(metadata={"stored": "machines"})
     shared_with: tuple[str, ...]
     """The other PVCs that show this folder. Their traffic and pods are included."""
 
 
 @dataclass(frozen=True, slots=True)
-class UnknownMachine:
-    machine: str
+class UnknownNode:
+    node_name: str = field(metadata={"stored": "machine"})
     why: str
 
 
@@ -68,7 +68,7 @@ class Traffic:
     at: datetime
     claims: tuple[ClaimTraffic, ...]
     """Those with requests or pods, the busiest first."""
-    unknown_machines: tuple[UnknownMachine, ...]
+    unknown_nodes: tuple[UnknownNode, ...] = field(metadata={"stored": "unknown_machines"})
     uncounted: tuple[str, ...]
     """The static PVCs that pods use."""
     is_shortened: bool
@@ -98,7 +98,7 @@ def traffic(
     for claim in claims:
         showing[folder_of(claim.folder)].append(claim)
     for user in users:
-        if user.machine:
+        if user.node_name:
             using[folder_of(user.claim.folder)].append(user)
     uncounted = sorted({user.claim.title for user in using.pop("", ())})
     listed = {entry.folder: entry for entry in report.folders}
@@ -109,7 +109,7 @@ def traffic(
     return Traffic(
         at=report.at,
         claims=tuple(sorted(rows, key=lambda row: (-_load(row.rates), row.claim, row.folder))),
-        unknown_machines=tuple(UnknownMachine(*pair) for pair in sorted(report.unknown.items())),
+        unknown_nodes=tuple(UnknownNode(*pair) for pair in sorted(report.unknown.items())),
         uncounted=tuple(uncounted),
         is_shortened=report.is_shortened,
     )
@@ -123,19 +123,19 @@ def _claim(
     users: Sequence[User],
     hidden: Collection[str],
 ) -> ClaimTraffic:
-    measured: Mapping[str, Rates] = entry.machines if entry else {}
+    measured: Mapping[str, Rates] = entry.node_names if entry else {}
     pods = defaultdict[str, set[str]](set)
     for user in users:
-        pods[user.machine].add(user.pod)
-    machines = [
-        MachineTraffic(
-            machine,
-            measured.get(machine, None if report.is_shortened or machine in report.unknown else Rates()),
-            tuple(sorted(pods.get(machine, ()))),
+        pods[user.node_name].add(user.pod)
+    node_names = [
+        NodeTraffic(
+            node_name,
+            measured.get(node_name, None if report.is_shortened or node_name in report.unknown else Rates()),
+            tuple(sorted(pods.get(node_name, ()))),
         )
-        for machine in measured.keys() | pods.keys()
+        for node_name in measured.keys() | pods.keys()
     ]
-    rates = entry.rates if entry else Rates() if any(row.rates for row in machines) else None
+    rates = entry.rates if entry else Rates() if any(row.rates for row in node_names) else None
     titles = [claim.title for claim in sorted(claims, key=lambda claim: (claim.id != folder, claim.title))]
     title = (entry.title if entry else "") or next(iter(titles), "")
     may_be_anywhere = not claims or any(claim.namespace in hidden for claim in claims)
@@ -145,7 +145,7 @@ def _claim(
         folder=folder,
         rates=rates,
         is_complete=rates is not None and not lacking,
-        machines=tuple(sorted(machines, key=lambda row: (-_load(row.rates), row.machine))),
+        node_names=tuple(sorted(node_names, key=lambda row: (-_load(row.rates), row.node_name))),
         shared_with=tuple(other for other in titles if other != title),
     )
 
@@ -179,10 +179,10 @@ def _number(rate: float) -> str:
 def notes(shown: Traffic) -> Iterator[str]:
     """Says what the figures lack."""
     by_reason = defaultdict[str, list[str]](list)
-    for unknown in shown.unknown_machines:
-        by_reason[unknown.why].append(unknown.machine)
-    for why, machines in by_reason.items():
-        yield f"The traffic of {first_few(machines, MOST_NAMED)} is not known: {why}"
+    for unknown in shown.unknown_nodes:
+        by_reason[unknown.why].append(unknown.node_name)
+    for why, node_names in by_reason.items():
+        yield f"The traffic of {first_few(node_names, MOST_NAMED)} is not known: {why}"
     if any(row.rates and not row.is_complete for row in shown.claims):
         yield "A sum with + may lack such a node"
     if shown.is_shortened:

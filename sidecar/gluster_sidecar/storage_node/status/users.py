@@ -1,9 +1,9 @@
-"""Lists the pods that use the volume, with their claims and machines. Pure."""
+"""Lists the pods that use the volume, with their claims and Kubernetes nodes. Pure."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gluster_sidecar.common.kube import Object
@@ -26,10 +26,10 @@ class User:
     """A pod that has a claim mounted, or is about to."""
 
     pod: str
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     claim: Claim
     client: str | None = None
-    """The pod that runs its FUSE process. Empty if none runs on its machine; None if not known."""
+    """The pod that runs its FUSE process. Empty if none runs on its Kubernetes node; None if not known."""
 
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
@@ -49,8 +49,10 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
 
 
 def with_client_pods(using: Iterable[User], pods: Mapping[str, str]) -> tuple[User, ...]:
-    """`pods` names the client pod of each machine."""
-    return tuple(replace(user, client=pods.get(user.machine, "")) if user.machine else user for user in using)
+    """`pods` names the client pod of each Kubernetes node."""
+    return tuple(
+        replace(user, client=pods.get(user.node_name, "")) if user.node_name else user for user in using
+    )
 
 
 def claims_called(known: Iterable[Claim], what: str) -> list[Claim]:
@@ -108,7 +110,7 @@ def _within(path: str, folder: str) -> str | None:
 
 
 def _pods(using: Iterable[User]) -> Iterator[str]:
-    there = [f"  {user.pod} on {user.machine or 'no node yet'}{_client(user)}" for user in using]
+    there = [f"  {user.pod} on {user.node_name or 'no node yet'}{_client(user)}" for user in using]
     yield from there or ["  no pod uses it"]
 
 
@@ -117,24 +119,27 @@ def who(
     known: tuple[Claim, ...],
     using: tuple[User, ...],
     what: str,
-    all_machines: Collection[str] = (),
+    all_node_names: Collection[str] = (),
 ) -> Iterator[str]:
-    """Describes the pods of a claim, a machine, or all claims. Raises Unavailable for an unknown name."""
+    """Describes the pods of a claim, a Kubernetes node, or all claims. Raises Unavailable for an unknown
+    name."""
     copies = [(one, copy) for one in view.sets for copy in one.copies]
-    machines = {copy.machine for _, copy in copies} | {user.machine for user in using} | {*all_machines}
-    if what and what in machines:
+    node_names = (
+        {copy.node_name for _, copy in copies} | {user.node_name for user in using} | {*all_node_names}
+    )
+    if what and what in node_names:
         held = [
             f"storage node {copy.node} with a copy of set {one.number}"
             for one, copy in copies
-            if copy.machine == what
+            if copy.node_name == what
         ]
         yield f"Kubernetes node {what} holds {'; '.join(held) or 'no copy'}"
-        there = [user for user in using if user.machine == what]
+        there = [user for user in using if user.node_name == what]
         yield from (f"  {user.pod} there uses {user.claim.title}{_client(user)}" for user in there)
         yield from () if there else ("  no pod there uses the volume",)
         # Its pods use files of every set.
         yield from _heals(
-            view, list(view.sets) if there else [one for one, copy in copies if copy.machine == what]
+            view, list(view.sets) if there else [one for one, copy in copies if copy.node_name == what]
         )
         return
     wanted = claims_called(known, what)

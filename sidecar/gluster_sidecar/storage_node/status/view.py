@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
 
@@ -58,17 +58,17 @@ class Copy:
 
     node: int | None
     """None: the brick is on a host that is not ours."""
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     zone: str
-    """Empty if not known; so is `machine`."""
+    """Empty if not known; so is `node_name`."""
     brick: str
     state: CopyState
     entries: int | None
     """The number of entries that the copy lacks; None if not known."""
     why: str
     """Why the copy is not in sync; empty if it is."""
-    machine_answers: bool = True
-    """False if Kubernetes reports that the machine is not Ready."""
+    node_answers: bool = field(default=True, metadata={"stored": "machine_answers"})
+    """False if Kubernetes reports that the Kubernetes node is not Ready."""
     pod: str = ""
     """Empty while the node has no pod."""
     arbiter: bool = False
@@ -136,7 +136,7 @@ class Idle:
     """A node without a brick of the volume."""
 
     node: int
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     zone: str
     state: str
     why: str
@@ -166,25 +166,25 @@ class Progress:
 
 
 @dataclass(frozen=True, slots=True)
-class ClientMachine:
-    machine: str
+class ClientNode:
+    node_name: str = field(metadata={"stored": "machine"})
     pods: int
 
 
 @dataclass(frozen=True, slots=True)
 class OutdatedClient:
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     why: str
     """Why the new one has not taken over."""
     workload: str = CLIENT
-    """Other pods are listed while their successors are pending. The controller has no machine."""
+    """Other pods are listed while their successors are pending. The controller has no Kubernetes node."""
 
 
 @dataclass(frozen=True, slots=True)
 class Clients:
-    """The machines whose pods use the volume, the busiest first."""
+    """The Kubernetes nodes whose pods use the volume, the busiest first."""
 
-    machines: tuple[ClientMachine, ...] = ()
+    node_names: tuple[ClientNode, ...] = field(default=(), metadata={"stored": "machines"})
     unknown: str = ""
     """Why the list may be incomplete. This says nothing about the health of the storage."""
     outdated: tuple[OutdatedClient, ...] = ()
@@ -200,10 +200,10 @@ class Promised:
 
 @dataclass(frozen=True, slots=True)
 class MultiAttached:
-    """A ReadWriteOnce claim that several machines have mounted."""
+    """A ReadWriteOnce claim that several Kubernetes nodes have mounted."""
 
     claim: str
-    machines: tuple[str, ...]
+    node_names: tuple[str, ...] = field(metadata={"stored": "machines"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -251,7 +251,7 @@ class Provisioned:
     trashed: int | None = None
     orphans: int = 0
     without_limits: tuple[str, ...] = ()
-    """The machines whose clients are too old for limits."""
+    """The Kubernetes nodes whose clients are too old for limits."""
     unknown: str = ""
     """Why this is missing or old."""
     multi_attached: tuple[MultiAttached, ...] = ()
@@ -320,7 +320,7 @@ class Leader:
 
     node: int | None
     pod: str
-    machine: str
+    node_name: str = field(metadata={"stored": "machine"})
     renewed_seconds: int | None
     """The time from the last lease renewal to `View.at`; None if there was no renewal."""
     doing: str
@@ -394,4 +394,4 @@ class View:
     shared_disks: tuple[SharedDisk, ...] = ()
     """They do not affect the level, because each cluster has its own thresholds for evictions."""
     busiest: tuple[BusyClaim, ...] | None = None
-    """Of the machines whose traffic is known. None if there is no current report."""
+    """Of the Kubernetes nodes whose traffic is known. None if there is no current report."""

@@ -32,10 +32,11 @@ class Answer:
 
 
 def named(view: View, what: str) -> frozenset[int]:
-    """Selects nodes by number, name, pod, machine or set; none for an empty string. Raises Unavailable."""
+    """Selects nodes by number, name, pod, Kubernetes node or set; none for an empty string. Raises
+    Unavailable."""
     word = what.removeprefix("storage ").removeprefix("node ").removeprefix("gluster-")
-    known = {(copy.node, copy.machine, copy.pod) for one in view.sets for copy in one.copies}
-    known |= {(idle.node, idle.machine, idle.pod) for idle in view.idle}
+    known = {(copy.node, copy.node_name, copy.pod) for one in view.sets for copy in one.copies}
+    known |= {(idle.node, idle.node_name, idle.pod) for idle in view.idle}
     found = {node for node, *names in known if node and what and (word == str(node) or what in names)}
     for one in view.sets:
         found |= {
@@ -50,13 +51,13 @@ def named(view: View, what: str) -> frozenset[int]:
     return frozenset(found)
 
 
-def without_node(view: View, machines: Collection[str], what: str) -> Answer | None:
-    """Answers for a machine of Kubernetes that runs no storage node; None for any other name."""
+def without_node(view: View, node_names: Collection[str], what: str) -> Answer | None:
+    """Answers for a Kubernetes node of Kubernetes that runs no storage node; None for any other name."""
     copies = [copy for one in view.sets for copy in one.copies]
-    used = {copy.machine for copy in copies} | {idle.machine for idle in view.idle}
-    if what not in machines or what in used:
+    used = {copy.node_name for copy in copies} | {idle.node_name for idle in view.idle}
+    if what not in node_names or what in used:
         return None
-    if not copies or not all(copy.machine for copy in copies):
+    if not copies or not all(copy.node_name for copy in copies):
         return Answer(None, (f"not every copy has a known Kubernetes node, so one may be on {what}.",))
     return Answer(
         True,
@@ -165,7 +166,8 @@ def explain(observation: Observation, settings: Settings, view: View, nodes: fro
             yield f"  {short(line, cluster.namespace)}"
     for idle in view.idle:
         if idle.node in nodes:
-            yield f"storage node {idle.node} ({idle.machine or '?'}) holds no copy: {idle.state}, {idle.why}"
+            where = idle.node_name or "?"
+            yield f"storage node {idle.node} ({where}) holds no copy: {idle.state}, {idle.why}"
     if volume:
         why = short(why_unsafe(cluster, volume), cluster.namespace)
         yield f"Rebalances and rolling restarts are blocked: {why}" if why else "Data could be moved now."

@@ -55,7 +55,7 @@ def thousand_nodes() -> View:
         one = down if number in (9, 251, 301) else in_sync
         named = enumerate(one.copies, start=2 * number - 1)
         copies = tuple(
-            replace(copy, node=n, machine=f"gke-storage-{n:04}", brick=f"gluster-{n}:/data/brick")
+            replace(copy, node=n, node_name=f"gke-storage-{n:04}", brick=f"gluster-{n}:/data/brick")
             for n, copy in named
         )
         sets.append(replace(one, number=number, copies=copies))

@@ -69,7 +69,7 @@ def test_the_page_matches_status(state: Callable[[], Objects]) -> None:
     shown = read(board).text
     told = [WORDS[view.level], view.summary, *view.advice, *view.unknown]
     told += [copy_words(copy) for one in view.sets for copy in one.copies]
-    told += [one.machine for one in view.idle]
+    told += [one.node_name for one in view.idle]
     assert [one for one in told if one.replace("`", "") not in shown] == []
     same = board.answer("status.json")
     assert same
@@ -110,7 +110,9 @@ def test_it_shows_the_traffic_of_each_pvc_or_why_that_is_not_known() -> None:
 def test_names_cannot_become_markup() -> None:
     """Whoever may create a pod, a claim or a folder chooses names that an operator's browser shows."""
     view = states.view(states.catching_up)
-    copies = tuple(replace(copy, machine=HOSTILE, zone=HOSTILE, why=HOSTILE) for copy in view.sets[0].copies)
+    copies = tuple(
+        replace(copy, node_name=HOSTILE, zone=HOSTILE, why=HOSTILE) for copy in view.sets[0].copies
+    )
     claim = Claim(HOSTILE, HOSTILE, HOSTILE)
     hostile = replace(
         view,
@@ -135,7 +137,7 @@ def test_names_cannot_become_markup() -> None:
 
 @given(st.data())
 def test_malformed_input_causes_no_traceback(data: st.DataObject) -> None:
-    field = data.draw(st.sampled_from(("maps", "pods", "machines", "events", "lease")))
+    field = data.draw(st.sampled_from(("maps", "pods", "kube_nodes", "events", "lease")))
     found: Any = damaged(data, getattr(HEALTHY, field))
     if field != "lease" and not isinstance(found, tuple):
         found = (found,)

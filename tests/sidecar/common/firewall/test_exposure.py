@@ -8,7 +8,7 @@ import pytest
 from gluster_sidecar.common.firewall.exposure import (
     EVERY_SECONDS,
     FORGOTTEN_SECONDS,
-    MOST_MACHINES,
+    MOST_NODES,
     ExposureListener,
     knock,
 )
@@ -47,6 +47,6 @@ def test_allowed_clients_and_nonsense_are_not_reported(path: str) -> None:
 
 def test_the_machines_that_it_remembers_are_bounded() -> None:
     door = ExposureListener([])
-    for number in [*range(2 * MOST_MACHINES)] * 2:
+    for number in [*range(2 * MOST_NODES)] * 2:
         door.hear(f"/m{number}/10.0.0.1")
-    assert f"m0 and {MOST_MACHINES - 1} more" in door.wrong()
+    assert f"m0 and {MOST_NODES - 1} more" in door.wrong()

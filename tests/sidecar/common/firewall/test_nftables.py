@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from gluster_sidecar.common.firewall import nftables
-from gluster_sidecar.common.firewall.nftables import FilterError, PacketFilter, machines_rules
-from gluster_sidecar.common.firewall.rules import LEASE_SECONDS, for_machines, for_pods, parse
+from gluster_sidecar.common.firewall.nftables import FilterError, PacketFilter, kube_node_rules
+from gluster_sidecar.common.firewall.rules import LEASE_SECONDS, for_kube_nodes, for_pods, parse
 from gluster_sidecar.common.kube import parse as documents
 from gluster_sidecar.common.model import Service
 from gluster_sidecar.common.model.own import format_service, parse_service
@@ -65,11 +65,11 @@ def test_the_last_known_machines_are_kept(tmp_path: Path) -> None:
 
 
 def test_a_table_names_ports_and_who_may_connect() -> None:
-    text = for_machines("t", parse(["10.0.0.3", "10.0.0.2", "10.1.0.0/16", "10.1.2.3", "fd00::2"]))
+    text = for_kube_nodes("t", parse(["10.0.0.3", "10.0.0.2", "10.1.0.0/16", "10.1.2.3", "fd00::2"]))
     assert "elements = { 24007 timeout 300s, 49152-49215 timeout 300s }" in text
     assert "elements = { 10.0.0.2/31, 10.1.0.0/16 }" in text
     assert "elements = { fd00::2/128 }" in text
-    assert for_machines("t", []).count("elements") == 1, "an empty set has no elements"
+    assert for_kube_nodes("t", []).count("elements") == 1, "an empty set has no elements"
     assert "set storage { typeof ip saddr; flags interval; elements = { 10.0.0.2/32 }; }" in for_pods(
         "t", parse(["10.0.0.2"]), []
     )
@@ -113,7 +113,7 @@ def listed(tmp_path: Path) -> Path:
 @pytest.fixture
 def gate(listed: Path, kernel: Kernel, now: list[float], tmp_path: Path) -> PacketFilter:
     def wanted() -> str:
-        return machines_rules("t", parse(["192.168.1.0/24"]), listed)
+        return kube_node_rules("t", parse(["192.168.1.0/24"]), listed)
 
     return PacketFilter("t", wanted, tmp_path / "rules.nft", kernel.nft, lambda: now[0])
 

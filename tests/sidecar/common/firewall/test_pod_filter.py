@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from gluster_sidecar.common.firewall.nftables import NO_MACHINES
+from gluster_sidecar.common.firewall.nftables import NO_NODES
 from gluster_sidecar.common.firewall.rules import UNFILTERED_SECONDS
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.csi.holder.pod_filter import failure
@@ -17,7 +17,7 @@ from tests.sidecar.objects import stamp
 from tests.sidecar.storage_node.status.states import healthy
 
 
-@pytest.mark.parametrize("wrong", ["", NO_MACHINES])
+@pytest.mark.parametrize("wrong", ["", NO_NODES])
 def test_a_table_that_works_or_has_nothing_to_protect_is_no_failure(wrong: str) -> None:
     assert failure(Settings(), "kn3", wrong) is None
 

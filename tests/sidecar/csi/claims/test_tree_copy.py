@@ -2,15 +2,11 @@
 
 import os
 from contextlib import ExitStack, closing
-from datetime import UTC, datetime
 
 import pytest
 from gluster_sidecar.csi.claims import tree
-from gluster_sidecar.csi.claims.copier import Copier, Stage
 from gluster_sidecar.csi.claims.copy_engine import files, steps
 from gluster_sidecar.csi.claims.copy_engine.tree_copy import TreeCopy
-from gluster_sidecar.csi.claims.instant import Instant
-from gluster_sidecar.csi.claims.meter import Meter
 
 from tests.effort import THOROUGH
 from tests.files import described
@@ -87,40 +83,6 @@ def test_holes_are_not_read(source):
         os.pwrite(disk.fileno(), b"middle", 20 << 20)
         disk.truncate(40 << 20)
     assert 0 < copy_with(source) <= files.BLOCK
-
-
-def test_a_program_of_0_2_0_still_copies(source):
-    (source / "file").write_text("text")
-    copier, survey = Copier(source, source.with_name("data")), tree.survey(source)
-    assert list(copier.behind(survey)) == ["file"]
-    copier.update(survey, lambda _: None, copier.stage(survey))
-    assert copier.has(tree.survey(source))
-    copier.finish(lambda _: None)
-    assert described(copier.target) == described(source)
-
-
-def test_a_stage_of_0_2_0_keeps_what_the_source_had(source):
-    (source / "file").write_text("staged")
-    os.link(source / "file", source / "link")
-    copier, survey, before = Copier(source, source.with_name("data")), tree.survey(source), described(source)
-    stage = copier.stage(survey)
-    assert (set(stage.files), set(stage.xattrs)) == ({((), "file"), ((), "link")}, {()})
-    (source / "file").write_text("written later")
-    copier.update(survey, lambda _: None, Stage(survey, stage.files, stage.xattrs))
-    copier.finish(lambda _: None)
-    assert described(copier.target) == before
-
-
-def test_an_instant_of_0_2_0_has_its_latest_survey(source):
-    (source / "file").write_text("text")
-    copier, now = Copier(source, source.with_name("data")), datetime(2026, 1, 1, tzinfo=UTC)
-    instant = Instant(
-        copier, Meter(source.parent), 10, lambda: now, lambda _: None, lambda _: None, None, 0.0
-    )
-    assert instant.latest is None
-    assert instant.copy() == now
-    assert copier.has(instant.latest)
-    assert (copier.target / "file").read_text() == "text"
 
 
 def test_a_pass_ends_beside_a_faster_appender(source, monkeypatch):

@@ -19,7 +19,7 @@ from gluster_sidecar.csi.holder.pod_events import FEW_PODS, PodEventRecorder
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.storage_node.controller.observe.observer import Seen
-from gluster_sidecar.storage_node.controller.publish.claim_events import FEW_MACHINES, LASTS_SECONDS, Users
+from gluster_sidecar.storage_node.controller.publish.claim_events import FEW_NODES, LASTS_SECONDS, Users
 from gluster_sidecar.storage_node.report.data import data_state
 
 from tests.sidecar.storage_node.planner.worlds import formed, lose_disk
@@ -158,11 +158,11 @@ def test_the_leader_idles_even_without_permission_to_list_claims() -> None:
 
 
 def test_a_large_cluster_gets_events_on_claims_only() -> None:
-    leader = Leader(Server(1000, FEW_MACHINES + 1), formed(1, 2, 3, 4))
+    leader = Leader(Server(1000, FEW_NODES + 1), formed(1, 2, 3, 4))
     leader.world.down = {4}
     assert sorted(leader.leads(300)) == expected("StorageDegraded", 1000)
     assert leader.server.annotation is None
-    few = Leader(Server(1, FEW_MACHINES), leader.world)
+    few = Leader(Server(1, FEW_NODES), leader.world)
     few.leads()
     assert few.server.annotation == "degraded"
 

@@ -9,7 +9,7 @@ import pytest
 from gluster_sidecar.common.gluster import xml
 from gluster_sidecar.storage_node.controller.memory import Memory
 from gluster_sidecar.storage_node.planner import actions as do
-from gluster_sidecar.storage_node.planner.rebalance import LATE_CLIENTS, LATE_MACHINES
+from gluster_sidecar.storage_node.planner.rebalance import LATE_CLIENTS, LATE_NODES
 
 from tests.sidecar.storage_node.planner.worlds import formed
 from tests.sidecar.world import World, brick
@@ -65,7 +65,7 @@ def spreads_after(world: World, waited: timedelta) -> bool:
         ({"x": 1, "y": 2}, {"x": 1, "y": 2}, None),
         ({"x": 1}, {"x": 1, "y": 1}, None),
         ({"x": 1, "y": 2}, {"x": 1, "y": 1}, LATE_CLIENTS),
-        ({"x": 1, "y": 1}, {"x": 1}, LATE_MACHINES),
+        ({"x": 1, "y": 1}, {"x": 1}, LATE_NODES),
     ],
     ids=["all know", "one has just come", "a part of a machine's", "none of a machine's"],
 )

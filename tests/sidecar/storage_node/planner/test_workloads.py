@@ -15,19 +15,19 @@ POD = workload_pod({"metadata": {"name": "pod", "creationTimestamp": NOW.isoform
 
 
 def pair(workload, machine):
-    pod = replace(POD, workload=workload, machine=machine, uid=machine)
+    pod = replace(POD, workload=workload, node_name=machine, uid=machine)
     return [replace(pod, is_scheduled=True, is_ready=True), replace(pod, is_unschedulable=True)]
 
 
 def machines(pods, postponed=(), let_in=()):
-    return "".join(replacement.new.machine for replacement in due(pods, postponed, let_in))
+    return "".join(replacement.new.node_name for replacement in due(pods, postponed, let_in))
 
 
 def test_a_quarter_of_the_plugins_restart_at_once_and_full_machines_do_not_count():
     pods = [pod for machine in "abcdefg" for pod in pair(PLUGIN, machine)]
     assert machines(pods) == "ab"
     assert machines(pods, {"a", "b"}) == "cd"
-    assert machines([*pods, replace(POD, workload=PLUGIN, machine="h", is_scheduled=True)]) == "a"
+    assert machines([*pods, replace(POD, workload=PLUGIN, node_name="h", is_scheduled=True)]) == "a"
 
 
 def test_a_late_watch_restarts_no_more_and_a_dead_machine_no_fewer():

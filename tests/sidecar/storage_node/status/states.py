@@ -124,7 +124,7 @@ def outage() -> Objects:
 
 def api_away() -> Objects:
     why = "kubectl: Unable to connect to the server: dial tcp 34.1.2.3:443: i/o timeout"
-    kinds = ("events", "lease", "machines", "maps", "pods")
+    kinds = ("events", "lease", "kube_nodes", "maps", "pods")
     return Objects(healthy().at, NAMESPACE, missing=dict.fromkeys(kinds, why))
 
 

@@ -66,10 +66,10 @@ class TrialClaim:
         self.mounts[SNAPSHOT_FILES] = self._bind("view", {**view, "dataSource": origin})
         return passed("A snapshot is ready.")
 
-    def mount_once(self, machine: str, config_map: str) -> Result:
+    def mount_once(self, node_name: str, config_map: str) -> Result:
         """Only this access mode needs the driver to reach the API server, which a NetworkPolicy may deny."""
         name = self._bind("once", manifests.claim(self._class, SIZE, "ReadWriteOnce"))
-        ProbePod.start(self.sandbox, machine, config_map, {FILES: name}).delete()
+        ProbePod.start(self.sandbox, node_name, config_map, {FILES: name}).delete()
         return passed("A pod mounts a ReadWriteOnce PVC.")
 
     def _bind(self, suffix: str, spec: object) -> str:

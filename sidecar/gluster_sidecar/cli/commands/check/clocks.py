@@ -1,4 +1,4 @@
-"""Compares a machine's clock with the API server's, without relying on the operator's own."""
+"""Compares a node's clock with the API server's, without relying on the operator's own."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ def server_time(api: Kubectl) -> float:
     return datetime.fromisoformat(created["metadata"]["creationTimestamp"]).timestamp()
 
 
-def compare(machine: Callable[[], float], server: Callable[[], float]) -> Result:
-    """Reads the machine's clock between two readings of the server's. That bounds the offset, so a slow
+def compare(node_name: Callable[[], float], server: Callable[[], float]) -> Result:
+    """Reads the node's clock between two readings of the server's. That bounds the offset, so a slow
     request can leave the result open, but cannot falsify it."""
     least, most = -math.inf, math.inf
     for _ in range(ATTEMPTS):
-        before, reading, after = server(), machine(), server() + 1
+        before, reading, after = server(), node_name(), server() + 1
         least, most = max(least, reading - after), min(most, reading - before)
         if (bound := math.ceil(max(-least, most))) <= CLOCK_TOLERANCE_SECONDS:
             return passed(f"The clock is within {bound} s of the API server's.", value=bound)

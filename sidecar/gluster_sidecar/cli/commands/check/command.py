@@ -21,7 +21,7 @@ from gluster_sidecar.storage_node.status.json_output import plain
 from gluster_sidecar.storage_node.status.reader import Reader
 
 from . import requirements, storage
-from .machines import Machine, read_machines
+from .nodes import KubeNode, read_nodes
 from .results import Check, Outcome, Result, attempt, conclusion, lines, not_checked
 from .sandbox import REQUEST_SECONDS, Sandbox, poll
 from .trial import Trial
@@ -96,31 +96,36 @@ def _stages(options: argparse.Namespace) -> Iterator[list[Result]]:
             raise Unavailable("Kubernetes does not answer.")
         clients = find(api, f"/apis/apps/v1/namespaces/{api.namespace}/daemonsets", CLIENT)
         client = clients["spec"]["template"]["spec"] if clients else None
-        if not (machines := read_machines(api, client, options.selector)) and options.selector:
+        if not (kube_nodes := read_nodes(api, client, options.selector)) and options.selector:
             raise Unavailable(f"--selector={options.selector!r} matches no node that can mount.")
     except Unavailable as error:
         advice = "All other checks need the nodes. See `kubectl get nodes --show-labels`."
-        yield [not_checked(str(error), advice).of(Check.MACHINES)]
+        yield [not_checked(str(error), advice).of(Check.KUBE_NODES)]
         return
     yield [
-        attempt(Check.NETWORK, partial(requirements.network, api, machines)),
-        *(attempt(Check.KERNEL, partial(requirements.kernel, machine), machine.name) for machine in machines),
+        attempt(Check.NETWORK, partial(requirements.network, api, kube_nodes)),
+        *(
+            attempt(Check.KERNEL, partial(requirements.kernel, kube_node), kube_node.name)
+            for kube_node in kube_nodes
+        ),
         attempt(Check.POD_SECURITY, partial(requirements.pod_security, api, client)),
     ]
     if client is None:
-        yield [*_before_install(api, machines, options), _no_storage(reader, options).of(Check.STORAGE)]
+        yield [*_before_install(api, kube_nodes, options), _no_storage(reader, options).of(Check.STORAGE)]
         return
     if not storage.health(objects := reader.read()).has_passed:
         poll(lambda: storage.health(reader.read()).has_passed, min(SETTLE_SECONDS, options.timeout))
         objects = reader.read()
     yield [storage.health(objects).of(Check.STORAGE), *storage.disks(objects)]
-    yield Trial(Sandbox(api, client, options.timeout), options.max_fsync_ms, _progress).run(machines)
+    yield Trial(Sandbox(api, client, options.timeout), options.max_fsync_ms, _progress).run(kube_nodes)
 
 
-def _before_install(api: Kubectl, machines: Sequence[Machine], options: argparse.Namespace) -> list[Result]:
+def _before_install(
+    api: Kubectl, kube_nodes: Sequence[KubeNode], options: argparse.Namespace
+) -> list[Result]:
     return [
         attempt(Check.PERMISSIONS, partial(requirements.permissions, api)),
-        requirements.enough_machines(machines, options.node_count, options.tolerate).of(Check.MACHINES),
+        requirements.enough_nodes(kube_nodes, options.node_count, options.tolerate).of(Check.KUBE_NODES),
         attempt(Check.DISK_CLASS, partial(requirements.disk_class, api, options.storage_class.strip())),
         attempt(Check.SNAPSHOT_API, partial(requirements.snapshot_api, api)),
     ]

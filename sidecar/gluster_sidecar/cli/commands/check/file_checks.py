@@ -1,7 +1,7 @@
-"""What each machine must be able to do with the PVC. Functions raise Failure and Unavailable.
+"""What each node must be able to do with the PVC. Functions raise Failure and Unavailable.
 
-The `witness` is a pod that stays for the whole run. Each other machine is compared with it, so the work grows
-with the number of machines and not of pairs.
+The `witness` is a pod that stays for the whole run. Each other node is compared with it, so the work grows
+with the number of nodes and not of pairs.
 """
 
 from __future__ import annotations
@@ -43,19 +43,21 @@ def sharing(pod: ProbePod, witness: ProbePod) -> Result:
     path, question, answer = f"{FILES}/{pod.name}", secrets.token_hex(), secrets.token_hex()
     pod.run("exchange", path, question)
     if witness.run("exchange", path, answer) != question:
-        return failed(f"{witness.machine} does not see a file that was written and closed here.", _ADVICE)
+        return failed(f"{witness.node_name} does not see a file that was written and closed here.", _ADVICE)
     if pod.run("exchange", path, "") != answer:
-        return failed(f"A file does not show what {witness.machine} has written and closed.", _ADVICE)
-    return passed(f"Changes go to and from {witness.machine} as soon as the file is closed.")
+        return failed(f"A file does not show what {witness.node_name} has written and closed.", _ADVICE)
+    return passed(f"Changes go to and from {witness.node_name} as soon as the file is closed.")
 
 
 def locks(pod: ProbePod, witness: ProbePod) -> Result:
     path = f"{_LOCKED}-{witness.name}"
     if not (granted := pod.run("lock", path)):
-        return passed(f"The fcntl and flock locks of {witness.machine} hold here.")
+        return passed(f"The fcntl and flock locks of {witness.node_name} hold here.")
     if witness.run("lock", path):
-        return not_checked(f"{witness.machine} has lost its locks meanwhile.", "Run the command again.")
-    return failed(f"A lock that {witness.machine} holds is granted here too ({', '.join(granted)}).", _ADVICE)
+        return not_checked(f"{witness.node_name} has lost its locks meanwhile.", "Run the command again.")
+    return failed(
+        f"A lock that {witness.node_name} holds is granted here too ({', '.join(granted)}).", _ADVICE
+    )
 
 
 def quota(pod: ProbePod) -> Result:

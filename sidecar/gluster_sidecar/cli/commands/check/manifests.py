@@ -16,16 +16,16 @@ NOBODY: Final = 65534
 
 
 def owner_pod(client: Object) -> Object:
-    """It is never scheduled, so it takes no room and depends on no machine."""
+    """It is never scheduled, so it takes no room and depends on no node."""
     return {**_pod(client, {}), "schedulingGates": [{"name": LABEL}]}
 
 
-def probe_pod(client: Object, machine: str, config_map: str, claims: Mapping[str, str]) -> Object:
+def probe_pod(client: Object, node_name: str, config_map: str, claims: Mapping[str, str]) -> Object:
     """`claims` has a PVC's name for each folder."""
     volumes = {folder: {"persistentVolumeClaim": {"claimName": name}} for folder, name in claims.items()}
     return {
         **_pod(client, {PROBE_FOLDER: {"configMap": {"name": config_map}}, **volumes}),
-        "nodeName": machine,  # bypasses the scheduler, which might preempt a pod to make room
+        "nodeName": node_name,  # bypasses the scheduler, which might preempt a pod to make room
         "tolerations": [{"operator": "Exists"}],
         "securityContext": {"runAsUser": NOBODY, "runAsGroup": NOBODY, "fsGroup": NOBODY},
     }
@@ -48,7 +48,7 @@ def _pod(client: Object, volumes: Mapping[str, Object]) -> Object:
             "capabilities": {"drop": ["ALL"]},
             "seccompProfile": {"type": "RuntimeDefault"},
         },
-        # Fits a machine whose resources are all requested, and has the fields that a ResourceQuota demands.
+        # Fits a node whose resources are all requested, and has the fields that a ResourceQuota demands.
         "resources": {"requests": {"cpu": "0", "memory": "0"}, "limits": {"cpu": "1", "memory": "128Mi"}},
         "volumeMounts": [{"name": folder[1:], "mountPath": folder} for folder in volumes],
     }
@@ -57,7 +57,7 @@ def _pod(client: Object, volumes: Mapping[str, Object]) -> Object:
         "restartPolicy": "Never",
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,
-        "terminationGracePeriodSeconds": 0,  # or the pod of a dead machine would stay, and keep the PVC
+        "terminationGracePeriodSeconds": 0,  # or the pod of a dead node would stay, and keep the PVC
         "containers": [container],
         "volumes": [{"name": folder[1:], **volume} for folder, volume in volumes.items()],
     }

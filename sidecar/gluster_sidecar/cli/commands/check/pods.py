@@ -1,4 +1,4 @@
-"""Starts a pod on a machine, and runs the probe in it."""
+"""Starts a pod on a node, and runs the probe in it."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ class ProbePod:
     """Methods raise Failure and Unavailable."""
 
     sandbox: Sandbox
-    machine: str
+    node_name: str
     name: str
     _errors: int = 0
 
     @classmethod
-    def start(cls, sandbox: Sandbox, machine: str, config_map: str, claims: Mapping[str, str]) -> ProbePod:
-        spec = probe_pod(sandbox.client, machine, config_map, claims)
-        pod = cls(sandbox, machine, sandbox.create(POD, secrets.token_hex(4), spec=spec))
+    def start(cls, sandbox: Sandbox, node_name: str, config_map: str, claims: Mapping[str, str]) -> ProbePod:
+        spec = probe_pod(sandbox.client, node_name, config_map, claims)
+        pod = cls(sandbox, node_name, sandbox.create(POD, secrets.token_hex(4), spec=spec))
         try:
             pod._await_start()
         except (Failure, Unavailable):
@@ -43,7 +43,7 @@ class ProbePod:
         """Returns the value of one of `probe.OPERATIONS`."""
         self.sandbox.require_open()
         if self._errors >= MOST_ERRORS:
-            raise Unavailable(f"The pod on {self.machine} is given up after repeated errors.")
+            raise Unavailable(f"The pod on {self.node_name} is given up after repeated errors.")
         seconds = self.sandbox.timeout
         command = ("python3", f"{PROBE_FOLDER}/{PROBE_FILE}", f"{seconds:g}", operation, *map(str, arguments))
         try:
@@ -51,10 +51,10 @@ class ProbePod:
             answer = json.loads(output)
         except (Unavailable, ValueError) as error:
             self._errors += 1
-            raise Unavailable(f"The pod on {self.machine} does not answer: {error}") from error
+            raise Unavailable(f"The pod on {self.node_name} does not answer: {error}") from error
         if "error" in answer:
             self._errors += 1
-            raise Failure(f"The mount on {self.machine} fails: {answer['error']}.", ADVICE)
+            raise Failure(f"The mount on {self.node_name} fails: {answer['error']}.", ADVICE)
         self._errors = 0
         return answer["value"]
 

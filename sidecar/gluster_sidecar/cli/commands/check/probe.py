@@ -35,7 +35,7 @@ def exchange(path: str, text: str) -> str:
     before = read(path)
     if text:
         Path(path).write_text(text)
-        read(path)  # fills this machine's cache, which must not hide the next change
+        read(path)  # fills this node's cache, which must not hide the next change
     else:
         Path(path).unlink(missing_ok=True)
     return before

@@ -14,14 +14,14 @@ from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.kubelet import EVICTION_PERCENT
 
-from .machines import Machine
-from .results import NAMED_MACHINES, Result, failed, not_checked, passed
+from .nodes import KubeNode
+from .results import NAMED_NODES, Result, failed, not_checked, passed
 
 OLDEST_KUBERNETES: Final = "1.30"
 OLDEST_KERNEL: Final = "5.2"
 CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 FOLDER_PROVISIONERS: Final = re.compile(r"local-path|host-?path|^openebs\.io/local$")
-"""Those that hand out a folder of the machine instead of a disk."""
+"""Those that hand out a folder of the node instead of a disk."""
 NETWORK_FILE_SYSTEMS: Final = re.compile(rf"nfs|^(efs|file|filestore|smb)\.csi\.|cephfs|{re.escape(DOMAIN)}$")
 CLUSTER_WIDE: Final = (
     ("", "persistentvolumes"),
@@ -55,19 +55,19 @@ def kubernetes(api: Kubectl) -> Result:
     return passed(f"Kubernetes {version} is supported.")
 
 
-def kernel(machine: Machine) -> Result:
-    if _release(machine.kernel) < _release(OLDEST_KERNEL):
+def kernel(kube_node: KubeNode) -> Result:
+    if _release(kube_node.kernel) < _release(OLDEST_KERNEL):
         return failed(
-            f"The driver cannot mount on Linux {machine.kernel}.",
+            f"The driver cannot mount on Linux {kube_node.kernel}.",
             f"Upgrade it to {OLDEST_KERNEL} or newer, or leave the node out with `clientNodeSelector`.",
         )
-    return passed(f"Linux {machine.kernel} is supported.")
+    return passed(f"Linux {kube_node.kernel} is supported.")
 
 
-def network(api: Kubectl, machines: Sequence[Machine]) -> Result:
+def network(api: Kubectl, kube_nodes: Sequence[KubeNode]) -> Result:
     advice = "Use a cluster with IPv4, or a dual stack with IPv4 first."
-    if names := [machine.name for machine in machines if ":" in machine.address]:
-        return failed(f"The first address of {first_few(names, NAMED_MACHINES)} is IPv6.", advice)
+    if names := [kube_node.name for kube_node in kube_nodes if ":" in kube_node.address]:
+        return failed(f"The first address of {first_few(names, NAMED_NODES)} is IPv6.", advice)
     if api.get("/api/v1/namespaces/default/services/kubernetes", {})["spec"]["ipFamilies"][0] != "IPv4":
         return failed("The first IP family of Services is IPv6.", advice)
     return passed("Services and nodes use IPv4 first.")
@@ -107,19 +107,19 @@ def permissions(api: Kubectl) -> Result:
     return passed("You may create the stack's kinds of cluster-wide objects.")
 
 
-def enough_machines(machines: Sequence[Machine], wanted: int, tolerated: Collection[str]) -> Result:
-    ready = [machine for machine in machines if machine.is_ready]
-    eligible = [machine for machine in ready if machine.taints <= set(tolerated)]
+def enough_nodes(kube_nodes: Sequence[KubeNode], wanted: int, tolerated: Collection[str]) -> Result:
+    ready = [kube_node for kube_node in kube_nodes if kube_node.is_ready]
+    eligible = [kube_node for kube_node in ready if kube_node.taints <= set(tolerated)]
     message = (
         f"{count(len(eligible), 'Kubernetes node', 'Kubernetes nodes')} can run a storage node, and you need"
         f" {wanted}."
     )
     if len(eligible) < wanted:
         advice = "Add Linux nodes, or lower `nodeCount` and --node-count."
-        if taints := sorted({key for machine in ready for key in machine.taints} - set(tolerated)):
+        if taints := sorted({key for kube_node in ready for key in kube_node.taints} - set(tolerated)):
             advice += f" Or name these taints in `tolerations` and --tolerate: {', '.join(taints)}."
         return failed(message, advice)
-    if len(architectures := sorted({machine.architecture for machine in machines})) > 1:
+    if len(architectures := sorted({kube_node.architecture for kube_node in kube_nodes})) > 1:
         return passed(message, f"Build the image for {' and '.join(architectures)}, or set `architectures`.")
     return passed(message)
 

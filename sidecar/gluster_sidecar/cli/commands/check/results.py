@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
@@ -11,7 +11,7 @@ from gluster_sidecar.cli.common import UNKNOWN
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.amounts import first_few
 
-NAMED_MACHINES: Final = 6
+NAMED_NODES: Final = 6
 
 
 class Check(StrEnum):
@@ -22,7 +22,7 @@ class Check(StrEnum):
     KERNEL = "kernel"
     POD_SECURITY = "pod-security"
     PERMISSIONS = "permissions"
-    MACHINES = "machines"
+    KUBE_NODES = "machines"
     DISK_CLASS = "disk-class"
     SNAPSHOT_API = "snapshot-api"
     STORAGE = "storage"
@@ -56,14 +56,14 @@ class Result:
     value: float | None = None
     """The figure in the message: seconds for a clock, milliseconds for `fsync`."""
     check: str = ""
-    machine: str = ""
+    node_name: str = field(default="", metadata={"stored": "machine"})
 
     @property
     def has_passed(self) -> bool:
         return self.outcome is Outcome.PASSED
 
-    def of(self, check: Check, machine: str = "") -> Result:
-        return replace(self, check=check, machine=machine)
+    def of(self, check: Check, node_name: str = "") -> Result:
+        return replace(self, check=check, node_name=node_name)
 
 
 class Failure(Exception):
@@ -82,7 +82,7 @@ def not_checked(message: str, advice: str = "", *, applies: bool = True) -> Resu
     return Result(Outcome.NOT_CHECKED, message, advice, applies)
 
 
-def attempt(check: Check, run: Callable[[], Result], machine: str = "") -> Result:
+def attempt(check: Check, run: Callable[[], Result], node_name: str = "") -> Result:
     """A request that Kubernetes refuses or leaves unanswered proves nothing about the storage."""
     try:
         result = run()
@@ -90,7 +90,7 @@ def attempt(check: Check, run: Callable[[], Result], machine: str = "") -> Resul
         result = failed(*failure.args)
     except Unavailable as error:
         result = not_checked(str(error))
-    return result.of(check, machine)
+    return result.of(check, node_name)
 
 
 def conclusion(results: Sequence[Result]) -> tuple[int, str]:
@@ -105,16 +105,16 @@ def conclusion(results: Sequence[Result]) -> tuple[int, str]:
 
 
 def lines(results: Iterable[Result]) -> Iterator[str]:
-    """Machines with the same result share a line. Of figures that pass, it shows the worst."""
+    """Nodes with the same result share a line. Of figures that pass, it shows the worst."""
     groups: dict[tuple[str, ...], list[Result]] = {}
     for result in results:
         words = "" if result.has_passed and result.value is not None else result.message
         groups.setdefault((result.check, result.outcome, words), []).append(result)
     for group in groups.values():
         worst = max(group, key=lambda result: abs(result.value or 0))
-        machines = first_few(sorted(result.machine for result in group if result.machine), NAMED_MACHINES)
+        node_names = first_few(sorted(result.node_name for result in group if result.node_name), NAMED_NODES)
         outcome = "FAILED" if worst.outcome is Outcome.FAILED else worst.outcome.replace("-", " ")
         columns = f"{outcome:<13}{worst.check:<14}"
-        yield columns + (f"{machines}: {worst.message}" if machines else worst.message)
+        yield columns + (f"{node_names}: {worst.message}" if node_names else worst.message)
         if worst.advice:
             yield " " * len(columns) + worst.advice

@@ -38,4 +38,4 @@ def disks(objects: Objects) -> Iterator[Result]:
                 "That needs a running pod of 0.4.0 or later.",
                 applies=False,
             )
-        yield result.of(Check.DISKS, seen.host(node).machine)
+        yield result.of(Check.DISKS, seen.host(node).node_name)

@@ -1,4 +1,4 @@
-"""Tries one PVC from each machine, a few machines at a time."""
+"""Tries one PVC from each node, a few nodes at a time."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from gluster_sidecar.contract.amounts import count
 
 from . import clocks, file_checks, probe
 from .claim import TrialClaim
-from .machines import Machine
 from .manifests import PROBE_FILE
+from .nodes import KubeNode
 from .pods import ProbePod
 from .results import Check, Outcome, Result, attempt, not_checked, passed
 from .sandbox import CONFIG_MAP, Sandbox
 
 PARALLEL: Final = 10
 WITNESS_ATTEMPTS: Final = 3
-"""If so many machines fail to mount and none succeeds, the others are not worth a timeout each."""
+"""If so many nodes fail to mount and none succeeds, the others are not worth a timeout each."""
 CHECKS: Final = tuple(Check)[tuple(Check).index(Check.PROVISIONING) :]
 _MOUNTS: Final = passed("An unprivileged pod mounts the PVC.")
 
@@ -36,14 +36,16 @@ class Trial:
     _config_map: str = ""
     _witness: ProbePod | None = None
 
-    def run(self, machines: Sequence[Machine]) -> list[Result]:
+    def run(self, node_names: Sequence[KubeNode]) -> list[Result]:
         """Returns at least one result for each of `CHECKS`."""
         self._claim = TrialClaim(self.sandbox)
         down = not_checked("The node is not Ready.", "Bring it back, or leave it out with --selector.")
-        self._results = [down.of(Check.MOUNT, machine.name) for machine in machines if not machine.is_ready]
+        self._results = [
+            down.of(Check.MOUNT, node_name.name) for node_name in node_names if not node_name.is_ready
+        ]
         with ThreadPoolExecutor(PARALLEL) as pool:
             try:
-                self._try([machine.name for machine in machines if machine.is_ready], pool)
+                self._try([node_name.name for node_name in node_names if node_name.is_ready], pool)
             finally:
                 pool.shutdown(wait=False, cancel_futures=True)
                 self.sandbox.release()
@@ -52,21 +54,21 @@ class Trial:
         for check in set(CHECKS) - {result.check for result in self._results}:
             needs_two = check in (Check.SHARING, Check.LOCKS)
             message = f"It needs {'two nodes' if needs_two else 'a node'} with the PVC mounted."
-            applies = not (needs_two and len(machines) == 1)
+            applies = not (needs_two and len(node_names) == 1)
             self._results.append(not_checked(message, applies=applies).of(check))
-        return sorted(self._results, key=lambda result: (CHECKS.index(result.check), result.machine))
+        return sorted(self._results, key=lambda result: (CHECKS.index(result.check), result.node_name))
 
-    def _try(self, machines: Sequence[str], pool: ThreadPoolExecutor) -> None:
+    def _try(self, node_names: Sequence[str], pool: ThreadPoolExecutor) -> None:
         self.progress("Creating a PVC")
         if not self._record(Check.PROVISIONING, self._provision).has_passed:
             return
-        machines = self._find_witness(machines)
+        node_names = self._find_witness(node_names)
         if not (witness := self._witness):
             untried = not_checked("The first nodes could not mount.", "Try others with --selector.")
-            self._results += [untried.of(Check.MOUNT, machine) for machine in machines]
+            self._results += [untried.of(Check.MOUNT, node_name) for node_name in node_names]
             return
-        mount_once = partial(self._claim.mount_once, witness.machine, self._config_map)
-        meanwhile = pool.submit(self._record, Check.MOUNT_ONCE, mount_once, witness.machine)
+        mount_once = partial(self._claim.mount_once, witness.node_name, self._config_map)
+        meanwhile = pool.submit(self._record, Check.MOUNT_ONCE, mount_once, witness.node_name)
         self.progress("Expanding the PVC, and taking a snapshot")
         skipped: set[Check] = set()
         for check, step in ((Check.EXPANSION, self._claim.expand), (Check.SNAPSHOT, self._claim.snapshot)):
@@ -74,14 +76,14 @@ class Trial:
                 self._results.append(result)
                 skipped.add(check)
         meanwhile.result()
-        self.progress(f"Checking {count(len(machines), 'node', 'nodes')}")
+        self.progress(f"Checking {count(len(node_names), 'node', 'nodes')}")
         visits = [
             pool.submit(self._record, Check.MOUNT, partial(self._visit, name, witness, skipped), name)
-            for name in machines
+            for name in node_names
         ]
         for done, visit in enumerate(as_completed(visits), 1):
             visit.result()
-            self.progress(f"Checked {done} of {count(len(machines), 'node', 'nodes')}")
+            self.progress(f"Checked {done} of {count(len(node_names), 'node', 'nodes')}")
 
     def _provision(self) -> Result:
         if (result := self._claim.provision()).has_passed:
@@ -89,27 +91,29 @@ class Trial:
             self._config_map = self.sandbox.create(CONFIG_MAP, "probe", data=files, immutable=True)
         return result
 
-    def _find_witness(self, machines: Sequence[str]) -> Sequence[str]:
-        """Returns the machines that have no result yet."""
+    def _find_witness(self, node_names: Sequence[str]) -> Sequence[str]:
+        """Returns the nodes that have no result yet."""
         failures = 0
-        for index, machine in enumerate(machines):
+        for index, node_name in enumerate(node_names):
             if failures == WITNESS_ATTEMPTS:
-                return machines[index:]
-            self.progress(f"Mounting the PVC on {machine}")
-            if (result := attempt(Check.MOUNT, partial(self._start_witness, machine), machine)).has_passed:
-                return machines[index:]
+                return node_names[index:]
+            self.progress(f"Mounting the PVC on {node_name}")
+            if (
+                result := attempt(Check.MOUNT, partial(self._start_witness, node_name), node_name)
+            ).has_passed:
+                return node_names[index:]
             self._results.append(result)
             failures += result.outcome is Outcome.FAILED
         return ()
 
-    def _start_witness(self, machine: str) -> Result:
-        pod = ProbePod.start(self.sandbox, machine, self._config_map, self._claim.mounts)
+    def _start_witness(self, node_name: str) -> Result:
+        pod = ProbePod.start(self.sandbox, node_name, self._config_map, self._claim.mounts)
         file_checks.prepare_witness(pod)
         self._witness = pod
         return _MOUNTS
 
-    def _visit(self, machine: str, witness: ProbePod, skipped: set[Check]) -> Result:
-        pod = ProbePod.start(self.sandbox, machine, self._config_map, self._claim.mounts)
+    def _visit(self, node_name: str, witness: ProbePod, skipped: set[Check]) -> Result:
+        pod = ProbePod.start(self.sandbox, node_name, self._config_map, self._claim.mounts)
         server_time = partial(clocks.server_time, self.sandbox.api)
         checks = {
             Check.CLOCK: partial(clocks.compare, partial(pod.run, "clock"), server_time),
@@ -120,15 +124,15 @@ class Trial:
             Check.SNAPSHOT: partial(file_checks.snapshot, pod),
             Check.FSYNC: partial(file_checks.fsync, pod, self.max_fsync_ms),
         }
-        if machine == witness.machine:
+        if node_name == witness.node_name:
             skipped = skipped | {Check.SHARING, Check.LOCKS}
         for check, run in checks.items():
             if check not in skipped:
-                self._record(check, run, machine)
+                self._record(check, run, node_name)
         pod.delete()
         return _MOUNTS
 
-    def _record(self, check: Check, run: Callable[[], Result], machine: str = "") -> Result:
-        result = attempt(check, run, machine)
+    def _record(self, check: Check, run: Callable[[], Result], node_name: str = "") -> Result:
+        result = attempt(check, run, node_name)
         self._results.append(result)
         return result

@@ -27,7 +27,7 @@ from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
 
 from .jobs import LABEL, ImportJobs, label_of
-from .placement import machine_for, tolerations
+from .placement import node_name_for, tolerations
 from .run import ImportRun
 
 
@@ -69,9 +69,9 @@ def execute(options: argparse.Namespace) -> int:
         if (source_claim := find(there, claims_path(namespace), source_name)) is None:
             raise Unavailable(f"namespace {namespace} has no PVC {source_name!r}; SOURCE is {FORMS}")
         source, mounted = f"pvc/{source_name}", [source_claim, *mounted]
-    machine = machine_for(reader.source, namespace, [claim for claim in mounted if claim])
+    node_name = node_name_for(reader.source, namespace, [claim for claim in mounted if claim])
     tolerated = tolerations(reader.source, options.tolerate)
-    jobs = ImportJobs(source, name, client["spec"]["template"]["spec"], machine, tolerated)
+    jobs = ImportJobs(source, name, client["spec"]["template"]["spec"], node_name, tolerated)
     return exit_code(Import(reader.source, there, jobs, options).run)
 
 

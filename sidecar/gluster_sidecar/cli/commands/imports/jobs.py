@@ -26,8 +26,8 @@ class ImportJobs:
     source: str
     claim: str
     client: Object
-    """The spec of the storage's client pods, which has the image and the machines that can mount."""
-    machine: str = ""
+    """The spec of the storage's client pods, which has the image and the Kubernetes nodes that can mount."""
+    node_name: str = ""
     """The only one that can mount the PVCs now."""
     tolerations: tuple[Object, ...] = ()
 
@@ -63,8 +63,8 @@ class ImportJobs:
         }
         return {
             **{key: self.client.get(key) for key in ("imagePullSecrets", "nodeSelector", "affinity")},
-            "nodeName": self.machine,
-            "tolerations": [{"operator": "Exists"}] if self.machine else [*self.tolerations],
+            "nodeName": self.node_name,
+            "tolerations": [{"operator": "Exists"}] if self.node_name else [*self.tolerations],
             "restartPolicy": "Never",
             "automountServiceAccountToken": False,
             "containers": [container],

@@ -22,29 +22,30 @@ class _Use:
 
     claim: str
     pod: str
-    machine: str
+    node_name: str
     excludes_others: bool
 
 
 def tolerations(storage: Source, taints: Iterable[str]) -> tuple[Object, ...]:
-    """Adds to those of the storage nodes. The clients' would admit a Job to cordoned and dead machines."""
+    """Adds to those of the storage nodes. The clients' would admit a Job to cordoned and dead Kubernetes
+    nodes."""
     pods = storage.get(f"/api/v1/namespaces/{storage.namespace}/pods", {"labelSelector": NODE_LABEL})["items"]
     inherited = pods[0]["spec"].get("tolerations", ()) if pods else ()
     return (*inherited, *({"key": key, "operator": "Exists"} for key in taints))
 
 
-def machine_for(storage: Source, namespace: str, claims: Sequence[Object]) -> str:
-    """Returns the machine to which pods tie these PVCs; empty if any will do."""
+def node_name_for(storage: Source, namespace: str, claims: Sequence[Object]) -> str:
+    """Returns the Kubernetes node to which pods tie these PVCs; empty if any will do."""
     pods = storage.get(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"!{LABEL}"})["items"]
     # A pending pod has its volumes too while it pulls its image or runs its init containers.
     pods = [pod for pod in pods if pod["spec"].get("nodeName") and not has_ended(pod)]
     pods.sort(key=lambda pod: (pod["status"]["phase"] != "Running", pod["metadata"]["creationTimestamp"]))
     uses = [use for claim in claims if (use := _use(storage, claim, pods))]
     binding = [use for use in uses if use.excludes_others]
-    if len({use.machine for use in binding}) > 1:
-        both = ", and ".join(f"pod {use.pod} has PVC {use.claim} on {use.machine}" for use in binding)
+    if len({use.node_name for use in binding}) > 1:
+        both = ", and ".join(f"pod {use.pod} has PVC {use.claim} on {use.node_name}" for use in binding)
         raise Unavailable(f"{both}; each PVC allows one node, so stop one of the pods first")
-    return next((use.machine for use in binding or uses), "")
+    return next((use.node_name for use in binding or uses), "")
 
 
 def _use(storage: Source, claim: Object, pods: Iterable[Object]) -> _Use | None:

@@ -41,7 +41,7 @@ def old_client_nodes(reader: Reader) -> list[str]:
         return []
     _, users, unread_namespaces = reader.users()
     used = {pod["spec"].get("nodeName") for pod in _pods(reader.source, CONTROLLER) if not has_ended(pod)}
-    used |= {user.machine for user in users}
+    used |= {user.node_name for user in users}
     return sorted(node for node in old if node and (unread_namespaces or node in used))
 
 

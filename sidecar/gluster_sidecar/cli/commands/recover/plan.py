@@ -53,7 +53,7 @@ def _room_lines(needed: int, sets: Sequence[Set]) -> Iterator[str]:
 
 def _free(replica_set: Set) -> int | None:
     """A storage node that is away still reports the disk that it had."""
-    copies = [copy for copy in replica_set.copies if copy.pod and copy.machine_answers and not copy.arbiter]
+    copies = [copy for copy in replica_set.copies if copy.pod and copy.node_answers and not copy.arbiter]
     rooms = [copy.room for copy in copies if copy.room]
     return min((max(0, room.free - int(RESERVE * (room.used + room.free))) for room in rooms), default=None)
 

@@ -1,4 +1,4 @@
-"""The pods of the clients' DaemonSet. During an upgrade, a machine has two. Pure."""
+"""The pods of the clients' DaemonSet. During an upgrade, a Kubernetes node has two. Pure."""
 
 from __future__ import annotations
 
@@ -7,18 +7,18 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from gluster_sidecar.common.kube import Object
-from gluster_sidecar.contract.pods import has_ended, machine_of
+from gluster_sidecar.contract.pods import has_ended, node_name_of
 
 
 @dataclass(frozen=True, slots=True)
 class ClientPod:
     name: str
     uid: str
-    machine: str
+    node_name: str
     created: str
     image: str
     is_ready: bool
-    """It has held the mounts of its machine."""
+    """It has held the mounts of its Kubernetes node."""
     is_terminating: bool
     obstacle: str
     """Why its container does not run; empty if it does."""
@@ -35,7 +35,7 @@ def client_pod(item: Object) -> ClientPod:
     return ClientPod(
         name=meta["name"],
         uid=meta.get("uid", ""),
-        machine=machine_of(item),
+        node_name=node_name_of(item),
         created=meta.get("creationTimestamp", ""),
         image=(spec.get("containers") or [{}])[0].get("image", ""),
         is_ready=conditions.get("Ready", {}).get("status") == "True",
@@ -47,10 +47,10 @@ def client_pod(item: Object) -> ClientPod:
 
 
 def successors(pods: Iterable[ClientPod]) -> list[ClientPod]:
-    """Returns the pods that wait to take over from an older one, by machine."""
-    by_machine = defaultdict[str, list[ClientPod]](list)
-    for pod in sorted(pods, key=lambda pod: (pod.machine, pod.created, not pod.is_ready)):
+    """Returns the pods that wait to take over from an older one, by Kubernetes node."""
+    by_node = defaultdict[str, list[ClientPod]](list)
+    for pod in sorted(pods, key=lambda pod: (pod.node_name, pod.created, not pod.is_ready)):
         if not pod.has_ended:
-            by_machine[pod.machine].append(pod)
-    newest = (rivals[-1] for rivals in by_machine.values() if len(rivals) > 1)
+            by_node[pod.node_name].append(pod)
+    newest = (rivals[-1] for rivals in by_node.values() if len(rivals) > 1)
     return [pod for pod in newest if not pod.is_ready and not pod.is_terminating]

@@ -1,4 +1,4 @@
-"""The machines whose clocks are off, with the seconds that each is ahead. Pure."""
+"""The Kubernetes nodes whose clocks are off, with the seconds that each is ahead. Pure."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ def reported_offsets(events: Iterable[Object], server_time: float) -> dict[str, 
             created = datetime.fromisoformat(event["metadata"]["creationTimestamp"]).timestamp()
             if server_time - created < 2 * REPEAT_SECONDS:
                 reports.append((created, str(event["source"]["host"]), parse_offset(event["message"])))
-    newest = {machine: seconds for _, machine, seconds in sorted(reports)}
-    return {machine: seconds for machine, seconds in newest.items() if seconds}
+    newest = {node_name: seconds for _, node_name, seconds in sorted(reports)}
+    return {node_name: seconds for node_name, seconds in newest.items() if seconds}
 
 
 def published_offsets(maps: Iterable[Object]) -> dict[str, int]:
@@ -31,5 +31,7 @@ def published_offsets(maps: Iterable[Object]) -> dict[str, int]:
         with suppress(*MALFORMED_OBJECT_ERRORS):
             if item["metadata"]["name"] == STATUS_NAME:
                 stored = json.loads(item["metadata"]["annotations"][CLOCKS_ANNOTATION])
-                return {machine: seconds for machine, seconds in stored.items() if isinstance(seconds, int)}
+                return {
+                    node_name: seconds for node_name, seconds in stored.items() if isinstance(seconds, int)
+                }
     return {}

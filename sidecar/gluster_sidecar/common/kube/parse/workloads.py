@@ -1,4 +1,4 @@
-"""Any pod's place and requests, and the room that is left on a machine. Pure."""
+"""Any pod's place and requests, and the room that is left on a Kubernetes node. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from decimal import Decimal
 
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model.workloads import Resources, WorkloadPod
-from gluster_sidecar.contract.pods import has_ended, machine_of
+from gluster_sidecar.contract.pods import has_ended, node_name_of
 from gluster_sidecar.contract.quantity import quantity
 
 
@@ -23,7 +23,7 @@ def workload_pod(item: Object) -> WorkloadPod:
         uid=meta.get("uid", ""),
         workload=labels.get("name", ""),
         owner_kind=(meta.get("ownerReferences") or [{}])[0].get("kind", ""),
-        machine=machine_of(item),
+        node_name=node_name_of(item),
         requests=requests(item),
         created=datetime.fromisoformat(meta["creationTimestamp"]),
         deleted=datetime.fromisoformat(deadline) - timedelta(seconds=grace) if deadline else None,
@@ -35,10 +35,10 @@ def workload_pod(item: Object) -> WorkloadPod:
     )
 
 
-def room(machine: Object, pods: Iterable[Object]) -> Resources:
+def room(kube_node: Object, pods: Iterable[Object]) -> Resources:
     """Returns what these pods leave of a Node's allocatable resources."""
     taken = _sum(*(requests(pod) for pod in pods if not has_ended(pod)))
-    allocatable = _amounts(machine["status"].get("allocatable"))
+    allocatable = _amounts(kube_node["status"].get("allocatable"))
     return {name: amount - taken.get(name, 0) for name, amount in allocatable.items()}
 
 

@@ -36,7 +36,7 @@ def of(node: int, disk: Path = Path(DISK_LATENCY_FILE), brick: Path = Path(BRICK
 
 def of_clocks(maps: Iterable[Object]) -> Samples:
     offsets = published_offsets(maps)
-    return {("gluster_machine_clock_offset_seconds", machine): offsets[machine] for machine in offsets}
+    return {("gluster_machine_clock_offset_seconds", node_name): offsets[node_name] for node_name in offsets}
 
 
 def of_backups(maps: Iterable[Object]) -> Samples:

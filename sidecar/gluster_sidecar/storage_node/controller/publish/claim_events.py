@@ -25,8 +25,8 @@ log = logging.getLogger(__name__)
 
 LASTS_SECONDS: Final = 30.0
 """How long a state must last before it is announced."""
-FEW_MACHINES: Final = 50
-"""Pods get Events only if at most this many machines can mount the volume."""
+FEW_NODES: Final = 50
+"""Pods get Events only if at most this many Kubernetes nodes can mount the volume."""
 
 
 @dataclass(slots=True)
@@ -85,9 +85,9 @@ class Users:
         query = {
             "labelSelector": f"name={CLIENT}",
             "fieldSelector": "status.phase=Running",
-            "limit": str(FEW_MACHINES + 1),
+            "limit": str(FEW_NODES + 1),
         }
-        few = len(self.api.get(f"{core}/pods", query)["items"]) <= FEW_MACHINES
+        few = len(self.api.get(f"{core}/pods", query)["items"]) <= FEW_NODES
         path = f"/apis/discovery.k8s.io/v1/namespaces/{self.settings.namespace}/endpointslices"
         change = {"metadata": {"annotations": {DATA_ANNOTATION: str(state) if few else None}}}
         self.api.merge(f"{path}/{endpoint_slice_name(self.settings.cluster_name)}", change)

@@ -1,4 +1,4 @@
-"""The machines that can mount the volume, reduced to what the checks need."""
+"""The nodes that can mount the volume, reduced to what the checks need."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from typing import Final
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source
 from gluster_sidecar.common.kube.paging import list_pages
-from gluster_sidecar.contract.kubelet import NO_MACHINES
+from gluster_sidecar.contract.kubelet import NO_NODES
 
 PAGE: Final = 100
 
 
 @dataclass(frozen=True, slots=True)
-class Machine:
+class KubeNode:
     name: str
     kernel: str
     architecture: str
@@ -26,16 +26,16 @@ class Machine:
     """The one that pods on the host's network get."""
 
 
-def read_machines(source: Source, client: Object | None, selector: str) -> list[Machine]:
+def read_nodes(source: Source, client: Object | None, selector: str) -> list[KubeNode]:
     """`client` is the spec of the clients' pods, if the storage is installed. Raises Unavailable."""
     query = {"labelSelector": ",".join(filter(None, (*_requirements(client or {}), selector)))}
     pages = list_pages(source.get, "/api/v1/nodes", PAGE, query)
-    return [_machine(node) for page in pages for node in page["items"]]
+    return [_kube_node(node) for page in pages for node in page["items"]]
 
 
 def _requirements(client: Object) -> Iterator[str]:
     yield "kubernetes.io/os=linux"
-    yield from (f"{key}!={value}" for key, value in NO_MACHINES.items())
+    yield from (f"{key}!={value}" for key, value in NO_NODES.items())
     yield from (f"{key}={value}" for key, value in client.get("nodeSelector", {}).items())
     affinity = client.get("affinity", {}).get("nodeAffinity", {})
     if required := affinity.get("requiredDuringSchedulingIgnoredDuringExecution"):
@@ -44,11 +44,11 @@ def _requirements(client: Object) -> Iterator[str]:
                 yield f"{term['key']} {term['operator'].lower()} ({','.join(term['values'])})"
 
 
-def _machine(node: Object) -> Machine:
+def _kube_node(node: Object) -> KubeNode:
     status, taints = node["status"], node["spec"].get("taints", ())
     conditions = {entry["type"]: entry["status"] for entry in status.get("conditions", ())}
     addresses = (entry["address"] for entry in status.get("addresses", ()) if entry["type"] == "InternalIP")
-    return Machine(
+    return KubeNode(
         name=node["metadata"]["name"],
         kernel=status["nodeInfo"]["kernelVersion"],
         architecture=status["nodeInfo"]["architecture"],
