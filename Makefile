@@ -93,7 +93,7 @@ series: venv ## Writes those commits back into sidecar/glusterfs/patches
 
 MINUTES ?= 10
 SEED ?=
-chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (docs/chaos.md)
+chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (chaos/README.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates) \
 		$(if $(RESTING),--resting='$(RESTING)')
 

@@ -32,9 +32,11 @@ markdown_extensions:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}  # GitHub's anchors
 
-# The page of alerts lists the runbooks.
+# The page of alerts lists the runbooks, and CONTRIBUTING.md leads to the developers' pages.
 not_in_nav: |
   /docs/runbooks/
+  /chaos/
+  /design/
   /lab/
   /sidecar/
   /tests/
@@ -49,6 +51,7 @@ nav:
       - docs/guarantees.md
       - docs/limits.md
       - docs/performance.md
+      - docs/architecture.md
   - Install:
       - docs/kubernetes.md
       - docs/google.md
@@ -69,7 +72,6 @@ nav:
       - docs/how-to/mount-outside.md
   - Operate:
       - docs/status.md
-      - docs/top.md
       - docs/how-to/grow-or-shrink.md
       - docs/backup.md
       - docs/changes.md
@@ -85,7 +87,6 @@ nav:
   - Repair:
       - docs/how-to/pod-cannot-mount.md
       - docs/how-to/restore-file.md
-      - docs/how-to/revert.md
       - Alerts and runbooks: docs/reference/alerts.md
       - docs/failures.md
       - docs/how-to/up-waits.md
@@ -100,22 +101,7 @@ nav:
       - docs/reference/ports.md
       - docs/api.md
       - CHANGELOG.md
-      - docs/old-releases.md
-  - Design:
-      - docs/architecture.md
-      - docs/invariants.md
-      - docs/design/caches.md
-      - docs/design/client.md
-      - docs/design/clocks.md
-      - docs/design/repairs.md
-      - docs/design/upgrades.md
-      - docs/design/usage.md
   - Contribute:
       - CONTRIBUTING.md
-      - docs/testing.md
-      - docs/lab.md
-      - docs/chaos.md
-      - docs/chaos-results.md
-      - sidecar/glusterfs/patches/README.md
-      - docs/releasing.md
+      - RELEASING.md
       - SECURITY.md

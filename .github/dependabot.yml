@@ -1,4 +1,4 @@
-# workflows/lock.yml updates requirements-dev.lock. docs/releasing.md lists what is updated by hand.
+# workflows/lock.yml updates requirements-dev.lock. RELEASING.md lists what is updated by hand.
 version: 2
 updates:
   - package-ecosystem: github-actions

@@ -99,7 +99,7 @@ def selected(prefixes: str) -> frozenset[str]:
         if not (found := {kind for kind in ALL if kind.startswith(prefix)}):
             words = ", ".join(sorted({kind.split()[0] for kind in ALL}, key=str.lower))
             raise ValueError(
-                f"no fault begins with {prefix!r}; the faults of docs/chaos.md begin with {words}"
+                f"no fault begins with {prefix!r}; the faults of chaos/README.md begin with {words}"
             )
         kinds |= found
     return frozenset(kinds)

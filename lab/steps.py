@@ -22,7 +22,7 @@ REMINDER_SECONDS: Final = 60.0
 class Step:
     title: str
     seconds: float
-    """A rough share of the time that docs/lab.md gives for a start on two idle cores."""
+    """A rough share of the time that lab/README.md gives for a start on two idle cores."""
 
 
 CLUSTER: Final = Step("starting Kubernetes", 20)

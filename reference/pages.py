@@ -23,6 +23,9 @@ from reference import contract
 
 ROOT: Final = Path(__file__).resolve().parents[1]
 MADE: Final = "Made from the code by `make reference`."
+CLUSTER_ARGUMENTS: Final = ("namespace", "context", "kubeconfig")
+FOR_USERS: Final = re.compile("written by (its owner|an operator)|half changed")
+"""Matches the descriptions of the annotations that users set or remove."""
 
 
 def pages() -> dict[str, str]:
@@ -67,16 +70,25 @@ def alerts() -> str:
 
 
 def commands() -> str:
-    text = f"# Commands of `kubectl gluster`\n{MADE} Installation and examples: [status](../status.md).\n"
-    for name, does, command in _commands(parser()):
-        # Neither the width nor the colours of the terminal may reach the page.
-        usage = " ".join(re.sub(r"\x1b\[[\d;]*m", "", command.format_usage()).split()[1:])
-        rows = ([f"`{_spelling(one)}`", one.help or ""] for one in command._actions if one.dest != "help")
-        text += f"\n## {name}\n{_sentence(does)}\n\n    {usage}\n\n"
-        text += table(("argument", "meaning"), rows) if command._actions[1:] else ""
-        if command.epilog:
-            text += f"\n{_sentence(command.epilog)}\n"
+    arguments = {
+        name: (does, command, [action for action in command._actions if action.dest != "help"])
+        for name, does, command in _commands(parser())
+    }
+    common = [action for action in arguments["status"][2] if action.dest in CLUSTER_ARGUMENTS]
+    text = (
+        f"# Commands of `kubectl gluster`\n{MADE} Installation and examples: [status](../status.md).\n"
+        f"Each command that asks a cluster takes these arguments after its name:\n\n{_arguments(common)}"
+    )
+    for name, (does, command, actions) in arguments.items():
+        text += f"\n## {name}\n{_sentence(does)}"
+        text += f" {_sentence(command.epilog)}\n" if command.epilog else "\n"
+        if own := [action for action in actions if action.dest not in CLUSTER_ARGUMENTS]:
+            text += f"\n{_arguments(own)}"
     return text
+
+
+def _arguments(actions: Iterable[argparse.Action]) -> str:
+    return "".join(f"- `{_spelling(action)}`: {action.help}\n" for action in actions)
 
 
 def _commands(above: argparse.ArgumentParser) -> Iterator[tuple[str, str, argparse.ArgumentParser]]:
@@ -90,6 +102,8 @@ def _commands(above: argparse.ArgumentParser) -> Iterator[tuple[str, str, argpar
 
 def _spelling(argument: argparse.Action) -> str:
     value = argument.metavar or "|".join(argument.choices or ()) or argument.dest.upper()
+    if not argument.option_strings and argument.nargs in ("?", "*"):
+        return f"[{value}]"
     return f"{', '.join(argument.option_strings)} {'' if argument.nargs == 0 else value}".strip()
 
 
@@ -99,17 +113,17 @@ def _sentence(text: str) -> str:
 
 def metrics() -> str:
     text = (
-        f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its machine,\n"
+        f"# Metrics\n{MADE} Each sidecar serves them at `/metrics`, port {HEALTH_PORT} of its node,\n"
         f"and the controller at port {CONTROLLER_PORT} of its pod.\n"
         "What is not known is absent: it is neither 0 nor any other number.\n"
     )
     for teller in Reporter:
         rows = (
-            [f"`{name}`", ", ".join(f"`{label}`" for label in metric.labels), metric.help]
+            [f"`{name}{{{','.join(metric.labels)}}}`".replace("{}", ""), metric.help]
             for name, metric in METRICS.items()
             if metric.teller is teller
         )
-        text += f"\n## Exported by {teller}\n" + table(("metric", "labels", "meaning"), rows)
+        text += f"\n## Exported by {teller}\n" + table(("metric and labels", "meaning"), rows)
     return text
 
 
@@ -124,34 +138,41 @@ def settings() -> str:
     declared = yaml.safe_load((ROOT / "Pulumi.yaml").read_text())["config"]
     fixed = {camel_case(name) for name in KEPT}
     rows = (
-        [f"`{key}`", one["type"], f"`{json.dumps(one['default'])}`", one["description"].strip()]
+        [f"`{key}`", f"`{json.dumps(one['default'])}`", one["description"].strip()]
         for key, one in declared.items()
     )
     text = (
         f"# Settings\n{MADE} Set one by `pulumi config set KEY VALUE`.\n"
         "Google's disks need `gcp:project` and `gcp:zone` as well, of Pulumi's provider.\n\n"
     )
-    text += table(("setting", "type", "default", "meaning"), rows)
+    text += table(("setting", "default", "meaning"), rows)
     kept = ", ".join(f"`{key}`" for key in declared if key in fixed)
     return f"{text}\nThe first `pulumi up` fixes {kept}:\nanother value takes another storage cluster.\n"
 
 
 def objects() -> str:
-    text = (
-        f"# Objects in Kubernetes and their keys\n{MADE} All are in the namespace of the storage cluster.\n"
-        "The sidecars write a key where no other writer is named. Edit none by hand.\n\n"
-    )
-    text += table(("object", "meaning"), ([*row] for row in contract.overview()))
-    for title, enum in (
-        ("`gluster-member-<n>`", "MemberKey"),
-        ("`state` in `gluster-member-<n>`", "MemberState"),
-        ("`gluster-plan`", "PlanKey"),
-        ("`gluster-settled`", "SettledKey"),
-        ("`gluster-status`", "StatusKey"),
-    ):
-        text += f"\n## {title}\n" + table(("key", "meaning"), _named(contract.keys_of(enum)))
     marks = contract.constants("_LABEL", "_ANNOTATION", "_FINALIZER")
-    return text + "\n## Labels, annotations and the finalizer\n" + table(("name", "meaning"), _named(marks))
+    source = "../../sidecar/gluster_sidecar/contract"
+    text = (
+        f"# Objects in Kubernetes\n{MADE} All are in the storage's namespace. Edit none by hand.\n\n"
+        + table(("object", "meaning"), ([*row] for row in contract.overview()))
+        + "\n## Annotations for you\n"
+        + table(("name", "meaning"), ([f"`{mark.value}`", mark.about] for mark in marks if _is_users(mark)))
+        + f"\n## Keys that the storage writes\n[The source]({source}) explains each of them.\n\n"
+    )
+    keys = {
+        "`gluster-member-<n>`": contract.keys_of("MemberKey"),
+        "`gluster-plan`": contract.keys_of("PlanKey"),
+        "`gluster-settled`": contract.keys_of("SettledKey"),
+        "`gluster-status`": contract.keys_of("StatusKey"),
+        "labels, annotations and the finalizer": [mark for mark in marks if not _is_users(mark)],
+    }
+    rows = ([place, ", ".join(f"`{entry.value}`" for entry in entries)] for place, entries in keys.items())
+    return text + table(("where", "keys"), rows)
+
+
+def _is_users(mark: contract.Entry) -> bool:
+    return bool(FOR_USERS.search(mark.about))
 
 
 def ports() -> str:
@@ -163,7 +184,3 @@ def ports() -> str:
         elif not name.endswith("_FIRST"):
             rows.append([str(entry.value), entry.about])
     return f"# Ports\n{MADE} All are TCP.\n\n" + table(("port", "meaning"), rows)
-
-
-def _named(entries: Iterable[contract.Entry]) -> Iterable[list[str]]:
-    return ([f"`{entry.value}`", entry.about] for entry in entries)

@@ -22,7 +22,7 @@ jobs:
         run: |
           pipx run build --wheel
           if [ ! -f "dist/gluster_stack-${GITHUB_REF_NAME#v}-py3-none-any.whl" ]; then
-            echo "::error::the tag is $GITHUB_REF_NAME, but the commit builds $(ls dist): see docs/releasing.md"
+            echo "::error::the tag is $GITHUB_REF_NAME, but the commit builds $(ls dist): see RELEASING.md"
             exit 1
           fi
       - uses: docker/setup-qemu-action@v3

@@ -42,7 +42,7 @@ SYSTEMS: Final[Systems] = {
 SIZE: Final = Size(files=200, mebibytes=128, tree_files=200, rounds=3)
 DELAYED_SIZE: Final = Size(files=100, mebibytes=64, tree_files=100, rounds=3)
 ROUND_TRIP_SECONDS: Final = 0.0005
-CHART: Final = ROOT / "docs/peers.svg"
+CHART: Final = ROOT / "build/peers.svg"
 MEAN: Final = "operations, geometric mean"
 PROGRAMS_MEAN: Final = "programs, geometric mean"
 DISTURBING_CORES: Final = 0.1
@@ -53,6 +53,7 @@ def report(say: Say, size: Size = SIZE, picture: Path = CHART) -> None:
     with turns.load_of(size) as load, started(SYSTEMS, say) as players:
         found = _measure(load, players, "no delay between machines", say)
     title = f"Speed of {__version__} with three copies and FUSE clients, median of {size.rounds} rounds"
+    picture.parent.mkdir(exist_ok=True)
     picture.write_text(chart.svg(title, ratios(found), MEAN, PROGRAMS_MEAN))
 
 

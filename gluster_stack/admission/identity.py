@@ -3,7 +3,7 @@
 The API server knows the pod that a token is bound to, and a pod's name begins with that of its controller.
 
 No condition asks who leads. That would take the Lease as the policy's parameter, and the API server stops
-following a parameter for good once its last policy was deleted, as by a destroy (docs/limits.md).
+following a parameter for good once its last policy was deleted, as by a destroy.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Keeps the driver's new pods pending until the leader has seen that they evict nobody.
 
 The scheduler preempts only if that makes a pod schedulable, and it cannot preempt a predecessor of the same
-priority. docs/design/upgrades.md has the whole design.
+priority. design/upgrades.md has the whole design.
 """
 
 from __future__ import annotations

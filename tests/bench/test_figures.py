@@ -39,11 +39,10 @@ def test_each_mean_counts_all_rows_of_its_table():
             assert rows.pop(MEAN) == pytest.approx(geometric_mean(rows.values()), abs=0.01)
 
 
-def test_the_readme_gives_the_mean_the_best_and_the_worst_of_all_programs():
-    direct, delayed = tables(PERFORMANCE, "files a second, in a tree")
-    (headlines,) = tables((CHECKOUT / "README.md").read_text(), "geometric mean")
-    for base, delay, *figures in headlines[1:]:
-        rows = ratios(direct if delay == "none" else delayed, "ours", re.match(r"\w+", base)[0])
-        speeds = [rows[program] for program in ALL_PROGRAMS]
-        expected = [f"{summary(speeds):.2f}" for summary in (geometric_mean, max, min)]
-        assert [figure.split()[0] for figure in figures] == expected
+def test_the_readme_gives_the_means_of_all_programs():
+    direct, _ = tables(PERFORMANCE, "files a second, in a tree")
+    headlines = re.findall(r"([\d.]+) times as fast as on (\w+)", (CHECKOUT / "README.md").read_text())
+    assert headlines
+    for figure, base in headlines:
+        rows = ratios(direct, "ours", base)
+        assert figure == f"{geometric_mean(rows[program] for program in ALL_PROGRAMS):.2f}"

@@ -74,7 +74,7 @@ def test_a_cluster_lives_on_disks_of_a_class(project: Project) -> None:
     provide(project)
     project.unchanged("--refresh")
 
-    # A disk is lost with its machine. These are the steps from docs/kubernetes.md.
+    # A disk is lost with its machine. These are the steps from docs/how-to/replace-disk.md.
     lost = ("pvc", "gluster-2", "-n", project.namespace)
     with pytest.raises(AssertionError, match="may hold data"):
         plane.kubectl("delete", *lost)

@@ -1,4 +1,4 @@
-"""No message and no state of a mount crashes or hangs our C. docs/testing.md lists the parsers."""
+"""No message and no state of a mount crashes or hangs our C. tests/README.md lists the parsers."""
 
 import os
 import re

@@ -1,1 +1,1 @@
-"""Overlapping calls from two machines, checked against a model. docs/testing.md describes the test."""
+"""Overlapping calls from two machines, checked against a model. tests/README.md describes the test."""

@@ -1,4 +1,4 @@
-"""The code cites invariants by the names of docs/invariants.md."""
+"""The code cites invariants by the names of design/invariants.md."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 def test_every_cited_invariant_is_stated():
-    stated = set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/invariants.md").read_text(), re.MULTILINE))
+    stated = set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "design/invariants.md").read_text(), re.MULTILINE))
     files = [
         file for folder in ("gluster_stack", "sidecar", "tests") for file in (ROOT / folder).rglob("*.py")
     ]

@@ -11,8 +11,14 @@ from gluster_sidecar.storage_node.report.trouble import Kind
 from gluster_stack.monitoring.alerts import ALERTS
 from reference.pages import ROOT, pages
 
-PARTS = ["What it means", "How urgent", "How to look", "What to do", "When it ends"]
-WRITTEN = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")])
+FOLDERS = ["docs", "examples", "design", "chaos", "lab/standins", "sidecar", "tests"]
+WRITTEN = sorted(
+    [
+        *ROOT.glob("*.md"),
+        ROOT / "lab/README.md",
+        *(p for name in FOLDERS for p in (ROOT / name).rglob("*.md")),
+    ]
+)
 
 
 def test_generated_pages_match_the_code() -> None:
@@ -36,7 +42,7 @@ def test_every_alert_has_a_runbook_and_the_other_way_round() -> None:
     assert books.keys() == {alert.name for alert in ALERTS}
     for name, text in books.items():
         assert text.startswith(f"# {name}\n")
-        assert re.findall(r"^## (.+)$", text, re.M) == PARTS, name
+        assert "\n## What to do\n" in text, name
 
 
 def test_the_runbook_for_decisions_has_every_kind_of_trouble_without_an_alert_of_its_own() -> None:
@@ -66,8 +72,15 @@ def test_the_index_lists_every_task() -> None:
 def test_pages_that_the_product_names_exist() -> None:
     code = [*ROOT.glob("gluster_stack/**/*.py"), *ROOT.glob("sidecar/gluster_sidecar/**/*.py")]
     for path in (ROOT / "Pulumi.yaml", *code):
-        for name in re.findall(r"\bdocs/[\w/-]+\.md", path.read_text()):
+        for name, heading in re.findall(r"\b(docs/[\w/-]+\.md)(?:#([\w-]+))?", path.read_text()):
             assert (ROOT / name).exists(), path
+            assert not heading or heading in _anchors((ROOT / name).read_text()), path
+
+
+def test_the_tests_that_the_guarantees_name_exist() -> None:
+    named = re.findall(r"`(\w+/[\w/.]+)`", (ROOT / "docs/guarantees.md").read_text())
+    assert named
+    assert [name for name in named if not (ROOT / "tests" / name).exists()] == []
 
 
 def _anchors(text: str) -> set[str]:

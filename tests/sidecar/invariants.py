@@ -1,4 +1,4 @@
-"""Checks one decision against docs/invariants.md. Written from that page, not from the rules."""
+"""Checks one decision against design/invariants.md. Written from that page, not from the rules."""
 
 from __future__ import annotations
 

@@ -205,7 +205,7 @@ def test_the_leaders_machine_loses_power(stack: Stack, written: dict[str, str]) 
 
 @pytest.mark.skipif(STORAGE_CLASS != classes.LOCAL, reason="only a local disk is lost with its machine")
 def test_a_lost_local_disk_is_replaced_as_documented(stack: Stack, written: dict[str, str]) -> None:
-    """Runs the commands of docs/kubernetes.md, "A disk that is lost"."""
+    """Runs the commands of docs/how-to/replace-disk.md."""
     node = next(n for n in (2, 3, 4) if stack.machine(stack.pod(n)) != stack.machine(stack.app_pod()))
     old = stack.pod(node)
     machine = stack.machine(old)

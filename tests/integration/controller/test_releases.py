@@ -21,7 +21,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 NODES = (1, 2, 3)
 CLIENT = 4
 PREPARE = "sed -i /^nfs.disable=/d /var/lib/glusterd/vols/data/info && pkill -KILL -x glusterd"
-"""From docs/old-releases.md."""
 
 
 def await_peers(pool: Pool) -> None:

@@ -1,4 +1,4 @@
-"""All pairs of operations on names, against each other from two machines. docs/architecture.md has the order
+"""All pairs of operations on names, against each other from two machines. design/glusterfs.md has the order
 of the locks that lets each of them end."""
 
 import itertools

@@ -1,1 +1,1 @@
-"""A careless operator plays random histories against the real commands. docs/testing.md describes it."""
+"""A careless operator plays random histories against the real commands. tests/README.md describes it."""

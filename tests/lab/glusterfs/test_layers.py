@@ -5,7 +5,7 @@ import re
 from lab.glusterfs.sources import SOURCES
 from lab.paths import CHECKOUT
 
-MAP = (CHECKOUT / "docs/design/client.md").read_text()
+MAP = (CHECKOUT / "design/client.md").read_text()
 ORDER = re.findall(r"`([\w-]+\.c)`", "".join(re.findall(r"^\| `\w+\.h`.*", MAP, re.MULTILINE)))
 CODE = {
     file.name.removeprefix("fuse-"): re.sub(r"/\*.*?\*/", "", file.read_text(), flags=re.DOTALL)

@@ -1,4 +1,4 @@
-"""The folders of provisioned claims and their snapshots. All state is in the volume (docs/architecture.md).
+"""The folders of provisioned claims and their snapshots. All state is in the volume (design/programs.md).
 
 `provisioner` has the operations. `store` keeps the `records`, and `housekeeping` hands what has expired to
 `removal`. `recount` reads each `meter`, and the `auditor` counts the files when there are `doubts`.

@@ -1,6 +1,6 @@
 """Finds out whether something can have falsified a claim's meter. Functions raise OSError.
 
-fuse-meter.c in sidecar/glusterfs explains the clients' signals, and docs/design/usage.md lists the causes.
+fuse-meter.c in sidecar/glusterfs explains the clients' signals, and design/usage.md lists the causes.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The backups in a repository, and the descriptions of their claims. Pure.
 
 A backup is a snapshot of restic. Its host is `NAMESPACE/NAME`, and its tags have the rest. Stored data:
-docs/backup.md has the format, and tags that are not known are ignored.
+design/programs.md has the format, and tags that are not known are ignored.
 """
 
 from __future__ import annotations

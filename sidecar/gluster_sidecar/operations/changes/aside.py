@@ -1,7 +1,7 @@
 """A folder that takes what a change displaces, with a journal by which the change can be undone.
 
 `data` has the displaced entries at their former paths. Each line of `journal` is a `Note`, written before its
-folder is touched. Stored data: docs/changes.md has the format.
+folder is touched. Stored data: design/programs.md has the format.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ assume that earlier ones had nothing to do. The exceptions are a wait that affec
 contains only steps that are safe given the observation. Whatever depends on their result waits for the next
 observation.
 
-Rule order and safety checks enforce these invariants (docs/invariants.md):
+Rule order and safety checks enforce these invariants (design/invariants.md):
 - `one-leader`: `stand_by` is first, and only server1 with the Lease gets past it.
 - `blank-never-leads`: `await_glusterd` stops a node whose glusterd is blank while others remember a volume,
   and `create_volume` uses no disk that has held a brick.

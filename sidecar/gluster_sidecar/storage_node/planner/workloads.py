@@ -2,7 +2,7 @@
 
 These pods are critical, so the scheduler would evict applications for them. Their templates therefore make a
 new pod unschedulable beside its predecessor, which no preemption cures, and the leader lets it in. A
-Kubernetes node without such a pod needs no leader. docs/design/upgrades.md has the reasons.
+Kubernetes node without such a pod needs no leader. design/upgrades.md has the reasons.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ from .view import EXIT, Set, View
 
 
 def document(view: View) -> dict[str, Any]:
-    """Returns the document of docs/status.md. Fields may be added, but never renamed or redefined."""
+    """Returns the document of docs/api.md. Fields may be added, but never renamed or redefined."""
     found = plain(view)
     assert isinstance(found, dict)
     return {"exitCode": EXIT.get(view.level, 2), **found}

@@ -280,7 +280,7 @@ class RecoverySteps:
                 raise
         # Storage nodes are not upgraded while a replica set is lost.
         if verb in (Verb.SURVEY, Verb.FINISH):
-            self.tell(f"Storage node {copy.node} runs 0.3.0, which protects less: see docs/old-releases.md")
+            self.tell(f"Storage node {copy.node} runs 0.3.0, which protects less")
         if verb is Verb.FINISH:
             return Answer()
         declared = (json.dumps(encode(claim)) for claim in request.claims)
