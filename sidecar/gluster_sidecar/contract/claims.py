@@ -13,6 +13,7 @@ from typing import Final
 from .amounts import about, count
 from .attachments import parse_switch
 from .objects import DOMAIN
+from .pvc_metadata import Metadata
 from .refusal import invalid
 
 FOLDER: Final = ".gluster-claims"
@@ -259,3 +260,4 @@ class Restored:
     """The volume handle. Controllers before 0.4.0 leave it empty."""
     mark: str = ""
     """For the PVC, if the folder is half changed, or has lost files with a replica set."""
+    metadata: Metadata = field(default_factory=Metadata)

@@ -8,8 +8,10 @@ import random
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
+from gluster_sidecar.cli.commands.locate import resolve
 from gluster_sidecar.cli.commands.scrub.differences import (
     DifferenceKind,
     Row,
@@ -29,6 +31,7 @@ from gluster_sidecar.storage_node.tools import inventory
 from gluster_sidecar.storage_node.tools.inventory import Inventory, InventoryEntry, InventoryRequest, Place
 
 from tests.sidecar.cli.fakes import VIEW, Nodes, gfid_of
+from tests.sidecar.storage_node.status.samples import volume
 
 pytestmark = pytest.mark.linux
 
@@ -191,6 +194,26 @@ def test_a_paginated_inventory_equals_a_complete_one(
     assert len({held.place for held in found}) == len(found)
 
 
+@pytest.mark.parametrize("path", ["/no/such/folder", "/a/report/below"])
+def test_a_path_that_no_copy_has_is_an_error(copies: Copies, path: str) -> None:
+    with pytest.raises(Unavailable, match=f"no copy has {path}"):
+        scrub(copies, path)
+
+
+def test_a_path_may_begin_with_a_pvc() -> None:
+    source = Mock(namespace="default")
+    source.get.return_value = {"items": [volume("web", "files", directory="teams/a"), volume("web", "all")]}
+    paths = [resolve(source, what) for what in ("web/files", "web/files/x//y/", "web/all", "/web/files")]
+    assert paths == ["/teams/a", "/teams/a/x/y", "/", "/web/files"]
+    for what, why in {
+        "web/other/x": "no PVC web/other",
+        "web": "no PVC web",
+        "web/files/../b": "`..`",
+    }.items():
+        with pytest.raises(Unavailable, match=why):
+            resolve(source, what)
+
+
 def test_an_unreachable_copy_is_reported(copies: Copies) -> None:
     one, other = VIEW.sets
     away = replace(other.copies[0], state=CopyState.DOWN)
@@ -208,7 +231,7 @@ def test_a_node_of_another_set_has_no_version_to_keep(copies: Copies) -> None:
     copies.write(4, "a/report", "what a/report SAYS")
     code, lines = scrub(copies, "/a/report", keeps=frozenset({1}))
     assert (code, copies.blamed) == (2, [])
-    assert "--keep takes one storage node that has a version of it: 3 or 4" in lines[1]
+    assert "--keep takes one storage node that has a version of it: 3 or 4" in lines[0]
 
 
 def test_inventories_are_aligned_by_path(tmp_path: Path) -> None:

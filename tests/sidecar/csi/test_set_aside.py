@@ -10,7 +10,7 @@ from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.page import lists
 from gluster_sidecar.cli.page.html import html
 from gluster_sidecar.codec import encode
-from gluster_sidecar.contract import RESTORING_ANNOTATION
+from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, directory
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.claims import folder_notes, records
@@ -232,6 +232,23 @@ def test_a_pvc_returns_from_the_trash_with_its_last_mark(kubernetes, run, noted,
     kubernetes.provisioner.delete(claim.id, is_snapshot=False)
     run("restore", claim.id, "--as", "again")
     assert kubernetes.claims[-1]["metadata"].get("annotations", {}).get(RESTORING_ANNOTATION, "") == mark
+
+
+@pytest.mark.parametrize(("name", "own"), [("files", {"team": "shop"}), ("again", {})])
+def test_a_pvc_returns_from_the_trash_with_its_labels_and_annotations(kubernetes, run, name, own):
+    leader, claim = kubernetes.leader, created(kubernetes.provisioner, wanted(MIB, title="web/files"))
+    kubernetes.volumes[0]["spec"]["csi"]["volumeHandle"] = claim.id
+    annotations = {BACKUP_ANNOTATION: "snapshot", "team": "shop", "pv.kubernetes.io/bind-completed": "yes"}
+    metadata = {"namespace": "web", "name": "files", "labels": {"app": "shop"}, "annotations": annotations}
+    kubernetes.claims = [{"metadata": metadata, "spec": {"volumeName": "static"}}]
+    wait_for("the PVCs are listed", leader._cluster.metadata_by_handle)
+    leader._note_metadata()
+    kubernetes.claims.clear()
+    kubernetes.provisioner.delete(claim.id, is_snapshot=False)
+    run("restore", claim.id, "--as", name)
+    restored = kubernetes.claims[-1]["metadata"]
+    assert restored["labels"] == {"app": "shop"}
+    assert restored["annotations"] == {BACKUP_ANNOTATION: "snapshot", **own}
 
 
 def test_the_report_stays_small_and_counts_what_it_leaves_out(kubernetes):

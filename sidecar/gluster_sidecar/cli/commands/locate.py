@@ -14,11 +14,15 @@ from collections.abc import Collection
 from typing import Final
 
 from gluster_sidecar.common.kube.access import Source, Unavailable
+from gluster_sidecar.common.kube.parse.claims import claims
 from gluster_sidecar.common.kube.parse.client_pods import client_pod
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
 from gluster_sidecar.contract.claims import CLIENT_SUFFIX, is_provisioned
 from gluster_sidecar.contract.tools import TOGETHER
 
+from .lookup import VOLUMES
+
+PATH: Final = "NAMESPACE/PVC[/PATH]|/PATH"
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"
 MOST_PODS: Final = 3
 """The maximum number of client pods to search for a mount of the volume."""
@@ -36,6 +40,17 @@ def path_of(what: str) -> str:
     if ".." in what.split("/"):
         raise Unavailable(f"{what}: a path of the volume has no `..`")
     return posixpath.normpath(f"/{what}").strip("/")
+
+
+def resolve(source: Source, what: str) -> str:
+    """Turns an argument of the form `PATH` into an absolute path in the volume. Raises Unavailable."""
+    if what.startswith("/"):
+        return f"/{path_of(what)}"
+    title, rest = "/".join(what.split("/")[:2]), "/".join(what.split("/")[2:])
+    for claim in claims(source.get(VOLUMES, {})["items"], source.namespace):
+        if claim.title == title:
+            return f"/{path_of(f'{claim.folder}/{rest}')}"
+    raise Unavailable(f"this storage has no PVC {title}: give NAMESPACE/PVC[/PATH], or /PATH in the volume")
 
 
 def sets_of(said: str) -> tuple[int, ...]:

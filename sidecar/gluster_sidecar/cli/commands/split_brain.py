@@ -29,7 +29,7 @@ from gluster_sidecar.storage_node.status.summary import place
 from gluster_sidecar.storage_node.status.view import Copy, Set, View
 from gluster_sidecar.storage_node.tools.versions import COPY_SECONDS, Version, VersionsResponse
 
-from .locate import path_of
+from .locate import PATH, resolve
 
 LIST_SECONDS: Final = 60
 READ_SECONDS: Final = 20
@@ -49,7 +49,7 @@ def register(commands: Subparsers) -> None:
         help="list files whose copies conflict, or keep one version",
         epilog="exit code: 0 none is left, or it is settled; 1 there are some; 2 not known, or not settled",
     )
-    parser.add_argument("what", nargs="?", default="", metavar="/PATH", help="a path in the volume")
+    parser.add_argument("what", nargs="?", default="", metavar=PATH, help="a file or folder")
     parser.add_argument(
         "--keep",
         metavar="STORAGE-NODE",
@@ -143,7 +143,7 @@ def find(source: Source, view: View, what: str) -> Entry:
     For two different files with the same name, GlusterFS lists only the folder, or nothing. So this looks up
     an unlisted path on all copies.
     """
-    name = what if what.startswith("gfid:") else f"/{path_of(what)}"
+    name = what if what.startswith("gfid:") else resolve(source, what)
     known = [replica_set for replica_set, other in list_split_brain(source, view)[0] if other == name]
     found = entries(source, [(replica_set, name) for replica_set in known or view.sets])
     if differ := [entry for entry in found if known or entry.is_another]:

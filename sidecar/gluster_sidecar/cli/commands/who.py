@@ -14,7 +14,7 @@ from gluster_sidecar.storage_node.status.reader import Reader
 from gluster_sidecar.storage_node.status.snapshot import kube_node_names
 from gluster_sidecar.storage_node.status.users import User, of_path, who, with_client_pods
 
-from .locate import client_pods, path_of, sets_with
+from .locate import PATH, client_pods, resolve, sets_with
 
 
 def register(commands: Subparsers) -> None:
@@ -22,7 +22,7 @@ def register(commands: Subparsers) -> None:
         "who", parents=[common.connection_flags()], help="show which pods use the volume, and where"
     )
     parser.add_argument(
-        "what", nargs="?", default="", metavar="PVC|NODE|/PATH", help="limit the answer to this"
+        "what", nargs="?", default="", metavar=f"PVC|NODE|{PATH}", help="limit the answer to this"
     )
 
 
@@ -30,10 +30,10 @@ def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     objects = reader.read()
     view, (known, using) = status(objects), read_users(reader)
-    if not options.what.startswith("/"):
+    if not options.what.startswith("/") and options.what.count("/") < 2:
         print_lines(*who(view, known, using, options.what, kube_node_names(objects)))
         return 0
-    path, held = path_of(options.what), tuple[int, ...]()
+    path, held = resolve(reader.source, options.what)[1:], tuple[int, ...]()
     try:
         volume = view.volume.name if view.volume else ""
         held = sets_with(reader.source, volume, path, {user.node_name for user in using})

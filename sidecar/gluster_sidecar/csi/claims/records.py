@@ -20,6 +20,7 @@ from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.common.system.atomic import atomic_write
 from gluster_sidecar.contract.changes import ASIDE_PREFIX, SetAside
 from gluster_sidecar.contract.claims import DATA, Parameters, State
+from gluster_sidecar.contract.pvc_metadata import Metadata
 from gluster_sidecar.errors import SidecarError
 
 from .tree import GONE
@@ -77,6 +78,8 @@ class Record:
     aside: SetAside | None = None
     """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
     it for an orphan and keeps it. `copied` is its usage."""
+    metadata: Metadata = field(default_factory=Metadata)
+    """That of its PVC, for a restore."""
     lending: Lending | None = None
     """Not in the file."""
 

@@ -12,6 +12,7 @@ from gluster_sidecar.common.kube.parse.claims import marks
 from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
 from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.contract.pvc_metadata import Metadata, lasting
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.errors import ApiError
@@ -67,9 +68,15 @@ class Cluster:
 
     def marks_by_handle(self) -> dict[str, str]:
         """Has each volume whose PVC is known, with an empty text if that is not marked."""
-        bound = {(claim["title"], claim["volume"]): claim["marks"] for claim in self._claims.known() or ()}
+        return {handle: claim["marks"].get(claim["title"], "") for handle, claim in self._bound().items()}
+
+    def metadata_by_handle(self) -> dict[str, Metadata]:
+        return {handle: claim["lasting"] for handle, claim in self._bound().items()}
+
+    def _bound(self) -> dict[str, Object]:
+        bound = {(claim["title"], claim["volume"]): claim for claim in self._claims.known() or ()}
         return {
-            volume["handle"]: bound[key].get(volume["title"], "")
+            volume["handle"]: bound[key]
             for volume in self._volumes.known() or ()
             if (key := (volume["title"], volume["metadata"]["name"])) in bound
         }
@@ -191,6 +198,7 @@ def _claim(item: Object) -> Object:
         "title": "{namespace}/{name}".format_map(item["metadata"]),
         "volume": item["spec"].get("volumeName"),
         "marks": marks([item]),
+        "lasting": lasting(item["metadata"]),
     }
 
 

@@ -122,6 +122,7 @@ class Leader:
         self._every(stop, "shared claims", 2.0, self._settle_loans)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
         self._every(stop, "marks", 1.0, self._note_marks)
+        self._every(stop, "metadata", 1.0, self._note_metadata)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
@@ -199,6 +200,16 @@ class Leader:
                 if earlier.get(key) != mark:
                     folder_notes.set_mark(store.folder(record.id), mark)
                 self._noted_marks[key] = mark
+
+    def _note_metadata(self) -> None:
+        """Copies each PVC's labels and annotations to its record, because the PVC is gone before the driver
+        learns of its deletion."""
+        wanted, store = self._cluster.metadata_by_handle(), self.provisioner.store
+        for known in store.all():
+            if (metadata := wanted.get(known.id, known.metadata)) != known.metadata:
+                with suppress(OSError, Damaged, Refusal), store.locked(known.id) as record:
+                    if record is not None and record.state is State.READY:
+                        store.write(replace(record, metadata=metadata))
 
     def _offer_snapshots(self) -> None:
         if self._offered_term != self._term and self._cluster.snapshots() is not None:
@@ -294,7 +305,7 @@ class Leader:
             record.size, self._options.storage_class, attributes(record), modes, record.options
         )
         mark = folder_notes.mark(self.provisioner.store.folder(record.id))
-        return encode(replace(restored, id=record.id, mark=mark))
+        return encode(replace(restored, id=record.id, mark=mark, metadata=record.metadata))
 
     def _discard(self, identity: str) -> None:
         """Deletes an orphan as its class would, or ends a claim's time in the trash."""

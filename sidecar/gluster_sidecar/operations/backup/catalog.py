@@ -16,14 +16,8 @@ from urllib.parse import quote, unquote
 
 from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.common.kube.access import Unavailable
-from gluster_sidecar.contract import (
-    BORROW_ANNOTATION,
-    CHANGED_BY_ANNOTATION,
-    IMPORTED_ANNOTATION,
-    IMPORTED_FILES_ANNOTATION,
-    RESTORING_ANNOTATION,
-)
 from gluster_sidecar.contract.amounts import first_few
+from gluster_sidecar.contract.pvc_metadata import COMMAND_ANNOTATIONS
 
 MOST_NAMED: Final = 10
 OURS: Final = "gluster-stack"
@@ -33,14 +27,6 @@ INCOMPLETE: Final = "incomplete"
 """A snapshot is made with this tag, so a job that is killed leaves none that passes for complete."""
 RUNS: Final = "runs"
 """The host of the snapshot that ends a complete run. It has the time at which that began."""
-COMMAND_ANNOTATIONS: Final = (
-    BORROW_ANNOTATION,
-    RESTORING_ANNOTATION,
-    CHANGED_BY_ANNOTATION,
-    IMPORTED_ANNOTATION,
-    IMPORTED_FILES_ANNOTATION,
-)
-"""These would be wrong on a restored PVC. A backup of 0.3.0 may have recorded one."""
 BORROWER_BYTES: Final = 16 << 10
 ALL_BORROWERS_BYTES: Final = 512 << 10
 """Tags are arguments of restic, and no borrower's annotations may keep its owner from being backed up."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -27,22 +26,18 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.contract.changes import overlap
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, directory, is_provisioned
+from gluster_sidecar.contract.pvc_metadata import lasting
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.storage_node.status.objects import Objects
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.reader import Reader
 from gluster_sidecar.storage_node.status.snapshot import picture
 
-from .catalog import COMMAND_ANNOTATIONS, Description
+from .catalog import Description
 from .restic import Failed, Unusable
 
 SETTLE_SECONDS: Final = 20
 """The leader's view of the copies may be a few cycles behind."""
-LONGEST_ANNOTATION: Final = 4096
-_TRANSIENT: Final = re.compile(
-    "|".join([r"([a-z.]+\.)?(kubernetes\.io|pulumi\.com)/.*", *map(re.escape, COMMAND_ANNOTATIONS)])
-)
-"""Annotations that are about one object's life, and would be wrong on a new one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,11 +195,7 @@ class Cluster:
             storage_class=item["spec"].get("storageClassName") or "",
             modes=tuple(item["spec"]["accessModes"]),
             labels=labels,
-            annotations={
-                key: value
-                for key, value in annotations.items()
-                if not _TRANSIENT.fullmatch(key) and len(value) <= LONGEST_ANNOTATION
-            },
+            annotations=dict(lasting(meta).annotations),
             static=folder if is_static else None,
             options=tuple(volume.get("mountOptions") or ()) if is_static else (),
         )

@@ -10,7 +10,7 @@ from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
-from gluster_sidecar.contract import CONTROLLER, RESTORING_ANNOTATION, driver_name
+from gluster_sidecar.contract import BACKUP_ANNOTATION, CONTROLLER, RESTORING_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import (
     CONTAINER,
     OPERATOR_COMMAND,
@@ -58,11 +58,16 @@ def restore(source: Source, entry: Entry, name: str) -> str:
             "volumeName": identity,
             "resources": {"requests": {"storage": _quantity(restored.size)}},
         }
-        marks = {"annotations": {RESTORING_ANNOTATION: restored.mark}} if restored.mark else {}
+        # Under another name, they would say that a release of Helm owns it, or let others borrow it.
+        annotations = {
+            key: value
+            for key, value in restored.metadata.annotations
+            if title == entry.title or key == BACKUP_ANNOTATION
+        } | ({RESTORING_ANNOTATION: restored.mark} if restored.mark else {})
         body = {
             "apiVersion": "v1",
             "kind": "PersistentVolumeClaim",
-            "metadata": {"name": claim, **marks},
+            "metadata": {"name": claim, "labels": dict(restored.metadata.labels), "annotations": annotations},
             "spec": spec,
         }
         source.create(claims, body)

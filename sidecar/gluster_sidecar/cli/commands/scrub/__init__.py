@@ -7,7 +7,7 @@ import shutil
 import sys
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.locate import path_of
+from gluster_sidecar.cli.commands.locate import PATH, resolve
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.storage_node.report import printable
@@ -26,7 +26,7 @@ def register(commands: Subparsers) -> None:
         epilog="exit code: 0 the copies are alike, or were made so; 1 they differ; 2 not known",
     )
     parser.add_argument(
-        "what", nargs="?", default="/", metavar="/PATH", help="a file or folder in the volume (default: /)"
+        "what", nargs="?", default="/", metavar=PATH, help="a file or folder (default: the whole volume)"
     )
     parser.add_argument("--quick", action="store_true", help="compare sizes, and read no contents")
     parser.add_argument(
@@ -51,7 +51,7 @@ def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     view = status(reader.read())
     question = InventoryRequest(
-        f"/{path_of(options.what)}", not options.keep, contents=not options.quick, rate=options.rate
+        resolve(reader.source, options.what), not options.keep, contents=not options.quick, rate=options.rate
     )
     kept = what_if.named(view, options.keep) if options.keep else None
     repair = Repair(reader.source, view, heals=options.heal, keeps=kept)

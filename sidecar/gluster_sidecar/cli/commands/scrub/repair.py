@@ -56,7 +56,7 @@ class Repair:
         """Yields the lines of the report, and passes the progress to `tell`. Raises Unavailable."""
         if self.view.volume is None:
             raise Unavailable(unknown_volume(self.view.unknown))
-        marked = healing = 0
+        marked = healing = compared = 0
         for one in self.view.sets:
             scrub = Scrub(self.source, one, question, lambda: self.wait(SETTLE_SECONDS), tell)
             for copy in one.copies:
@@ -84,9 +84,15 @@ class Repair:
                 yield f"Set {one.number} is not compared to the end: {error}"
                 if not states[State.STAYS]:
                     continue  # the summary would call the copies alike
-            yield _summary(scrub, states)
+            if scrub.entries:
+                yield _summary(scrub, states)
+            compared += scrub.entries
             healing += states[State.HEALS]
-        if self.view.sets and not (self.code or self.found):
+        if not compared and not self.code:
+            if all(len(one.copies) < 2 for one in self.view.sets):
+                raise Unavailable("nothing was compared: the volume has only one copy")
+            raise Unavailable(f"no copy has {question.path}")
+        if not (self.code or self.found):
             yield from record_clean(self.source, question, None if healing else self.view.at)
         if self.keeps is not None and not self.found and not self.code:
             raise Unavailable(f"nothing was changed: the copies of {question.path} are alike")
