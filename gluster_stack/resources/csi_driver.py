@@ -32,6 +32,7 @@ from gluster_stack.resources.pod import (
     environment,
     from_field,
     http_probe,
+    impatient_dns,
     pull_secrets,
     unconfined,
 )
@@ -164,6 +165,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
         # A client reads the caller's groups from /proc, so it must see the pods' processes.
         host_pid=True,
         dns_policy="ClusterFirstWithHostNet",
+        dns_config=impatient_dns(),
         priority_class_name=priority_class(args),
         enable_service_links=False,
         termination_grace_period_seconds=120,  # for its successor to start

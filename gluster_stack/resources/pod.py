@@ -89,6 +89,7 @@ def _pod(args: GlusterClusterArgs, node: layout.Node, affinity: core.AffinityArg
         # glusterd and bricks are reached by the addresses of the Kubernetes nodes, as in the original.
         host_network=True,
         dns_policy="ClusterFirstWithHostNet",
+        dns_config=impatient_dns(),
         # A variable for each Service would grow with the cluster.
         enable_service_links=False,
         node_selector=dict(args.node_selector) or None,
@@ -110,6 +111,12 @@ def _pod(args: GlusterClusterArgs, node: layout.Node, affinity: core.AffinityArg
             *empty_volumes(_DAEMON_WRITES),
         ],
     )
+
+
+def impatient_dns() -> core.PodDNSConfigArgs:
+    """GlusterFS stalls while it resolves a name, and some DNS caches never answer the host network."""
+    options = [core.PodDNSConfigOptionArgs(name=name, value="1") for name in ("timeout", "attempts")]
+    return core.PodDNSConfigArgs(options=options)
 
 
 def job_template(labels: Mapping[str, str], spec: core.PodSpecArgs) -> core.PodTemplateSpecArgs:

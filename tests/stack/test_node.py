@@ -312,6 +312,10 @@ def test_one_pod_per_machine_on_the_host_network(odd: Recording) -> None:
     spec = template(odd, 1)["spec"]
     assert spec["hostNetwork"] is True
     assert spec["dnsPolicy"] == "ClusterFirstWithHostNet"
+    assert {item["name"]: item["value"] for item in spec["dnsConfig"]["options"]} == {
+        "timeout": "1",
+        "attempts": "1",
+    }
     assert spec["nodeSelector"] == {"pool": "storage"}
     assert spec["tolerations"] == [{"key": "storage", "operator": "Exists", "effect": "NoSchedule"}]
     assert spec["priorityClassName"] == "storage-first"

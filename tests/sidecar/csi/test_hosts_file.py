@@ -60,6 +60,7 @@ def test_member_and_service_addresses_are_written(file: Path) -> None:
     assert lines(file) == [
         "10.0.0.1\tgluster-1.default.svc.cluster.local",
         "10.0.0.2\tgluster-2.default.svc.cluster.local",
+        "239.0.0.3\tgluster-3.default.svc.cluster.local",
         "127.0.0.1 localhost",
         f"10.0.0.1\t{SERVICE}",
         f"10.0.0.2\t{SERVICE}",

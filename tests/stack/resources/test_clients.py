@@ -62,6 +62,7 @@ def test_no_holder_is_deleted_before_its_successor_has_the_mounts(odd: Recording
     assert pod_of(holder)["hostNetwork"] is True
     assert pod_of(holder)["hostPID"] is True, "or the groups of the pods' users count for nothing"
     assert pod_of(holder)["dnsPolicy"] == "ClusterFirstWithHostNet"
+    assert {"name": "timeout", "value": "1"} in pod_of(holder)["dnsConfig"]["options"]
     assert container["volumeMounts"][0]["mountPropagation"] == "Bidirectional"
 
 

@@ -2,13 +2,15 @@
 
 kubelet gives all containers of a pod one writable /etc/hosts, so a line written here is seen by
 glusterd at once. Without it a slow or dead cluster DNS costs every gluster command
-10 to 30 s, and a glusterd that cannot resolve a brick's host does not start.
+10 to 30 s, and a glusterd that cannot resolve a brick's host does not start. Where DNS is silent,
+one missing name stalls each new mount too. So a name never leaves the file.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import lru_cache
+from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Final
 
@@ -21,9 +23,21 @@ _FREE: Final = "#"
 PAGE: Final = 4096
 """Bytes that a resolver reads at a time (glibc's stdio). The file may change between two of its reads."""
 LEAST_WIDTH: Final = 128
+_NOWHERE: Final = IPv4Address("239.0.0.0")
 
 
-def merged(text: str, addresses: Mapping[str, str]) -> str:
+def placeholder(name: str) -> str:
+    """Returns the address of a storage node that has none. The kernel refuses a TCP connection to a multicast
+    address at once. The last real address would not do: another storage node may get it, with a brick at the
+    same path. Each name has its own, because glusterd takes two names of one address for one peer.
+
+    >>> placeholder("gluster-258.gluster.svc.cluster.local")
+    '239.0.1.2'
+    """
+    return str(_NOWHERE + (node_of_host(name) or 0) % 2**24)
+
+
+def merged(text: str, addresses: Mapping[str, str | None]) -> str:
     """Returns `text` with our block of addresses updated and placed first.
 
     glusterd names a peer by the first name that a reverse lookup gives. A pod on the host network gets the
@@ -34,8 +48,8 @@ def merged(text: str, addresses: Mapping[str, str]) -> str:
     """
     slots, others = _split(text)
     new = iter(sorted(addresses.keys() - set(slots)))
-    slots = [name if name in addresses else next(new, "") for name in slots] + list(new)
-    lines = [f"{addresses[name]}\t{name}" if name else _FREE for name in slots]
+    slots = [name or next(new, "") for name in slots] + list(new)
+    lines = [f"{addresses.get(name) or placeholder(name)}\t{name}" if name else _FREE for name in slots]
     width = max(LEAST_WIDTH, 1 << max(map(len, lines), default=0).bit_length())
     lines += [_FREE] * (-(len(lines) + 2) % (PAGE // width))
     return "\n".join([*(line.ljust(width - 1) for line in (_BEGIN, *lines, _END)), *others]) + "\n"
@@ -59,7 +73,7 @@ def _split(text: str) -> tuple[list[str], list[str]]:
     return slots, others
 
 
-def write(addresses: Mapping[str, str], file: Path = FILE) -> bool:
+def write(addresses: Mapping[str, str | None], file: Path = FILE) -> bool:
     """Updates the file and returns whether it changed. kubelet rewrites it when a container starts."""
     text = file.read_text()
     new = _merged_before(text, tuple(addresses.items()))
@@ -69,7 +83,7 @@ def write(addresses: Mapping[str, str], file: Path = FILE) -> bool:
 
 
 @lru_cache(maxsize=1)
-def _merged_before(text: str, addresses: tuple[tuple[str, str], ...]) -> str:
+def _merged_before(text: str, addresses: tuple[tuple[str, str | None], ...]) -> str:
     return merged(text, dict(addresses))
 
 

@@ -45,10 +45,10 @@ def service_name(settings: Settings) -> str:
     return f"{settings.cluster_name}.{settings.namespace}.svc.{settings.cluster_domain}"
 
 
-def addresses(pods: Iterable[Object]) -> dict[int, str]:
-    """Returns the address of each node's Kubernetes node. If a node has two pods, the newer one wins."""
-    found = [seen for item in pods if (seen := pod(item)) is not None]
-    return {p.node: p.address for p in sorted(found, key=lambda p: p.created) if p.address}
+def addresses(pods: Iterable[Object]) -> dict[int, str | None]:
+    """Returns the address of each storage node, if it has one. Of two pods with one, the newer wins."""
+    parsed = [seen for item in pods if (seen := pod(item)) is not None]
+    return {p.node: p.address for p in sorted(parsed, key=lambda p: (bool(p.address), p.created))}
 
 
 def serving(slices: Iterable[Object]) -> list[str]:
@@ -96,7 +96,7 @@ class Names:
         self._pool = ThreadPoolExecutor(max_workers=2 * MOST_ASKED, thread_name_prefix="probe")
         self._asked: dict[str, Future[bool]] = {}
         self._lock = threading.Lock()
-        self._nodes: Mapping[int, str] = {}
+        self._nodes: Mapping[int, str | None] = {}
         self._behind: Sequence[str] = ()
         self._stage: Stage | None = None
 
@@ -123,7 +123,7 @@ class Names:
     def members(self) -> list[str]:
         """Returns the last known addresses of the nodes."""
         with self._lock:
-            return sorted(self._nodes.values())
+            return sorted(filter(None, self._nodes.values()))
 
     def servers(self) -> list[str]:
         """Returns the clients' Service and some serving members, the reachable ones first. The members are
@@ -134,7 +134,7 @@ class Names:
         """
         with self._lock:
             serving = [node for node, address in self._nodes.items() if address in self._behind]
-            nodes = serving or sorted(self._nodes) or [1, 2]
+            nodes = serving or sorted(node for node, address in self._nodes.items() if address) or [1, 2]
         service = service_name(self._settings)
         drawn = (
             self._lot.sample(nodes, min(len(nodes), MOST_ASKED - 1)) if serving else nodes[: MOST_ASKED - 1]

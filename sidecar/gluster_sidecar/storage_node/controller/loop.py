@@ -185,7 +185,7 @@ class Loop:
         """Reports what was seen and does what was decided; True if something was done."""
         cluster = seen.cluster
         known = report.addresses(cluster)
-        if hosts.write({cluster.host(node): address for node, address in known.items()}):
+        if hosts.write(report.host_addresses(cluster)):
             log.info("hosts file: %s", ", ".join(f"{n}={a}" for n, a in sorted(known.items())))
         self._ask(REPLACED_FILE, "".join(f"{brick}\n" for brick in fenced(cluster)))
         self._ask(OBSOLETE_FILE, "\n".join(obsolete_bricks(cluster)))

@@ -6,7 +6,7 @@ Pure: `controller.publish` writes the results to Kubernetes.
 from __future__ import annotations
 
 from .member import own_disk, own_member, printable
-from .network import addresses, endpoints
+from .network import addresses, endpoints, host_addresses
 from .ready import Readiness, own_brick, readiness
 from .settled import member_order, settled_document
 from .status import shape, status_document
@@ -15,6 +15,7 @@ __all__ = [
     "Readiness",
     "addresses",
     "endpoints",
+    "host_addresses",
     "member_order",
     "own_brick",
     "own_disk",

@@ -40,3 +40,12 @@ def addresses(cluster: Cluster) -> Mapping[int, str]:
         if pod is not None and pod.address:
             found[node] = pod.address
     return found
+
+
+def host_addresses(cluster: Cluster) -> Mapping[str, str | None]:
+    """Every name that glusterd may resolve, with its address if it has one. A terminating pod counts until
+    its successor has an address, because it may still serve."""
+    by_node: dict[int, str | None] = dict.fromkeys([*cluster.members, *cluster.notes.peers])
+    for pod in sorted(cluster.pods, key=lambda pod: (not pod.terminating, pod.created)):
+        by_node[pod.node] = pod.address or by_node.get(pod.node)
+    return {cluster.host(node): address for node, address in sorted(by_node.items())}
