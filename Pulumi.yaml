@@ -216,7 +216,7 @@ config:
   keepTrash:
     type: boolean
     default: false
-    description: Keeps a deleted PVC for all its trashDays, even if other PVCs then lack the space that they requested
+    description: Has no effect, because a deleted PVC always stays for all its trashDays
   overcommitPercent:
     type: integer
     default: 100

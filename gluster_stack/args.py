@@ -126,7 +126,7 @@ class GlusterClusterArgs:
     trash_days: int = 7
     """Days for which the files of a deleted claim can be restored."""
     keep_trash: bool = False
-    """Keeps them for all that time, even if other claims then lack the room that they were promised."""
+    """Has no effect, because they always stay for all that time."""
     overcommit_percent: int = 100
     """How much may be promised to claims, in percent of the volume; 0 for no bound."""
     copy_rate: int = 100

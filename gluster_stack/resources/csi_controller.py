@@ -180,7 +180,6 @@ def _controller(args: GlusterClusterArgs) -> core.ContainerArgs:
         f"--overcommit-percent={args.overcommit_percent}",
         f"--copy-rate={args.copy_rate}",
         *(["--evict"] if args.evict_broken_pods else []),
-        *(["--keep-trash"] if args.keep_trash else []),
     )
     return core.ContainerArgs(
         name=claims.CONTAINER,

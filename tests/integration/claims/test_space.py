@@ -1,4 +1,4 @@
-"""What is promised to a claim is there, whatever the trash and other claims take."""
+"""What is promised to a claim is there, whatever backups and other claims take."""
 
 import errno
 import itertools
@@ -7,8 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from gluster_sidecar.contract.claims import State
-from gluster_sidecar.csi.claims import housekeeping, room, room_requests, space
+from gluster_sidecar.csi.claims import housekeeping, room, space
 from gluster_sidecar.csi.claims.bricks import Bricks
+from gluster_sidecar.csi.claims.records import BACKUP_PREFIX
 from gluster_sidecar.csi.claims.recount import Recount
 from gluster_sidecar.csi.claims.volume import Volume
 
@@ -25,10 +26,10 @@ def claims(tmp_path_factory):
 
 
 class Leader:
-    def __init__(self, claims, recount=None, **settings):
+    def __init__(self, claims, recount=None):
         self.events, self.provisioner = [], claims.provisioner
         self.recount = recount or Recount(claims.provisioner.store)
-        self.space = space.Space(self.provisioner, self.recount, self.announce, **settings)
+        self.space = space.Space(self.provisioner, self.recount, self.announce)
         self.round()
 
     def announce(self, record, reason, message):
@@ -51,25 +52,25 @@ def allocate(folder, size):
         os.posix_fallocate(file.fileno(), 0, size)
 
 
-def test_the_trash_gives_way_to_a_claim_within_its_limit(claims):
-    trash = [claims.new(600 * MIB) for _ in range(2)]
-    for claim, size in zip(trash, (500 * MIB, 50 * MIB), strict=True):
-        allocate(claims.path(claim), size)
-        claims.provisioner.delete(claim.id, is_snapshot=False)
-    first, second = claims.new(600 * MIB), claims.new(600 * MIB)
-    with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):
-        Leader(claims, keeps_trash=True).beside(allocate, claims.path(first), 590 * MIB)
-    (claims.path(first) / "file").unlink()
+def test_a_write_takes_the_room_of_a_backups_snapshot_but_not_that_of_a_deleted_pvc(claims):
+    deleted, saved, writer = (claims.new(size * MIB) for size in (300, 200, 900))
+    allocate(claims.path(deleted), 250 * MIB)
+    claims.provisioner.delete(deleted.id, is_snapshot=False)
+    append(claims.path(saved) / "file", 100)
+    snapshot = claims.snapshot(saved, title=f"team/{BACKUP_PREFIX}1")
+    claims.provisioner.delete(snapshot.id, is_snapshot=True)
     leader = Leader(claims)
-    leader.round()
-    with (claims.path(first) / "sparse").open("wb") as sparse:
+    with (claims.path(writer) / "sparse").open("wb") as sparse:
         leader.beside(os.pwrite, sparse.fileno(), b"x", 590 * MIB)
+    os.unlink(sparse.name)
     assert leader.events == [], "neither a start nor a hole removes anything"
-    leader.beside(allocate, claims.path(second), 590 * MIB)
-    assert leader.events == [(space.REMOVED_REASON, trash[0].id)]
-    assert [record.id for record in claims.provisioner.store.all() if record.state is State.TRASHED] == [
-        trash[1].id
-    ]
+    free = Bricks(claims.provisioner.store.root).rooms()[0].free
+    leader.beside(allocate, claims.path(writer), free + 50 * MIB)
+    with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):
+        leader.beside(allocate, claims.path(writer), free + 200 * MIB)
+    assert leader.events == [(space.REMOVED_REASON, snapshot.id)]
+    assert claims.provisioner.store.refresh(deleted.id).state is State.TRASHED
+    assert (claims.path(deleted) / "file").stat().st_size == 250 * MIB
 
 
 def append(path, mib):
@@ -79,62 +80,21 @@ def append(path, mib):
 
 
 @pytest.mark.thorough
-def test_static_writes_and_restores_take_only_the_trash_that_helps(tmp_path):
+def test_a_job_starts_on_disks_that_a_killed_one_has_filled(tmp_path):
     with claims_on(tmp_path, "2x2", disk_size="600M") as claims:
-        static, volume = claims.pool.files(B) / "m", Volume(claims.pool.files(B) / "pods")
-        bricks, leader = Bricks(claims.provisioner.store.root), Leader(claims)
-        trash = [claims.new(100 * MIB) for _ in range(5)]
-        for claim, index in zip(trash, (1, 0, 1, 0, 1), strict=True):
-            fill_set(claims.path(claim), index, 70 * MIB)
-            claims.provisioner.delete(claim.id, is_snapshot=False)
-
-        def purged():
-            return [[claim.id for claim in trash].index(identity) for _, identity in leader.events]
-
-        logs = [fill_set(static, index, each.free - 30 * MIB) for index, each in enumerate(bricks.rooms())]
-        for _ in range(3):
-            leader.round()
-        assert purged() == [], "nothing waits"
-        for _ in range(10):
-            append(logs[0], 4)
-            leader.round()
-            if purged():
-                break
-        assert purged() == [1], "the oldest has nothing on that set"
-
-        with volume.workplace("restore", print) as place:
-            (place / "loaded").touch()
-            bricks.commit()
-            wait_for("the meters show the trash", lambda: room.available(volume).trash > 270 * MIB)
-            needed = room.available(volume).free + 30 * MIB
-            with room_requests.requesting(volume.scratch, 5000 * MIB):
-                leader.beside(room.make_room, volume, needed, print)
-            assert room.available(volume).free >= needed
-            assert (purged(), (place / "loaded").exists()) == ([1, 0], True)
-        wait_for("the requests end", lambda: not room_requests.pending(bricks.folder / volume.scratch.name))
-
-        def fill_up(paths):
-            for path in paths:
-                with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):  # noqa: PT012
-                    while True:
-                        append(path, 2)
-
-        def start_job():
-            with volume.workplace("next", print) as place:
-                room.make_room(volume, MIB, print)
-                for number in range(8):
-                    (place / str(number)).write_text("restored")
-
+        volume = Volume(claims.pool.files(B) / "pods")
+        Leader(claims)
         (killed := volume.scratch / "killed").mkdir()
         (killed / "lock").touch()
-        fill_up([fill_set(killed, index, MIB) for index in (0, 1)])
-        start_job()
+        for path in [fill_set(killed, index, MIB) for index in (0, 1)]:
+            with pytest.raises(OSError, match=os.strerror(errno.ENOSPC)):  # noqa: PT012
+                while True:
+                    append(path, 2)
+        with volume.workplace("next", print) as place:
+            room.make_room(volume, MIB, print)
+            for number in range(8):
+                (place / str(number)).write_text("restored")
         assert os.listdir(volume.scratch) == ["meter"]
-
-        fill_up(logs)
-        leader = Leader(claims)
-        leader.beside(start_job)
-        assert purged() == [2, 3], "new files need room on each set"
 
 
 @pytest.mark.thorough

@@ -25,7 +25,6 @@ from .rig.sandbox import STATE
 
 SOURCE_PVC = "old"
 PATIENCE_SECONDS = 200
-LOW_SHARE = 0.10
 
 
 class Snapshot(NamedTuple):
@@ -178,9 +177,5 @@ class Site:
             return command and command.words == ["backup", "now"]
         is_remains = place.startswith("pvc-remains-") and written.losses_before < self.losses
         is_trash = place in self.trashed or (is_remains and written.version in self.in_lost_snapshots)
-        if command:  # during a recovery, its Job purges in place of the controller
-            return is_trash and any("from the trash early" in process.output for process in command.processes)
-        if self.cluster.controller.ahead >= timedelta(TRASH_DAYS):
-            return is_trash or is_remains
-        is_awaited = any("to make room" in process.output for process in self.cluster.running)
-        return is_trash and (is_awaited or self._free_share < LOW_SHARE)
+        has_expired = self.cluster.controller.ahead >= timedelta(TRASH_DAYS)
+        return not command and has_expired and (is_trash or is_remains)

@@ -156,14 +156,15 @@ def test_the_report_names_what_only_one_side_knows(tmp_path):
     assert found.promised == 2 * MIB
 
 
-@pytest.mark.parametrize(("keeps_trash", "purgeable"), [(False, 300), (True, 0)])
-def test_the_report_offers_an_import_only_the_trash_that_may_go_early(tmp_path, keeps_trash, purgeable):
+def test_the_report_offers_an_import_only_the_room_of_what_is_discarded(tmp_path):
     provisioner = controller(tmp_path)
-    live, deleted = (created(provisioner, asked()) for _ in range(2))
-    provisioner.delete(deleted.id, is_snapshot=False)
-    sources = report.Sources(provisioner, {live.id: 20, deleted.id: 300}, 7, {}, None, keeps_trash)
+    live, deleted, discarded = (created(provisioner, asked()) for _ in range(3))
+    for claim in (deleted, discarded):
+        provisioner.delete(claim.id, is_snapshot=False)
+    provisioner.purge(discarded.id)
+    sources = report.Sources(provisioner, {live.id: 20, deleted.id: 300, discarded.id: 4000}, 7, {}, None)
     whole = report.report(sources, ())
-    assert (whole.trashed, whole.purgeable) == (300, purgeable)
+    assert (whole.trashed, whole.purgeable) == (4300, 4000)
 
 
 BEFORE, REMOUNTED, AFTER = (f"2026-01-01T00:00:0{second}Z" for second in (1, 2, 3))

@@ -2,7 +2,7 @@
 
 `provisioner` has the operations. `store` keeps the `records`, and `housekeeping` hands what has expired to
 `removal`. `recount` reads each `meter`, and the `auditor` counts the files when there are `doubts`.
-`space` keeps room for what is promised: its `purger` answers `shortages` from the `trash`. A Job has one of
+`space` keeps room for what is promised: its `purger` frees what the `trash` can spare. A Job has one of
 the `workplaces` in the `volume`, and asks for `room`.
 `copies` runs the jobs in which the `copy_engine` fills the `drafts` of snapshots and clones.
 

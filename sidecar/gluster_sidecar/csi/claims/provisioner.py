@@ -39,15 +39,30 @@ class Provisioner:
     def __init__(self, store: Store, copies: Copies, overcommit: int, clock: Callable[[], datetime]) -> None:
         self.store, self.copies, self.clock, self._overcommit = store, copies, clock, overcommit
         self._names, self._promises = Locks(), threading.Lock()
+        self._trashed: dict[Record, int] = {}
         self.asked: dict[str, float] = {}
         """When Kubernetes last asked for each ID to be created, by the monotonic clock."""
         self.unremoved: set[str] = set()
         """The IDs whose removal waits or fails, so that nobody waits for their room."""
 
     def allowed(self) -> int | None:
-        """The most bytes that may be promised."""
-        found = os.statvfs(self.store.root)
-        return found.f_blocks * found.f_frsize * self._overcommit // 100 if self._overcommit else None
+        """The most bytes that may be promised. What the trash keeps is not there to be promised."""
+        if not self._overcommit:
+            return None
+        volume = os.statvfs(self.store.root)
+        return max(0, volume.f_blocks * volume.f_frsize - self._kept()) * self._overcommit // 100
+
+    def _kept(self) -> int:
+        """The bytes of deleted PVCs and set-aside files. Each meter is read once, because nobody writes."""
+        known, earlier = self.store.all(), self._trashed
+        deleted = (record for record in known if record.state is State.TRASHED and not record.is_snapshot)
+        self._trashed = usage = {
+            record: earlier[record] if record in earlier else Meter(self.store.folder(record.id)).used()
+            for record in deleted
+            if not record.aside
+        }
+        aside = (record for record in known if record.aside and record.state is not State.REMOVING)
+        return sum(usage.values()) + sum(record.copied for record in aside)
 
     def promised(self) -> int:
         return sum(record.promised for record in self.store.all())
@@ -122,11 +137,13 @@ class Provisioner:
         more, allowed = record.promised - (before.promised if before else 0), self.allowed()
         with self._promises:
             if more and allowed is not None and (promised := self.promised()) + more > allowed:
+                kept = self._kept()
+                discard = f"free the {size(kept)} in the trash with `kubectl gluster claims discard`, "
                 raise Refusal(
                     Code.RESOURCE_EXHAUSTED,
                     f"{size(more)} more {NOT_PROMISED}: {size(promised)} of {size(allowed)} are already"
-                    f" requested, with overcommitPercent {self._overcommit}; delete PVCs or snapshots, add"
-                    " storage nodes or disk space, or raise that setting",
+                    f" requested, with overcommitPercent {self._overcommit}; {discard if kept else ''}"
+                    "delete PVCs or snapshots, add storage nodes or disk space, or raise that setting",
                 )
             self.store.note(record)
         return self.store.write(record)

@@ -1,4 +1,4 @@
-"""Tells a Job how much it can write, and gets it the room that the trash takes. Functions raise OSError."""
+"""Tells a Job how much it can write, and gets it the room that can be freed. Functions raise OSError."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from . import records, room_requests, trash, tree
 from .bricks import Bricks, Room
 from .meter import Meter
 from .records import Damaged, Record
+from .room_requests import Answerer
 from .store import Store
 
 POLL_SECONDS: Final = 0.2
@@ -41,7 +42,7 @@ class Available:
     free: int
     """The bytes of new files that fit now. A single file must also fit on its replica set."""
     trash: int
-    """An estimate of the bytes that `make_room` can add. It takes the trash to be spread like all files, and
+    """An estimate of the bytes that `make_room` can add. It takes them to be spread like all files, and
     counts the holes of sparse files."""
 
 
@@ -49,30 +50,30 @@ def available(volume: Volume) -> Available:
     """Writes nothing."""
     rooms = _rooms(volume)
     free = trash.writable(rooms)
-    if (policy := room_requests.read_policy(volume.hidden)) is None:
+    if room_requests.read_answerer(volume.hidden) is None:
         return Available(free, 0)
-    held = _expendable_bytes(volume, policy.keeps_trash)
     used = max(1, sum(room.size - room.free for room in rooms))
-    freed = {index: min(held, used) * (room.size - room.free) // used for index, room in enumerate(rooms)}
-    return Available(free, trash.writable(rooms, trash.Amounts(freed)) - free)
+    held = min(_purgeable_bytes(volume), used)
+    freed = [Room(room.size, room.free + held * (room.size - room.free) // used) for room in rooms]
+    return Available(free, trash.writable(freed) - free)
 
 
 def make_room(volume: Volume, needed: int, say: Callable[[str], None]) -> None:
     """Returns when `needed` bytes are free, or when no more room comes."""
-    if _free(volume) >= needed or (policy := room_requests.read_policy(volume.hidden)) is None:
+    if _free(volume) >= needed or (answerer := room_requests.read_answerer(volume.hidden)) is None:
         return
-    if policy.is_delegated:
-        _purge(volume, needed, policy.keeps_trash, say)
-    elif _may_suffice(_expendable_bytes(volume, policy.keeps_trash), _rooms(volume), needed):
-        say(f"Waiting for the controller to make room for {size(needed)} by purging trash")
+    if answerer is Answerer.JOBS:
+        _purge(volume, needed)
+    elif _may_suffice(_purgeable_bytes(volume), _rooms(volume), needed):
+        say(f"Waiting for the controller to make room for {size(needed)}")
         with room_requests.requesting(volume.scratch, needed):
             _wait(volume, needed)
 
 
 def delegate_to_jobs(volume: Volume) -> None:
-    """For a recovery: lets `make_room` purge by the controller's rules, until the controller is back."""
-    if policy := room_requests.read_policy(volume.hidden):
-        room_requests.write_policy(volume.hidden, policy._replace(is_delegated=True))
+    """For a recovery: lets `make_room` purge by itself, until the controller is back."""
+    if room_requests.read_answerer(volume.hidden):
+        room_requests.write_answerer(volume.hidden, Answerer.JOBS)
 
 
 def await_bricks(volume: Volume) -> None:
@@ -82,16 +83,16 @@ def await_bricks(volume: Volume) -> None:
         time.sleep(POLL_SECONDS)
 
 
-def _expendable_bytes(volume: Volume, keeps_trash: bool) -> int:
+def _purgeable_bytes(volume: Volume) -> int:
     known = _records(volume)
-    going = trash.purgeable(known, keeps_trash)
+    going = trash.purgeable(known)
     return sum(_usage(volume, record) for record in known if record.id in going)
 
 
 def _may_suffice(held: int, rooms: list[Room], needed: int) -> bool:
-    """Only the controller measures which replica sets have the trash, so it may be on any."""
-    anywhere = trash.Amounts(dict.fromkeys(range(len(rooms)), held))
-    return needed <= min(trash.writable(rooms, anywhere), sum(map(trash.spare, rooms)) + held)
+    """The bytes that are held may be on any replica set."""
+    anywhere = [Room(room.size, room.free + held) for room in rooms]
+    return needed <= min(trash.writable(anywhere), sum(map(trash.spare, rooms)) + held)
 
 
 def _wait(volume: Volume, needed: int) -> None:
@@ -105,19 +106,13 @@ def _wait(volume: Volume, needed: int) -> None:
         time.sleep(POLL_SECONDS)
 
 
-def _purge(volume: Volume, needed: int, keeps_trash: bool, say: Callable[[str], None]) -> None:
+def _purge(volume: Volume, needed: int) -> None:
     store, known = Store(volume.hidden), _records(volume)
-    doomed = trash.being_removed(known)
+    going = trash.purgeable(known)
     for record in known:
-        if record.id in doomed:
-            store.remove(record)
-    Bricks(volume.scratch).commit()
-    rooms, entries = _rooms(volume), trash.expendable(known, keeps_trash)
-    chosen = trash.Selector(volume.hidden).select(entries, len(rooms), trash.room_for_files(rooms, needed))
-    for entry in chosen or ():
-        say(f"{entry.title or entry.id} is removed from the trash early, because the restore needs its space")
-        store.remove(store.move(entry, State.REMOVING))
-    if chosen:
+        if record.id in going:
+            store.remove(record if record.state is State.REMOVING else store.move(record, State.REMOVING))
+    if going:
         Bricks(volume.scratch).commit()
         _wait(volume, needed)
 

@@ -13,8 +13,9 @@ import secrets
 import struct
 from collections.abc import Iterator
 from contextlib import contextmanager
+from enum import StrEnum
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from . import meter
 
@@ -23,15 +24,16 @@ _FLOCK: Final = struct.Struct("hhqqi4x")
 _SLOTS, _SLOT_BYTES = 1 << 14, 1 << 48
 
 
-class Policy(NamedTuple):
-    """An attribute of the claims' folder. Every replica set has it, so it survives the loss of one."""
+class Answerer(StrEnum):
+    """Who answers the requests. It is an attribute of the claims' folder, which every replica set has, so it
+    survives the loss of one."""
 
-    keeps_trash: bool
-    is_delegated: bool = False
-    """Whether Jobs purge the trash themselves, because a recovery has closed the volume to the controller."""
+    CONTROLLER = "controller"
+    JOBS = "jobs"
+    """A recovery has closed the volume to the controller."""
 
 
-def read_policy(hidden: Path) -> Policy | None:
+def read_answerer(hidden: Path) -> Answerer | None:
     """Returns None if no controller has offered to answer requests."""
     try:
         words = os.getxattr(hidden, _POLICY).split()
@@ -39,12 +41,11 @@ def read_policy(hidden: Path) -> Policy | None:
         if error.errno not in (errno.ENOENT, errno.ENODATA, errno.EOPNOTSUPP):
             raise
         return None
-    return Policy(b"purge" not in words, b"jobs" in words)
+    return Answerer.JOBS if b"jobs" in words else Answerer.CONTROLLER
 
 
-def write_policy(hidden: Path, policy: Policy) -> None:
-    text = f"{'keep' if policy.keeps_trash else 'purge'} {'jobs' if policy.is_delegated else 'controller'}"
-    os.setxattr(hidden, _POLICY, text.encode())
+def write_answerer(hidden: Path, answerer: Answerer) -> None:
+    os.setxattr(hidden, _POLICY, answerer.encode())
 
 
 @contextmanager

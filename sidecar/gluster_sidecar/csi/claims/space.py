@@ -1,5 +1,4 @@
-"""Keeps the bytes and inodes that are promised: the trash gives way, and no claim takes the others'
-inodes."""
+"""Keeps the bytes and inodes that are promised to each PVC."""
 
 from __future__ import annotations
 
@@ -53,7 +52,6 @@ class Space:
     provisioner: Provisioner
     recount: Recount
     announce: Callable[[Record, str, str], None]
-    keeps_trash: bool = False
     _terms: dict[str, dict[str, int]] = field(default_factory=dict)
     _purger: Purger = field(init=False)
 
@@ -70,7 +68,7 @@ class Space:
         balances = inode_balances({claim.id: claim.size for claim in claims}, self.recount.names, volume)
         lacks_inodes = volume.f_ffree < sum(max(0, balance) for balance in balances.values())
         self.recount.is_urgent = lacks_inodes
-        backed = self._purger.round(claims, self.keeps_trash)
+        backed = self._purger.round(claims)
         self._terms = {identity: terms for identity, terms in self._terms.items() if identity in balances}
         for claim in claims:
             with _logging_errors(claim):
@@ -97,5 +95,6 @@ class Space:
         self.announce(
             record,
             REMOVED_REASON,
-            f"{record.title or record.id} ({used}) is removed from the trash early, because {cause}",
+            f"{record.title or record.id} ({used}), a snapshot that a backup had left for the next one, is"
+            f" removed because {cause}",
         )

@@ -39,8 +39,7 @@ def main() -> int:
     parser.add_argument("--storage-class", required=True)
     for number in ("--trash-days", "--overcommit-percent", "--copy-rate"):
         parser.add_argument(number, type=int, required=True)
-    for switch in ("--evict", "--keep-trash"):
-        parser.add_argument(switch, action="store_true")
+    parser.add_argument("--evict", action="store_true")
     options = Options(**vars(parser.parse_args()))
     stop = threading.Event()
     signals.on_stop(stop.set)

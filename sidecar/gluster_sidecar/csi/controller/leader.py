@@ -61,7 +61,6 @@ class Options:
     copy_rate: int
     """MB a second."""
     evict: bool
-    keep_trash: bool = False
 
 
 def _now() -> datetime:
@@ -86,7 +85,7 @@ class Leader:
         self._set_aside = set_aside_watcher.SetAsideWatcher(store)
         self._cluster = Cluster(api, namespace)
         self.is_ephemeral = self._cluster.is_ephemeral
-        self._space = space.Space(self.provisioner, self._recount, self._announce, options.keep_trash)
+        self._space = space.Space(self.provisioner, self._recount, self._announce)
         self._outbox = EventRecorder(api, pod, USERS_SECONDS)
         self._evictions = Evictions(api, self._outbox)
         self._detacher = Detacher(api, namespace, self._warn_claim)
@@ -181,7 +180,6 @@ class Leader:
             self._options.trash_days,
             self._cluster.volumes(),
             self._cluster.snapshots(),
-            self._options.keep_trash,
             self._removals.progress(),
         )
 

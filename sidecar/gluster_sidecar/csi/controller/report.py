@@ -40,7 +40,6 @@ class Sources:
     trash_days: int
     volumes: Users
     snapshots: Users
-    keeps_trash: bool = False
     removals: Mapping[str, Removed] = field(default_factory=dict)
 
 
@@ -106,7 +105,7 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
     provisioner, known = sources.provisioner, sources.provisioner.store.all()
     set_aside = sorted((record for record in known if record.aside), key=lambda record: record.created)
     owners = [record for record in known if not (record.is_view or record.aside)]
-    purgeable = trash.purgeable(known, sources.keeps_trash)
+    purgeable = trash.purgeable(known)
     aside_entries = tuple(map(_set_aside_entry, reversed(set_aside)))
 
     def used(*states: State) -> int:

@@ -20,7 +20,7 @@ MOST_NAMED: Final = 5
 MOST_DELETED: Final = 0.1
 """The share of a PVC's files or bytes that is deleted without a question."""
 LEAST_PORTION: Final = 64 << 20
-"""Smaller ones would take so long that the trash had better give way."""
+"""Smaller ones would take so long that the backups' snapshots had better give way."""
 MOST_PORTIONS: Final = 100
 """On a volume that the change fills up, a portion has this part of the new bytes."""
 
@@ -159,16 +159,14 @@ class Plan:
             return f"{line}, which is NOT enough"
         if self.shortage:
             return f"{line}, which is enough only if the files are sparse"
-        return (
-            f"{line}, so deleted PVCs may leave the trash early" if self.needs.peak > self.room.free else line
-        )
+        return f"{line}, once the controller has freed more" if self.needs.peak > self.room.free else line
 
     def require_allowed(self, terms: Terms) -> None:
         """Raises Refused or NeedsConsent."""
         if self.shortage > self.holes:
             raise Refused(
                 f"{self.title} needs {size(self.shortage)} more than the volume has free: enlarge the"
-                " disks, or discard what `kubectl gluster claims set-aside` lists"
+                " disks, or discard what `kubectl gluster claims trash` and `claims set-aside` list"
             )
         if (pods := terms.writers.get(self.title)) and not (terms.in_use or self.only_adds):
             raise Refused(in_use(self.title, pods))

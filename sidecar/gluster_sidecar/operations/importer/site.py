@@ -42,7 +42,7 @@ class ImportSite:
         return Available(state.f_bavail * state.f_frsize, self.about.trash)
 
     def make_room(self, needed: int) -> None:
-        """The trash gives way to the writes of a PVC by itself."""
+        """The controller frees what it can when the writes of a PVC wait."""
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:

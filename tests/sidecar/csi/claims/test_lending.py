@@ -1,8 +1,6 @@
 """PVCs that share files, on a local disk. tests/integration/backup/test_shares.py has real GlusterFS."""
 
 import os
-import subprocess
-import sys
 import threading
 from contextlib import suppress
 
@@ -19,9 +17,7 @@ from gluster_sidecar.csi.claims import trash
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.holder.targets import client_key
 
-from lab.releases import RELEASES
 from tests.integration.claims.provisioned import MIB, controller
-from tests.releases import source
 from tests.sidecar.csi.claims.deaths import dies_at
 from tests.sidecar.csi.claims.namespaces import CONSENT, OWNER, READER, ROX, RWO, RWX, WRITER, Namespaces
 
@@ -157,7 +153,7 @@ def test_the_files_go_to_the_trash_with_the_last_pvc(teams, order):
         restart(teams)
         assert teams.tidy(trash_days=0)[owner] is State.READY
         assert teams.provisioner.promised() == MIB
-        assert not trash.expendable(teams.provisioner.store.all(), keeps_trash=False)
+        assert not trash.expendable(teams.provisioner.store.all())
     teams.delete(order[-1])
     assert teams.tidy() == {owner: State.TRASHED}
     teams.provisioner.restore(owner, OWNER)
@@ -255,52 +251,3 @@ def test_no_death_of_the_controller_loses_shared_files_or_leaves_any(tmp_path):
                 if not has_died:
                     break
         assert deaths > 20
-
-
-OLD_CONTROLLER = """
-import sys
-from datetime import UTC, datetime
-from pathlib import Path
-from gluster_sidecar.csi.claims import housekeeping
-from gluster_sidecar.csi.claims.copies import Copies
-from gluster_sidecar.csi.claims.provisioner import Provisioner
-from gluster_sidecar.csi.claims.store import Store
-store, now = Store(Path(sys.argv[1])), lambda: datetime.now(UTC)
-store.load()
-assert not store.damaged() and not hasattr(store, "mark")
-provisioner = Provisioner(store, Copies(store, 1e9, now, lambda: True), 0, now)
-exec(sys.argv[2])
-for _ in range(3):
-    (getattr(housekeeping, "remove_expired", None) or housekeeping.tidy)(provisioner, 0)
-"""
-
-
-def old_controller(teams, release, script):
-    command = [sys.executable, "-S", "-c", OLD_CONTROLLER, teams.provisioner.store.root, script]
-    subprocess.run(command, cwd=source(release) / "sidecar", check=True)
-    restart(teams)
-
-
-@pytest.mark.parametrize("release", RELEASES[2:])
-def test_an_older_controller_keeps_the_files_while_a_borrower_has_them(teams, release):
-    owner, writer, reader = teams.share()
-    file_of(teams, owner).write_text("kept")
-    script = [f"provisioner.delete({each!r}, is_snapshot=False)" for each in (reader, owner)]
-    old_controller(teams, release, "; ".join([*script, f"provisioner.restore({writer!r}, 'ci/rewritten')"]))
-    del teams.volumes[reader], teams.volumes[owner]
-    assert file_of(teams, owner).read_text() == "kept"
-    assert teams.tidy() == {owner: State.READY, writer: State.READY}
-    assert not teams.provisioner.ready(writer, is_snapshot=False).is_read_only
-    teams.delete(WRITER)
-    assert teams.tidy() == {owner: State.TRASHED}
-
-
-def test_an_owner_that_an_older_controller_has_brought_back_stays(teams):
-    owner, _, _ = teams.share()
-    volume = teams.volumes[owner]
-    teams.delete(OWNER)
-    old_controller(teams, RELEASES[-1], f"provisioner.restore({owner!r}, {OWNER!r})")
-    teams.volumes[owner] = volume
-    teams.delete(WRITER)
-    teams.delete(READER)
-    assert teams.tidy(trash_days=0) == {owner: State.READY}

@@ -98,7 +98,7 @@ def test_a_folder_without_a_usable_record_is_named_and_kept(tmp_path, damage):
     assert (tmp_path / record.id / "data").is_dir()
 
 
-def test_promises_are_bounded_and_the_trash_is_none(tmp_path):
+def test_promises_are_bounded_and_an_empty_pvc_in_the_trash_takes_nothing(tmp_path):
     provisioner = controller(tmp_path, overcommit=50)
     first = created(provisioner, asked(provisioner.allowed() - MIB))
     for too_much in (
@@ -111,6 +111,19 @@ def test_promises_are_bounded_and_the_trash_is_none(tmp_path):
     assert os.listdir(tmp_path) == [first.id]
     provisioner.delete(first.id, is_snapshot=False)
     assert created(provisioner, asked(2 * MIB)).state is State.READY
+
+
+def test_a_pvc_waits_for_the_room_that_the_trash_keeps(tmp_path):
+    provisioner = controller(tmp_path, overcommit=100)
+    everything = provisioner.allowed()
+    first = created(provisioner, asked(everything))
+    Meter(tmp_path / first.id).set(base=5 * MIB)
+    provisioner.delete(first.id, is_snapshot=False)
+    with pytest.raises(Refusal, match="free the 5 MiB in the trash with `kubectl gluster claims discard`"):
+        created(provisioner, asked(everything - 4 * MIB))
+    assert provisioner.allowed() == everything - 5 * MIB
+    provisioner.purge(first.id)
+    assert created(provisioner, asked(everything)).state is State.READY
 
 
 def test_a_snapshot_stays_while_a_claim_shows_it(tmp_path):

@@ -27,7 +27,6 @@ def plan_lines(affected: Sequence[AffectedClaim], recovery: Recovery, view: View
         lost = len(recovery.sets) if recovery.phase is Phase.BRICKS else 0
         needed = room_needed(restored, lost / max(1, len(view.sets)), recovery.rolled_back)
         yield from _room_lines(needed, view.sets)
-        yield "Deleted PVCs leave the trash early if the restore needs their room, unless keepTrash is set."
     if view.backups and not recovery.restores:
         yield "No PVC is restored. Each gets no new backup until you repair it or accept the loss."
 
@@ -44,7 +43,7 @@ def _room_lines(needed: int, sets: Sequence[Set]) -> Iterator[str]:
     rows = [(str(number), size(free[number]), size(shares[number])) for number in free]
     yield from ("", *table([("REPLICA SET", "AVAILABLE", "TO RESTORE"), *rows]), "")
     if (lacking := needed - sum(free.values())) > 0:
-        yield f"The room does NOT suffice, unless the trash frees {size(lacking)}: raise diskSizeGb first."
+        yield f"The room does NOT suffice, by {size(lacking)}: raise diskSizeGb first."
     else:
         yield f"The room suffices: the restore needs about {size(needed)}."
         for number in (number for number in free if shares[number] == free[number]):
