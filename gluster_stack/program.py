@@ -13,6 +13,7 @@ from gluster_stack.config.load import StackConfig, line, load_context
 from gluster_stack.connection.cluster_identity import same_cluster
 from gluster_stack.connection.placement import read_placements
 from gluster_stack.connection.providers import kubernetes_provider
+from gluster_stack.progress.multi_attached import say_multi_attached
 from gluster_stack.progress.preview import say_cost
 from gluster_stack.progress.watcher import say_why
 
@@ -38,6 +39,7 @@ def deploy(
         "gluster", config.cluster, options, say=None if args else line, placements=placements
     )
     say_cost(cluster, config.cluster, context)
+    say_multi_attached(cluster, config.cluster.namespace, context)
     say_why(cluster, config.cluster, context)
     for name, value in cluster.outputs().items():
         pulumi.export(name, value)

@@ -14,10 +14,11 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.common.kube.attachments import Attachments
 from gluster_sidecar.common.kube.client import Api
-from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
+from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION, driver_name
 from gluster_sidecar.contract.attachments import OUT_OF_SERVICE
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi.controller.cluster import Cluster
 from gluster_sidecar.csi.controller.detacher import Detacher
 from gluster_sidecar.csi.plugin.attacher import Attacher
 from gluster_sidecar.csi.target_store import Record
@@ -50,14 +51,13 @@ def api(plane):
 def new_volume(api):
     names = []
 
-    def create(modes=("ReadWriteOnce",), is_new=True):
+    def create(modes=("ReadWriteOnce",)):
         names.append(name := f"pvc-{secrets.token_hex(4)}")
-        attributes = {MULTI_ATTACH_ANNOTATION: "false"} if is_new else {}
         spec = {
             "accessModes": modes,
             "capacity": {"storage": "1Gi"},
             "claimRef": {"namespace": "default", "name": name},
-            "csi": {"driver": "any", "volumeHandle": name, "volumeAttributes": attributes},
+            "csi": {"driver": driver_name("default"), "volumeHandle": name},
         }
         api.create("/api/v1/persistentvolumes", {"metadata": {"name": name}, "spec": spec})
         api.create(f"{CORE}/persistentvolumeclaims", claim(name, storage_class="", accessModes=modes))
@@ -138,8 +138,8 @@ def test_a_delayed_detach_fails_after_a_new_publish(api, machines, new_volume):
         attachments.write(before, ())
 
 
-def test_an_annotation_switches_a_claim_that_an_earlier_release_has_mounted(api, machines, new_volume):
-    (first, second), volume = machines, new_volume(is_new=False)
+def test_an_annotation_allows_several_nodes_and_running_pods_keep_their_mounts(api, machines, new_volume):
+    (first, second), volume = machines, new_volume()
 
     def annotate(value):
         change = {"metadata": {"annotations": {MULTI_ATTACH_ANNOTATION: value}}}
@@ -147,6 +147,8 @@ def test_an_annotation_switches_a_claim_that_an_earlier_release_has_mounted(api,
 
     first.record.put(f"/app/{volume}/mount", USE)
     assert first.attacher.sweep()
+    assert_waits(second, volume, first)
+    annotate("true")
     second.mount(volume)
     annotate("never")
     with pytest.raises(Refusal, match="multi-attach='never' must be true"):
@@ -154,6 +156,17 @@ def test_an_annotation_switches_a_claim_that_an_earlier_release_has_mounted(api,
     annotate("False")
     second.mount(volume)  # the kubelet has restarted
     assert_waits(second, volume, first, "next")
+
+
+def test_the_controller_annotates_a_volume_whose_class_allowed_several_nodes(api, machines, new_volume):
+    (first, second), (allowed, other) = machines, (new_volume(), new_volume())
+    cluster = Cluster(api, "default")
+    wait_for("the volumes are known", lambda: other in (cluster.volumes() or ()))
+    cluster.allow_several_nodes({allowed})
+    for volume in (allowed, other):
+        first.mount(volume)
+    second.mount(allowed)
+    assert_waits(second, other, first)
 
 
 def test_readers_join_a_writer_only_with_read_only_many(machines, new_volume):
@@ -177,7 +190,9 @@ def test_nothing_is_mounted_while_the_api_is_away(api, tmp_path):
 def test_a_silent_machine_keeps_a_claim_until_it_and_its_pod_are_given_up(
     api, machines, new_volume, is_deleted
 ):
-    (first, second), idle, busy, shared = machines, new_volume(), new_volume(), new_volume(is_new=False)
+    (first, second), idle, busy, shared = machines, new_volume(), new_volume(), new_volume()
+    allowed = {"metadata": {"annotations": {MULTI_ATTACH_ANNOTATION: "true"}}}
+    api.merge(f"{CORE}/persistentvolumeclaims/{shared}", allowed)
     for machine in machines:
         api.create("/api/v1/nodes", {"metadata": {"name": machine.name}})
         machine.mount(shared)

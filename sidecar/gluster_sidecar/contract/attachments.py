@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any, Final
 
-from .objects import MULTI_ATTACH_ANNOTATION
+from .objects import DOMAIN, MULTI_ATTACH_ANNOTATION
 from .refusal import invalid
 
 LEASE_PREFIX: Final = "gluster-attachment-"
 """With a PersistentVolume's UID, it names the Lease that lists the Kubernetes nodes which have mounted it."""
+LEASE_LABEL: Final = f"{DOMAIN}/attachment"
+"""Its value is new with each write. So each gets a new version, and a request that was delayed fails."""
+CLAIM_ANNOTATION: Final = f"{DOMAIN}/claim"
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 """The taint with which an operator tells Kubernetes that a Kubernetes node is off."""
 FORGET_SECONDS: Final = 3600.0
@@ -26,13 +29,14 @@ def is_single_node(modes: Collection[str]) -> bool:
 
 
 def is_exclusive(volume: Mapping[str, Any], claim: Mapping[str, Any]) -> bool:
-    """Whether a second Kubernetes node must wait. The PVC's annotation overrides the PersistentVolume's
-    attribute of the same name, which volumes from before 0.4.0 lack. Raises Refusal for a bad value."""
-    attributes = volume["spec"]["csi"].get("volumeAttributes") or {}
-    marks = {**attributes, **(claim["metadata"].get("annotations") or {})}
+    """Whether a second Kubernetes node must wait. The PVC's annotation overrides the PersistentVolume's, and
+    that its attribute of the same name. Raises Refusal for a bad value."""
+    marks = volume["spec"]["csi"].get("volumeAttributes") or {}
+    for item in (volume, claim):
+        marks = marks | (item["metadata"].get("annotations") or {})
     return is_single_node(volume["spec"]["accessModes"]) and not parse_switch(
         f"PVC {claim['metadata']['name']}: {MULTI_ATTACH_ANNOTATION}",
-        marks.get(MULTI_ATTACH_ANNOTATION, "true"),
+        marks.get(MULTI_ATTACH_ANNOTATION, "false"),
     )
 
 

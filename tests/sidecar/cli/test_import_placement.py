@@ -13,8 +13,8 @@ from tests.e2e.claims.teams import claim, pod
 ONCE, MANY = "ReadWriteOnce", "ReadWriteMany"
 DRIVERS = {
     "foreign": {"driver": "other"},
-    "lenient": {"driver": driver_name("gluster")},
-    "exclusive": {"driver": driver_name("gluster"), "volumeAttributes": {MULTI_ATTACH_ANNOTATION: "false"}},
+    "lenient": {"driver": driver_name("gluster"), "volumeAttributes": {MULTI_ATTACH_ANNOTATION: "true"}},
+    "exclusive": {"driver": driver_name("gluster")},
 }
 
 
@@ -30,7 +30,7 @@ def machine(phase="Running", **modes):
         if path.endswith("/pods"):
             return {"items": [app(n, name, phase) for n, name in enumerate(modes, 1)]}
         name = query["fieldSelector"].partition("=")[2]
-        return {"items": [{"spec": {"csi": DRIVERS[name], "accessModes": [modes[name]]}}]}
+        return {"items": [{"metadata": {}, "spec": {"csi": DRIVERS[name], "accessModes": [modes[name]]}}]}
 
     claims = [claim(name, mode=mode, volumeName=name) for name, mode in modes.items()]
     return node_name_for(SimpleNamespace(namespace="gluster", get=get), "team", claims)

@@ -58,7 +58,7 @@ def test_a_bad_class_is_refused_with_its_cause(tmp_path, fields, words):
     ("modes", "parameters", "mark"),
     [
         ([MODE.SINGLE_NODE_WRITER], {}, "false"),
-        ([MODE.SINGLE_NODE_WRITER], {"multiAttach": "true"}, None),
+        ([MODE.SINGLE_NODE_WRITER], {"multiAttach": "true"}, "true"),
         ([MODE.SINGLE_NODE_WRITER, MODE.MULTI_NODE_MULTI_WRITER], {}, None),
     ],
 )

@@ -16,16 +16,13 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar.contract import DOMAIN
-from gluster_sidecar.contract.attachments import LEASE_PREFIX
+from gluster_sidecar.contract.attachments import CLAIM_ANNOTATION, LEASE_LABEL, LEASE_PREFIX
 
 from . import Object
 from .client import Api, find
 from .informer import Informer
 
-LABEL: Final = f"{DOMAIN}/attachment"
-"""Its value is new with each write. So each gets a new version, and a request that was delayed fails."""
 FENCE_LABEL: Final = f"{DOMAIN}/fence"
-_CLAIM: Final = f"{DOMAIN}/claim"
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +51,7 @@ def parse(lease: Object) -> Attachment:
     return Attachment(
         volume=next((owner["name"] for owner in metadata.get("ownerReferences") or ()), ""),
         uid=metadata["name"].removeprefix(LEASE_PREFIX).partition(".")[0],
-        claim=(metadata.get("annotations") or {}).get(_CLAIM, ""),
+        claim=(metadata.get("annotations") or {}).get(CLAIM_ANNOTATION, ""),
         node_names=frozenset(filter(None, holders.split(","))),
         version=metadata["resourceVersion"],
         is_fence=FENCE_LABEL in (metadata.get("labels") or {}),
@@ -104,8 +101,8 @@ class Attachments:
         metadata = {
             "name": name,
             "resourceVersion": before.version,
-            "labels": {LABEL: secrets.token_hex(8), **dict.fromkeys(marks, "")},
-            "annotations": {_CLAIM: before.claim},
+            "labels": {LEASE_LABEL: secrets.token_hex(8), **dict.fromkeys(marks, "")},
+            "annotations": {CLAIM_ANNOTATION: before.claim},
             "ownerReferences": [owner],
         }
         lease = {"metadata": metadata, "spec": {"holderIdentity": ",".join(sorted(node_names))}}

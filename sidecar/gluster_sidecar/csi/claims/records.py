@@ -73,8 +73,6 @@ class Record:
     """The name of the folder. This and the next two fields are not in the file."""
     state: State = State.CREATING
     trashed: datetime | None = None
-    is_exclusive: bool = False
-    """Whether one node mounts it at a time. No claim from before 0.4.0 has that."""
     aside: SetAside | None = None
     """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
     it for an orphan and keeps it. `copied` is its usage."""

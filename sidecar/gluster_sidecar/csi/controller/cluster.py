@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final
 
@@ -9,7 +10,7 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import marks
-from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, driver_name
+from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, MULTI_ATTACH_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.contract.pvc_metadata import Metadata, lasting
@@ -97,6 +98,14 @@ class Cluster:
     def old_plugins(self) -> tuple[str, ...]:
         return tuple(sorted({pod["machine"] for pod in self._old_plugins.known() or ()} - {""}))
 
+    def allow_several_nodes(self, handles: Collection[str]) -> None:
+        """Annotates these volumes, if they say nothing about it: 0.4.0 left the class parameter `multiAttach`
+        out of the attributes, which cannot change. Raises ApiError."""
+        for volume in self._volumes.known() or ():
+            if volume["handle"] in handles and not volume["says_multi_attach"]:
+                change = {"metadata": {"annotations": {MULTI_ATTACH_ANNOTATION: "true"}}}
+                self._api.merge(f"{_VOLUMES}/{volume['metadata']['name']}", change)
+
     def has_snapshots_api(self) -> bool:
         """Raises ApiError."""
         return find(self._api, SNAPSHOTS_API) is not None
@@ -144,8 +153,11 @@ class Cluster:
     def _volume(self, item: Object) -> Object:
         csi = item["spec"].get("csi") or {}
         handle = csi.get("volumeHandle", "") if csi.get("driver") == self._driver else ""
-        owner = (csi.get("volumeAttributes") or {}).get(OWNER_ATTRIBUTE, "")
-        return _reduced(item, handle, item["spec"].get("claimRef")) | {"owner": owner}
+        attributes, annotations = csi.get("volumeAttributes") or {}, item["metadata"].get("annotations") or {}
+        return _reduced(item, handle, item["spec"].get("claimRef")) | {
+            "owner": attributes.get(OWNER_ATTRIBUTE, ""),
+            "says_multi_attach": MULTI_ATTACH_ANNOTATION in attributes | annotations,
+        }
 
     def _content(self, item: Object) -> Object:
         handle = (item.get("status") or {}).get("snapshotHandle") or item["spec"]["source"].get(

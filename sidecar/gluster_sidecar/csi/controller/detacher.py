@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 from gluster_sidecar.common.kube import Object
-from gluster_sidecar.common.kube.attachments import LABEL, Attachment, Attachments
+from gluster_sidecar.common.kube.attachments import Attachment, Attachments
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
-from gluster_sidecar.contract.attachments import FORGET_SECONDS, OUT_OF_SERVICE
+from gluster_sidecar.contract.attachments import FORGET_SECONDS, LEASE_LABEL, OUT_OF_SERVICE
 from gluster_sidecar.errors import ApiError
 
 log = logging.getLogger(__name__)
@@ -22,8 +22,8 @@ FENCE_SECONDS: Final = 15.0
 """The storage nodes get this long to fence a Kubernetes node, in case that it is not really off."""
 DETACHED: Final = "node {} is deleted or out of service, so another node may mount this PVC now"
 SHARED: Final = (
-    "this ReadWriteOnce PVC is mounted on {} at once, which can damage a database. To allow one node at"
-    f" a time, annotate it with {MULTI_ATTACH_ANNOTATION}=false"
+    "this ReadWriteOnce PVC is mounted on {} at once, which can damage a database. A new pod waits until"
+    f" one node is left, unless {MULTI_ATTACH_ANNOTATION} is true for the PVC"
 )
 
 Warn = Callable[[str, str, str], None]
@@ -38,7 +38,7 @@ class Detacher:
     ) -> None:
         self._api, self._warn, self._clock = api, warn, clock
         self._attachments = Attachments(api, namespace)
-        self._leases = self._attachments.informer(LABEL)
+        self._leases = self._attachments.informer(LEASE_LABEL)
         self._nodes = Informer(api, "/api/v1/nodes", {}, lambda: None, keep=_node)
         self._fenced_at: dict[str, float] = {}
         """Since when each fence has been in its present state, by its name."""

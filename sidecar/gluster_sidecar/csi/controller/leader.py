@@ -122,6 +122,7 @@ class Leader:
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
         self._every(stop, "marks", 1.0, self._note_marks)
         self._every(stop, "metadata", 1.0, self._note_metadata)
+        self._every(stop, "multi-attach", 5.0, self._allow_several_nodes)
         self._every(stop, "report", 2.0, self._publish)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
@@ -208,6 +209,10 @@ class Leader:
                 with suppress(OSError, Damaged, Refusal), store.locked(known.id) as record:
                     if record is not None and record.state is State.READY:
                         store.write(replace(record, metadata=metadata))
+
+    def _allow_several_nodes(self) -> None:
+        records = self.provisioner.store.all()
+        self._cluster.allow_several_nodes({record.id for record in records if record.parameters.multi_attach})
 
     def _offer_snapshots(self) -> None:
         if self._offered_term != self._term and self._cluster.snapshots() is not None:

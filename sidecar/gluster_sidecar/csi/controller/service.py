@@ -69,8 +69,8 @@ def attributes(record: Record) -> dict[str, str]:
         marks[claims.OWNER_ATTRIBUTE] = record.lender
     if len(record.modes) > 1:
         marks[claims.MODES_ATTRIBUTE] = ",".join(record.modes)
-    if record.is_exclusive:
-        marks[MULTI_ATTACH_ANNOTATION] = "false"
+    if is_single_node(record.modes):
+        marks[MULTI_ATTACH_ANNOTATION] = str(record.parameters.multi_attach).lower()
     return {volume_attributes.DIRECTORY: claims.directory(record.shown), **marks}
 
 
@@ -138,7 +138,6 @@ class Controller:
             options=tuple(asked.volume_capabilities[0].mount.mount_flags),
             source=source,
             is_view=is_restore and modes == ("ReadOnlyMany",),
-            is_exclusive=is_single_node(modes) and not parameters.multi_attach,
         )
         if known and known.lender:  # its owner has consented
             wanted = known
