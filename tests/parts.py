@@ -108,6 +108,7 @@ PARTS = {
         [file for file in files("engine/test_*.py") if file not in STORM + REFUSALS + CHANGES], SIDE_BY_SIDE
     ),
     "life": Part(e2e("life")),
+    "maintenance-dead-nodes": Part(e2e("dead_nodes"), ("-rP",)),
     "maintenance": Part(e2e("maintenance"), ("-rP",)),
     "maintenance-reboots": Part(REBOOTS),
     "pods": Part([*files("sidecar/csi/test_*.py"), *e2e("evictions"), *e2e("pods")]),

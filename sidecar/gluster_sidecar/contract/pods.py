@@ -16,3 +16,9 @@ def node_name_of(pod: Mapping[str, Any]) -> str:
         case {"nodeSelectorTerms": [{"matchFields": [{"operator": "In", "values": [str(node_name)]}]}]}:
             return node_name
     return str(pod["spec"].get("nodeName") or "")
+
+
+def is_unreachable(node: Mapping[str, Any]) -> bool:
+    """Whether the kubelet of this Node has stopped reporting."""
+    conditions = (node.get("status") or {}).get("conditions") or ()
+    return any(item["type"] == "Ready" and item["status"] == "Unknown" for item in conditions)

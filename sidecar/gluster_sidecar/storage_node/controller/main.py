@@ -30,6 +30,7 @@ from gluster_sidecar.storage_node import planner
 
 from . import daemon_watcher, node_watcher, released_volumes
 from .clock_watcher import ClockWatcher
+from .dead_node_watcher import DeadNodeWatcher
 from .execute import Executor
 from .job_watcher import JobWatcher
 from .loop import Loop
@@ -136,6 +137,8 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     released_volumes.keep_free(api, settings.namespace, lambda: loop.lease.held(clock.now()), loop.stop)
     jobs = JobWatcher(api, settings, Events(outbox, settings.namespace))
     jobs.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
+    dead_nodes = DeadNodeWatcher(api, settings.namespace, Events(outbox, settings.namespace))
+    dead_nodes.start(lambda: pods.known() or [], lambda: loop.lease.held(clock.now()), loop.stop)
     WorkloadWatcher(api, settings, to_users).start(lambda: loop.lease.held(clock.now()), loop.stop)
     clocks = ClockWatcher(api, settings.namespace)
     clocks.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)

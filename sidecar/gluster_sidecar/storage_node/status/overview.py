@@ -27,6 +27,7 @@ from gluster_sidecar.storage_node.report.loss import describe_loss, way_out
 
 from . import backup, copies, rollout, shared_disks
 from .clocks import clock_troubles
+from .dead_nodes import dead_node_troubles
 from .objects import Objects
 from .phrases import parse_time, short
 from .snapshot import ClusterSnapshot, picture
@@ -71,6 +72,7 @@ def status(objects: Objects) -> View:
         troubles=(
             *seen.value(STATUS_NAME, StatusKey.TROUBLE).splitlines(),
             *_unfiltered(objects),
+            *dead_node_troubles(objects),
             *clock_troubles(objects.maps),
             *rollout.obstacles(seen, shown),
         ),

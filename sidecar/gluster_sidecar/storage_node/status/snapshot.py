@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any, Final, TypeVar
 
 from gluster_sidecar.common.kube import Object, parse
-from gluster_sidecar.common.model import Brick, Cluster, Member, Plan, Pool, Task, TaskState, Volume
+from gluster_sidecar.common.model import Brick, Cluster, Member, Plan, Pod, Pool, Task, TaskState, Volume
 from gluster_sidecar.contract import (
     LEASE_NAME,
     PLAN_NAME,
@@ -101,12 +101,18 @@ def picture(objects: Objects) -> ClusterSnapshot:
         holds_lease=True,
     )
     kube_nodes = _by_name(objects.kube_nodes, "Node", wrong)
+
+    def host_of(pod: Pod) -> Host | None:
+        return _read(
+            lambda it: _host(it, kube_nodes, objects.at), pods.get(pod.name), f"Pod {pod.name}", wrong
+        )
+
     hosts = {}
     for node in members:
         pod = cluster.pod(node)
-        of_pod = pods.get(pod.name) if pod else None
-        named = f"Pod {pod.name}" if pod else f"the pod of storage node {node}"
-        host = _read(lambda it: _host(it, kube_nodes, objects.at), of_pod, named, wrong)
+        # A successor cannot be scheduled while its predecessor is stuck on a node that does not answer.
+        ending = [host_of(old) for old in cluster.pods if old.node == node and old.terminating]
+        host = next((old for old in ending if old and not old.answers), pod and host_of(pod))
         hosts[node] = replace(host or Host(silent="it has no pod"), pod=pod.name if pod else "")
     lease = _read(lambda it: dict(it.get("spec") or {}), objects.lease, f"Lease {LEASE_NAME}", wrong)
     return ClusterSnapshot(cluster, hosts, data, lease or {}, tuple(dict.fromkeys(wrong)))

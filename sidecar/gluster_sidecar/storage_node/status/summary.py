@@ -9,6 +9,7 @@ from typing import Final
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.storage_node.report.replicas import SERVES, CopyState
 
+from .dead_nodes import take_out_of_service
 from .phrases import duration
 from .view import Copy, Leader, Level, Set, Volume
 
@@ -167,11 +168,15 @@ def _weak(weak: Sequence[Set], sets: tuple[Set, ...]) -> str:
 
 def _heal(sets: tuple[Set, ...]) -> Iterator[str]:
     yield " ".join(("Wait for the copies to heal automatically.", *_keep(sets)))
-    copies = [copy for one in sets for copy in one.copies]
-    if away := [copy.node_name for copy in copies if copy.node_name and not copy.node_answers]:
+    yield from _move(sets)
+
+
+def _move(sets: tuple[Set, ...]) -> Iterator[str]:
+    copies = (copy for replica_set in sets for copy in replica_set.copies)
+    if away := next((copy.node_name for copy in copies if copy.node_name and not copy.node_answers), ""):
         yield (
-            f"If node {away[0]} is gone for good, delete it so that its pod is rescheduled: kubectl delete"
-            f" node {away[0]}"
+            f"Node {away} does not answer. A storage node on a cloud's disk moves by itself within about 15"
+            f" minutes. If you are sure that the machine is off, this is faster: {take_out_of_service(away)}"
         )
 
 
@@ -186,6 +191,7 @@ def _bring_back(sets: tuple[Set, ...]) -> Iterator[str]:
     gone = [copy for replica_set in sets if replica_set.available is False for copy in replica_set.copies]
     for copy in [copy for copy in gone if copy.state is not CopyState.IN_SYNC][:5]:
         yield f"Bring back {place(copy)}: {copy.why or copy.state}"
+    yield from _move(sets)
     if any(
         not any(copy.state in SERVES and not copy.arbiter for copy in replica_set.copies)
         for replica_set in sets

@@ -1,0 +1,32 @@
+"""Decides whether a storage pod may leave a Kubernetes node that does not answer. Pure.
+
+Kubernetes evicts the pod, but waits for the kubelet to confirm its end, and the disk stays attached for as
+long. Once the pod's object is gone, Kubernetes detaches the disk by force after six minutes. The machine may
+only be cut off, so that must end its access to the disk.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+FENCING_DRIVERS: Final = frozenset(
+    (
+        "pd.csi.storage.gke.io",
+        "ebs.csi.aws.com",
+        "disk.csi.azure.com",
+        "cinder.csi.openstack.org",
+        "dobs.csi.digitalocean.com",
+        "csi.hetzner.cloud",
+    )
+)
+"""The hypervisor attaches their disks. A machine that maps its own, as with Ceph or iSCSI, could write on."""
+
+
+def why_it_stays(driver: str, *, glusterd_answers: bool) -> str:
+    """Empty if the pod may go. `driver` is the disk's CSI driver, and empty for another kind of volume."""
+    if glusterd_answers:
+        return "its glusterd still answers, so only the kubelet is away"
+    if driver not in FENCING_DRIVERS:
+        kind = f"the driver {driver}" if driver else "a disk without a CSI driver"
+        return f"{kind} is not known to keep a second machine from writing to the disk"
+    return ""
