@@ -19,12 +19,10 @@ V0_1_0: Final = "c58f555"
 V0_2_0: Final = "b3f7e1f"
 V0_3_0: Final = "297b11a5"
 V0_4_0: Final = "98d2cc6e"
-RELEASES: Final = (FIRST, V0_1_0, V0_2_0, V0_3_0)
+RELEASES: Final = (FIRST, V0_1_0, V0_2_0, V0_3_0, V0_4_0)
 """The commits that were released, the oldest first."""
-BEFORE_HAND_OVER: Final = (FIRST, V0_1_0, V0_2_0)
-"""Their clients cannot pass their mounts on."""
 NEWEST: Final = RELEASES[-1]
-"""The only one whose image `make real` builds."""
+"""The only one that may run beside this checkout, and whose image `make real` builds."""
 
 
 class NotInHistory(LabError):

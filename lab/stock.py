@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-import shutil
 import tempfile
-from importlib.metadata import version
 from pathlib import Path
 from typing import Final
-
-import urllib3
 
 from lab.run import run
 from lab.tools import cache, debian
 from lab.trees import OWN_MOUNTS
 
-OLDER: Final = "bookworm"
-"""Debian 12, which has the previous major release of GlusterFS: 10.3."""
 PACKAGES: Final = (
     "attr,fuse3,glusterfs-client,glusterfs-server,nftables,openssl,procps,tini,"
     "python3,python3-cryptography,python3-prometheus-client"
@@ -29,10 +23,13 @@ touch etc/hosts
 """
 
 
-def rootfs(suite: str = debian.SUITE) -> Path:
-    """Returns the image of that Debian release as a folder; builds it once. Raises LabError."""
-    pins = (suite, PACKAGES, AS_IN_THE_DOCKERFILE, version("urllib3"))
-    return cache.obtain(cache.folder("stock", *pins), lambda draft: _make(draft, suite))
+def rootfs() -> Path:
+    """Returns the image with Debian's GlusterFS as a folder; builds it once. Raises LabError."""
+    pins = (debian.SUITE, PACKAGES, AS_IN_THE_DOCKERFILE)
+    hook = f"--customize-hook={AS_IN_THE_DOCKERFILE}"
+    return cache.obtain(
+        cache.folder("stock", *pins), lambda draft: install(draft, PACKAGES, debian.SUITE, hook)
+    )
 
 
 def extracted(name: str, packages: str, suite: str = debian.SUITE) -> Path:
@@ -52,10 +49,3 @@ def install(draft: Path, packages: str, suite: str, *more: str) -> None:
         settings.flush()
         options = (f"--aptopt={settings.name}", f"--include={packages}", *debian.OPTIONS, *more)
         run([*OWN_MOUNTS, "mmdebstrap", *debian.trust(), *options, suite, str(draft), *sources], timeout=1800)
-
-
-def _make(draft: Path, suite: str) -> None:
-    install(draft, PACKAGES, suite, f"--customize-hook={AS_IN_THE_DOCKERFILE}")
-    if suite == OLDER:  # the sidecar needs urllib3 2, which that Debian lacks; it is plain Python
-        packages = draft / "usr/local/lib/python3.11/dist-packages"
-        shutil.copytree(Path(urllib3.__file__).parent, packages / "urllib3")

@@ -14,17 +14,15 @@ from typing import Final
 from gluster_sidecar.contract import (
     LEASE_NAME,
     OBSERVED_NAME,
-    PLAN_NAME,
     SETTLED_NAME,
     SPARE_ANNOTATION,
     STATUS_NAME,
     MemberKey,
     controller_name,
-    first_release,
     member_name,
 )
 
-from gluster_stack.resources.admission_policy import METADATA, unchanged
+from gluster_stack.resources.admission_policy import unchanged
 
 STACK_KEYS: Final = (MemberKey.NODE, MemberKey.SPARE)
 LEADER_KEYS: Final = (MemberKey.START_GRANTED, MemberKey.ORDER, MemberKey.SEARCH)
@@ -37,12 +35,9 @@ _IS_MEMBER: Final = f"request.name.matches('^{_MEMBER}[0-9]+$')"
 
 
 def writable_map() -> str:
-    """Whether the request is for a member, or updates one of the leader's reports. The leader of the first
-    release reports in the plan, and carries out no step while that is refused."""
+    """Whether the request is for a member, or updates one of the leader's reports."""
     reports = [STATUS_NAME, SETTLED_NAME, OBSERVED_NAME]
-    same_plan = unchanged(*METADATA, "metadata.?annotations", "?binaryData", "?immutable")
-    answers = f"request.name == '{PLAN_NAME}' && {same_plan} && {_changes_only(first_release.PLAN_KEYS)}"
-    return f"{_IS_MEMBER} || (request.operation == 'UPDATE' && (request.name in {reports} || ({answers})))"
+    return f"{_IS_MEMBER} || (request.operation == 'UPDATE' && request.name in {reports})"
 
 
 def own_report() -> str:

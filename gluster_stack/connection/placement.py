@@ -84,5 +84,5 @@ def placements(controllers: Sequence[Object], pods: Sequence[Object]) -> dict[st
 
 
 def _named(term: Object) -> str:
-    """Up to 0.3.0, a template names its Kubernetes node by `matchFields`."""
+    """A template that 0.3.0 or older has stored names its Kubernetes node by `matchFields`."""
     return str((term.get("matchExpressions") or term["matchFields"])[0]["values"][0])

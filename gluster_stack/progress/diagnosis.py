@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -10,10 +9,8 @@ from typing import Final
 
 from gluster_sidecar.contract import (
     CLIENT,
-    PLAN_NAME,
     TEMPLATE_ANNOTATION,
     MemberKey,
-    PlanKey,
     controller_name,
 )
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
@@ -105,26 +102,15 @@ def ready_owners(pods: Sequence[Object]) -> set[str]:
     return {owner_of(pod)["name"] for pod in pods if _is_ready(pod)}
 
 
-def with_way_out(
-    trouble: Trouble, pods: Sequence[Object], controllers: Sequence[Object], *, old_leader: bool = False
-) -> Trouble:
+def with_way_out(trouble: Trouble, pods: Sequence[Object], controllers: Sequence[Object]) -> Trouble:
     """Says what replaces the pod if its settings have been changed since. `controllers` are the nodes'. They
-    keep their pods, so it takes a sidecar or a person.
-
-    `old_leader`: one of the first release leads. It compares pods with the plan, which `up` writes only once
-    every node has a ready pod.
-    """
+    keep their pods, so it takes a sidecar or a person."""
     marks = {one["metadata"]["name"]: _mark(one["spec"]["template"]) for one in controllers}
     for pod in pods:
         if owner_of(pod)["name"] != trouble.subject or marks.get(trouble.subject, _mark(pod)) == _mark(pod):
             continue
         why = f"{trouble.why}; the pod has older settings"
         namespace = pod["metadata"]["namespace"]
-        if old_leader:
-            patch = json.dumps({"data": {PlanKey.TEMPLATE: marks[trouble.subject]}})
-            command = f"kubectl patch configmap -n {namespace} {PLAN_NAME} -p '{patch}'"
-            why += f", and the leader, of the first release, replaces it only after `{command}`"
-            return replace(trouble, cause=Cause.OUTDATED, why=why)
         if ready_owners(pods) & marks.keys():
             return replace(trouble, cause=Cause.OUTDATED, why=f"{why}, and the sidecars will replace it")
         command = f"kubectl delete pod -n {namespace} {pod['metadata']['name']}"

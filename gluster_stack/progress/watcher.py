@@ -27,7 +27,6 @@ from gluster_sidecar.contract import (
     SETTLED_NAME,
     Kind,
     SettledKey,
-    first_release,
 )
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
@@ -109,14 +108,12 @@ class Waiting:
     _repeated: set[int] = field(default_factory=set)
     """The timeouts, in minutes, before which the reason was repeated."""
     _unreadable: int = 0
-    _old_answer: str = ""
     _moving: Moving = field(default_factory=Moving)
 
     def look(self, now: float) -> Iterator[Message]:
         """Observes the cluster and yields messages, each reason once. `now`: monotonic seconds."""
         try:
             yield from self._unsettled(now)
-            yield from self._of_an_old_leader()
             pods = that_count(self._read("pods"))
             found = self._troubles(pods, now)
             progress = self._progress(pods)
@@ -177,8 +174,7 @@ class Waiting:
         controllers = self._read("replicationcontrollers") if found else ()
         probed = any(trouble.cause is Cause.PROBE for trouble in found)
         members = self._read("configmaps", f"{KIND_LABEL}={Kind.MEMBER}") if probed else ()
-        old = bool(found and self._old_leaders_answer())
-        return [with_way_out(with_report(one, members), pods, controllers, old_leader=old) for one in found]
+        return [with_way_out(with_report(one, members), pods, controllers) for one in found]
 
     def _progress(self, pods: Sequence[Object]) -> str:
         owners = [owner_of(pod) for pod in pods]
@@ -208,23 +204,6 @@ class Waiting:
                 why = said if said and not mark else NO_SIDECAR + abandon_command(self.args)
                 text = f"not settled after {waited // 60:.0f} minutes: {why}"
                 yield Message(pulumi.log.warn, text, SETTLED_NAME)
-
-    def _of_an_old_leader(self) -> Iterator[Message]:
-        """Shows the reports of a leader of the first release, which Pulumi's own wait does not read."""
-        if not self._has_passed(PLAN_NAME) or self._has_passed(SETTLED_NAME) or self.given_up:
-            return
-        said = self._old_leaders_answer()
-        if said == first_release.OLD_IMAGE:
-            self.given_up = True
-            yield Message(pulumi.log.error, f"{said}. {INTERRUPTS}", SETTLED_NAME)
-        elif said and said != self._old_answer:
-            yield Message(show, said, SETTLED_NAME)
-        self._old_answer = said
-
-    def _old_leaders_answer(self) -> str:
-        maps = self._read("configmaps", f"{KIND_LABEL} in ({Kind.PLAN},{Kind.SETTLED})")
-        data = {item["metadata"]["labels"][KIND_LABEL]: item.get("data") or {} for item in maps}
-        return first_release.answer(data.get(Kind.PLAN, {}), data.get(Kind.SETTLED, {}))
 
     @property
     def _controllers(self) -> Sequence[str]:

@@ -52,7 +52,7 @@ _SNAPSHOTS: Final = "snapshot.storage.k8s.io"
 RULES: Final[Rules] = (
     ("coordination.k8s.io", "leases", (*_READ, "update", "create", "delete")),  # its own, and attachments
     ("", "configmaps", ("get", "patch")),  # its report, and the deletions that wait for the volume
-    ("", "pods", ("list", "watch")),  # which clients are too old for limits, and the plugins' addresses
+    ("", "pods", ("list", "watch")),  # the plugins' addresses
 )
 """API group, resource, verbs: in the storage's namespace."""
 CLUSTER_RULES: Final[Rules] = (

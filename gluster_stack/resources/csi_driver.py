@@ -45,16 +45,6 @@ HOLDER: Final = contract.CLIENT
 FILTER: Final = contract.FILTER
 PLUGIN_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.plugin")
 HOLDER_COMMAND: Final = ("python3", "-m", "gluster_sidecar.csi.hold")
-_AWAIT_PREDECESSOR: Final = """
-import importlib.util, os, pathlib, socket, sys, time
-holder, ready, *command = sys.argv[1:]
-if not importlib.util.find_spec("gluster_sidecar.csi.session"):
-    while socket.socket(socket.AF_UNIX).connect_ex(holder) == 0:
-        time.sleep(2)
-    pathlib.Path(ready).touch()
-os.execvp(command[0], command)
-"""
-"""The holder of an image before 0.3.0 would mount over a running one, so it waits here until that ends."""
 _PLUGIN_READS: Final = ("volume_name", "namespace", "kubelet_folder", "log_level")
 _HOLDER_READS: Final = (
     *("pod_labels", "cluster_name", "namespace", "cluster_domain", "kubelet_folder"),
@@ -123,15 +113,11 @@ def _may_span_zones(args: GlusterClusterArgs) -> bool:
 
 
 def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> apps.DaemonSet:
-    socket = f"{contract.driver_folder(args.namespace, args.kubelet_folder)}/{contract.HOLDER_SOCKET}"
     container = core.ContainerArgs(
         name=contract.CLIENT_CONTAINER,
         image=args.image,
         image_pull_policy=args.image_pull_policy,
-        args=[
-            *("python3", "-c", _AWAIT_PREDECESSOR, socket, contract.CLIENT_READY),
-            *(*HOLDER_COMMAND, contract.NO_FILTER),
-        ],
+        args=[*HOLDER_COMMAND, contract.NO_FILTER],
         # In the host's PID namespace tini is not PID 1, so it reaps only as a subreaper.
         env=[
             *environment(args.settings(), _HOLDER_READS),
@@ -139,7 +125,7 @@ def _declare_holder(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
             from_field(contract.POD_VARIABLE, "metadata.name"),
             *([from_field(contract.NODE_NAME_VARIABLE, "spec.nodeName")] if _may_span_zones(args) else []),
         ],
-        # It may wait for weeks, beside a holder that is too old to hand over.
+        # It waits for as long as the storage nodes' rolling restart takes, or its hand-over fails.
         startup_probe=core.ProbeArgs(
             exec_=core.ExecActionArgs(command=["test", "-e", contract.CLIENT_READY]),
             period_seconds=5,

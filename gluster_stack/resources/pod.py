@@ -196,15 +196,9 @@ def _resources(requests: Mapping[str, Any], limits: Mapping[str, Any]) -> core.R
     return core.ResourceRequirementsArgs(requests=amounts(requests), limits=amounts(limits))
 
 
-UNSAID: Final = ("access", "authority", "cluster_domain", "kubelet_folder", "log_level")
-"""Fields that are left out while they have their defaults: an image of an earlier release refuses to start
-with a variable that it does not know."""
-
-
 def environment(settings: Settings, only: Collection[str] | None = None) -> list[core.EnvVarArgs]:
     """Returns the sidecar's environment variables, limited to the fields in `only` if given."""
-    unsaid = {f.name for f in fields(Settings) if f.name in UNSAID and getattr(settings, f.name) == f.default}
-    names = {f.name for f in fields(Settings) if only is None or f.name in only} - unsaid
+    names = {f.name for f in fields(Settings) if only is None or f.name in only}
     wanted = {variable_of(Settings, name) for name in names}
     return [core.EnvVarArgs(name=k, value=v) for k, v in settings.to_env().items() if k in wanted]
 

@@ -20,7 +20,7 @@ from gluster_stack.resources.rbac import allow, declare_lease
 
 def alone_on_node(workload: str) -> core.TopologySpreadConstraintArgs:
     """Unlike an anti-affinity, this ignores a terminating predecessor, whose mounts must be taken over in
-    time. Nor does it hold back a successor of an earlier release."""
+    time."""
     return core.TopologySpreadConstraintArgs(
         label_selector=meta.LabelSelectorArgs(match_labels={"name": workload}),
         topology_key=HOSTNAME_KEY,

@@ -136,7 +136,7 @@ def clients(stack: Stack, machine: int) -> list[str]:
 
 
 def break_mounts(stack: Stack, machine: int) -> None:
-    """Ends a machine's mounts for good, as the end of a client before 0.3.0 does."""
+    """Ends a machine's mounts for good."""
     stack.kubectl("exec", pod_on(stack, "gluster-client", machine), "--", "sh", "-c", ABORT_MOUNTS)
 
 

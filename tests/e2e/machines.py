@@ -33,17 +33,15 @@ def has_table(stack: Stack, machine: int, table: str) -> bool:
 
 
 def remove_empty_folders(stack: Stack) -> None:
-    """Does what a holder since 0.2.0 does as it ends."""
+    """Does what a holder does as it ends."""
     for number in stack.lab.ready():
         on_machine(stack, number, "find /var/lib/kubelet/plugins -path '*gluster*' -type d -empty -delete")
 
 
-def await_clean(stack: Stack, *, old_holders: bool = False) -> None:
+def await_clean(stack: Stack) -> None:
     """The pods of a DaemonSet may outlast `pulumi destroy` by seconds."""
 
     def left() -> dict[int, set[str]]:
-        if old_holders:
-            remove_empty_folders(stack)
         return {number: found for number, found in traces(stack).items() if found}
 
     waiting.wait_for("the machines are as before", lambda: not left(), 180, lambda: str(left()))

@@ -1,14 +1,12 @@
-"""The admission policies while pods of an earlier release still run, on a real API server."""
+"""The admission policies while pods of another priority class still run, on a real API server."""
 
 from __future__ import annotations
 
 import json
 
 import pytest
-from gluster_sidecar.contract import PLAN_NAME
 
-from gluster_stack.admission import sidecar_limits
-from gluster_stack.resources import rbac, scheduling
+from gluster_stack.resources import scheduling
 from tests.engine.project import Project
 from tests.waiting import wait_for
 
@@ -27,25 +25,10 @@ def attempt(project: Project, *words: str) -> str:
     return ALLOWED
 
 
-def test_old_pods_may_report_and_are_not_preempted(project: Project) -> None:
+def test_old_pods_are_not_preempted(project: Project) -> None:
     assert project.plane
     project.configure(sampleApp=False)
     project.go().ok()
-
-    def write_plan(body: object) -> str:
-        sidecar = f"--as=system:serviceaccount:{project.namespace}:{rbac.NAME}"
-        return attempt(project, sidecar, "configmap", PLAN_NAME, "-p", json.dumps(body))
-
-    wait_for("the policy is in force", lambda: sidecar_limits.MAPS in write_plan({"data": {"nodes": "7,8"}}))
-    assert write_plan({"data": {"settled": "node 2 is not ready", "why": "node 2 is not ready"}}) == ALLOWED
-    for more in (
-        {"data": {"why": "", "spares": None}},
-        {"data": {"why": "", "encryption": "tls"}},
-        {"metadata": {"finalizers": ["example.com/for-ever"]}},
-        {"metadata": {"annotations": {"pulumi.com/patchForce": "false"}}},
-        {"immutable": True},
-    ):
-        assert sidecar_limits.MAPS in write_plan(more), more
 
     def disrupt(pod: str, reason: str) -> str:
         status = {"conditions": [{"type": "DisruptionTarget", "status": "True", "reason": reason}]}
@@ -58,6 +41,8 @@ def test_old_pods_may_report_and_are_not_preempted(project: Project) -> None:
     ):
         overrides = f"--overrides={json.dumps({'spec': {'priorityClassName': priority}})}"
         project.plane.kubectl("run", "-n", project.namespace, pod, "--image=none", "-l", labels, overrides)
-    assert scheduling.NOT_PREEMPTED in disrupt("old", "PreemptionByScheduler")
+    wait_for(
+        "the policy refuses", lambda: scheduling.NOT_PREEMPTED in disrupt("old", "PreemptionByScheduler")
+    )
     assert disrupt("old", "DeletionByTaintManager") == ALLOWED
     assert disrupt("new", "PreemptionByScheduler") == disrupt("other", "PreemptionByScheduler") == ALLOWED

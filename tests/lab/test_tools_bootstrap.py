@@ -19,8 +19,6 @@ def tree(tmp_path: Path) -> Path:
     tree = tmp_path / "a checkout"
     (tree / "lab").mkdir(parents=True)
     shutil.copy2(CHECKOUT / "lab/bootstrap", tree / "lab")
-    (tree / "sidecar").mkdir()
-    (tree / "sidecar/pyproject.toml").touch()
     (tree / "requirements-dev.lock").write_text("one==1\n")
     return tree
 
@@ -38,7 +36,7 @@ def bootstrap(tree: Path, *words: str, **variables: str) -> subprocess.Completed
     # Without Python or apt on the PATH, everything except the fast paths fails immediately.
     path = tree / "path"
     path.mkdir(exist_ok=True)
-    for name in ("sh", "dirname", "date", "cat", "cksum", "mktemp", "rm", "head", "grep"):
+    for name in ("sh", "dirname", "date", "cat", "cksum", "mktemp", "rm", "head", "grep", "chmod"):
         found = shutil.which(name)
         assert found
         if not (path / name).exists():
@@ -88,7 +86,7 @@ def test_another_base_python_recreates_the_venv_once_for_two_callers(tree: Path)
     python = tree / "python"
     python.write_text(
         '#!/bin/sh\nPATH=/usr/bin:/bin\ncase "$*" in\n'
-        '"-m venv"*) sleep 0.5; mkdir -p .venv/bin; cp "$0" .venv/bin ;;\n'
+        '"-m venv"*) sleep 0.5; mkdir -p .venv/bin .venv/lib/python3/site-packages; cp "$0" .venv/bin ;;\n'
         f'"-m pip"*) ;;\n*) exec "{sys.executable}" "$@" ;;\nesac\n'
     )
     python.chmod(0o755)
@@ -104,7 +102,7 @@ def installs(tree, *words):
     asked.write_text("")
     python.write_text(
         '#!/bin/sh\nPATH=/usr/bin:/bin\ncase "$*" in\n'
-        '"-m venv"*) mkdir -p .venv/bin; cp "$0" .venv/bin ;;\n'
+        '"-m venv"*) mkdir -p .venv/bin .venv/lib/python3/site-packages; cp "$0" .venv/bin ;;\n'
         '*"-r requirements-dev.lock") touch .venv/bin/pytest; echo all >>asked ;;\n'
         '*"-c requirements-dev.lock -r requirements.txt"*) echo lab >>asked ;;\nesac\n'
     )

@@ -25,9 +25,9 @@ def levels(**config: str) -> dict[str, str]:
     }
 
 
-def test_it_reaches_the_pods_only_if_set_because_old_images_refuse_it() -> None:
-    assert levels() == {}
+def test_it_reaches_the_pods() -> None:
     modules = ("", ".daemon", ".csi.hold", ".csi.plugin", ".csi.controller")
+    assert levels() == dict.fromkeys(modules, "info")
     assert levels(logLevel="debug") == dict.fromkeys(modules, "debug")
 
 

@@ -12,7 +12,6 @@ from gluster_sidecar import contract
 from gluster_sidecar.contract.settings import Identity, Settings
 
 from gluster_stack.config.immutable import EARLIER, KEPT, changed, kept
-from gluster_stack.resources.pod import environment
 from lab.standins.pulumi_gcp.fields import DISK as DISK_SCHEMA
 from tests.stack.examples import NODES, ODD, app_labels, container, environ, strings, template
 from tests.stack.recording import (
@@ -190,14 +189,6 @@ def test_a_changed_immutable_setting_is_reported(name: str) -> None:
     without = {key: value for key, value in before.items() if key != name}
     # An earlier release did not record this setting.
     assert [p.field for p in changed(without, other)] == ([name] if name in EARLIER else [])
-
-
-def test_an_image_of_the_first_release_knows_every_variable_that_the_defaults_give() -> None:
-    """The image does not start with an unknown variable, and the stack may be upgraded before the image."""
-    known = "ARBITER BRICK_NAME CLUSTER_NAME CLUSTER_PORT K8SNAMESPACE POD_LABELS REPLICATION SLEEP_SECONDS"
-    known += " UNHEALTHY_SECONDS VOLUME_NAME"
-    given = {str(item.name).removeprefix("GLUSTER_SIDECAR_") for item in environment(arguments().settings())}
-    assert given == {*known.split()}
 
 
 def test_a_single_zone_can_be_set_in_two_ways() -> None:

@@ -81,8 +81,8 @@ def test_the_first_program_in_its_docs_runs(tmp_path: Path) -> None:
     assert of_file(program, defaults(source(V0_4_0)), args=arguments()).of(VOLUME)
 
 
-def test_its_metrics_are_there() -> None:
+def test_its_metrics_are_there_unless_it_has_deprecated_them() -> None:
     table = (source(V0_4_0) / "sidecar/gluster_sidecar/contract/metrics.py").read_text()
-    names = set(re.findall(r'^    "(\w+)": ', table, re.MULTILINE))
+    names = set(re.findall(r'^    "(\w+)": (?!_replaced_by)', table, re.MULTILINE))
     assert len(names) >= 20
     assert names <= METRICS.keys()

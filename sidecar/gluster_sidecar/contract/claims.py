@@ -228,16 +228,12 @@ class Report:
     entries: tuple[Entry, ...] = ()
     omitted: int = 0
     """How many more entries there are. A ConfigMap holds only a megabyte."""
-    without_limits: tuple[str, ...] = ()
-    """The Kubernetes nodes whose clients are of a release that knows no limits."""
     multi_attached: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False)
     """The ReadWriteOnce claims that several Kubernetes nodes have mounted, with these Kubernetes nodes."""
     fenced: tuple[str, ...] = ()
     """The Kubernetes nodes that have lost such a claim, and have not unmounted it yet."""
-    old_plugins: tuple[str, ...] = ()
-    """The Kubernetes nodes whose plugins mount such a claim without asking who has it."""
     set_aside: tuple[Entry, ...] = ()
-    """Newest first. They are not among `entries`, where an older release would take them for PVCs."""
+    """Newest first. They are not among `entries`."""
     set_aside_omitted: int = 0
     set_aside_bytes: int = 0
     marks: Mapping[str, str] = field(default_factory=dict, hash=False)
@@ -257,7 +253,7 @@ class Restored:
     modes: tuple[str, ...]
     options: tuple[str, ...] = ()
     id: str = ""
-    """The volume handle. Controllers before 0.4.0 leave it empty."""
+    """The volume handle."""
     mark: str = ""
     """For the PVC, if the folder is half changed, or has lost files with a replica set."""
     metadata: Metadata = field(default_factory=Metadata)

@@ -37,14 +37,12 @@ POD_VARIABLE: Final = "GLUSTER_CSI_POD"
 FILTER_ONLY: Final = "--filter-only"
 """With this argument, the holder's program filters the traffic of pods and mounts nothing."""
 NO_FILTER: Final = "--no-filter"
-"""With this argument, it leaves the filter to `FILTER`. A stack of 0.1.0 has that on some Kubernetes nodes
-only."""
+"""Without this argument, the holder of 0.4.0 filters too."""
 FILTER: Final = "gluster-filter"
 """Name of the DaemonSet whose pods filter the traffic of their Kubernetes nodes' pods, and their label
 `name`."""
 KNOCK_AT: Final = "--knock-at="
-"""With this argument and the name of the clients' Service, the plugin tries to reach `KNOCK_PORT` there.
-These are arguments, because older images ignore those, and refuse variables that they do not know."""
+"""With this argument and the name of the clients' Service, the plugin tries to reach `KNOCK_PORT` there."""
 
 ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 """Kubernetes' label for a node's zone."""

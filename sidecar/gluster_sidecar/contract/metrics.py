@@ -63,10 +63,6 @@ def _of_traffic(text: str, *labels: str) -> Metric:
     return Metric(text, ("claim_namespace", "claim", "machine", "folder", *labels), Reporter.TRAFFIC)
 
 
-def _replaced_by(name: str, teller: Reporter = Reporter.NODE) -> Metric:
-    return Metric(f"Deprecated: use {name}", teller=teller)
-
-
 METRICS: Final[Mapping[str, Metric]] = {
     # the copies of the data
     "gluster_set_copies_wanted": _of_cluster("Number of copies that a replica set should have", SET),
@@ -218,21 +214,5 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_claim_written_bytes_total": _of_traffic("Bytes that their writes carried"),
     "gluster_machine_traffic_known": Metric(
         "1 if the Kubernetes node's counters could be read, else 0", ("machine",), Reporter.TRAFFIC
-    ),
-    # the first release's names
-    "gluster_sidecar_ready": _replaced_by("gluster_node_ready"),
-    "gluster_sidecar_actor": _replaced_by("gluster_sidecar_leader"),
-    "gluster_sidecar_glusterd_up": _replaced_by("gluster_node_part_up"),
-    "gluster_sidecar_peers": _replaced_by("gluster_node_peers"),
-    "gluster_sidecar_peers_connected": _replaced_by("gluster_node_peers_connected"),
-    "gluster_sidecar_bricks": _replaced_by("gluster_volume_bricks"),
-    "gluster_sidecar_pending_heals": _replaced_by("gluster_brick_entries_to_heal"),
-    "gluster_sidecar_cycles_failed_total": _replaced_by("gluster_sidecar_cycles_total"),
-    "gluster_sidecar_troubles": _replaced_by("gluster_troubles"),
-    "gluster_sidecar_bricks_up": _replaced_by("gluster_volume_bricks_up", Reporter.LEADER),
-    "gluster_sidecar_bricks_whole": _replaced_by("gluster_brick_in_sync", Reporter.LEADER),
-    "gluster_sidecar_volume_pending_heals": _replaced_by("gluster_brick_entries_to_heal", Reporter.LEADER),
-    "gluster_sidecar_split_brain_entries": _replaced_by(
-        "gluster_volume_split_brain_entries", Reporter.LEADER
     ),
 }

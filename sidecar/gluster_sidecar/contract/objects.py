@@ -85,7 +85,7 @@ CLAIMS_ANNOTATION: Final = f"{DOMAIN}/claims"
 """On the ConfigMap `CLAIMS_NAME`, written by the controller: the provisioned PVCs and snapshots that exist.
 While it is set, the API server refuses to delete that ConfigMap, which stops a destroy."""
 LIMITS_ANNOTATION: Final = f"{DOMAIN}/limits"
-"""On a client pod, written by the stack: its clients keep PVCs within their quotas."""
+"""On a client pod, written by the stack: without it, the controller of 0.4.0 recounts all PVCs."""
 BACKUP_ANNOTATION: Final = f"{DOMAIN}/backup"
 """On a PVC, written by its owner, also as a label: `false` leaves it out of backups, and `snapshot` has it
 backed up as one instant."""

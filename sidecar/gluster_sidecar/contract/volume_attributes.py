@@ -53,8 +53,7 @@ class Use:
     group: int | None = None
     """The pod's fsGroup."""
     pod: str = field(default="", compare=False)
-    """The pod as `NAMESPACE/NAME/UID`; empty if not known. The plugin sends it in a separate call, because an
-    older holder refuses a Use with an unknown field."""
+    """The pod as `NAMESPACE/NAME/UID`; empty if not known. The plugin sends it in a separate call."""
     no_exec: bool = False
     no_symlinks: bool = False
     read_only_client: bool = field(default=False, compare=False)

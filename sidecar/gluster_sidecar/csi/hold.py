@@ -26,7 +26,6 @@ from gluster_sidecar.contract import (
     CLIENT_CERTIFICATE,
     CLIENT_FOLDER,
     FILTER_ONLY,
-    NO_FILTER,
     NODE_NAME_VARIABLE,
     POD_VARIABLE,
     driver_folder,
@@ -123,8 +122,6 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     follow_volume()
     encryption.follow(names.stage)
     keep_on("names", lambda _: _follow(names, follow_volume, encryption, changed), stop, changed.set)
-    if NO_FILTER not in sys.argv:
-        pod_filter.start(settings, api, names.members, stop)
     log.info("holds the mounts of %s", settings)
     around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, recorder)
     if hold(holder, folder, stop, around):

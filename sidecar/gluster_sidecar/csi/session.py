@@ -96,7 +96,7 @@ def hand_over_steps(record: int) -> int:
 
 
 def offer_at(socket: Path) -> Offer:
-    """Raises rpc.NotListening, rpc.UnknownMethod for a release before 0.3.0, or another Refusal."""
+    """Raises rpc.NotListening or another Refusal."""
     answer = rpc.call(socket, LIST, rpc.HOLDER, rpc.PING_SECONDS)
     return Offer(answer["sessions"], answer["is_leaving"])
 

@@ -65,7 +65,7 @@ class Target:
     quota: int = 0
     trash: int = 0
     is_collected: bool = False
-    """Whether the command moves set-aside files out of the PVC. That of 0.3.0 does not."""
+    """Whether the command moves set-aside files out of the PVC."""
     keeps_journal: bool = False
     """Whether an earlier Job of this import may have set files aside."""
 

@@ -1,10 +1,9 @@
-"""An upgrade is `pulumi up` and nothing else: from each release's own program and image, beside a writer."""
+"""An upgrade is `pulumi up` and nothing else: from the last release's program and image, beside a writer."""
 
 from __future__ import annotations
 
 import os
 import re
-import shlex
 import signal
 import sys
 from collections.abc import Callable, Iterator
@@ -15,13 +14,11 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract import CLIENT, CONTROLLER, driver_folder
-from gluster_sidecar.contract.first_release import OLD_IMAGE
-from gluster_sidecar.csi.holder.old_holder import IN_USE
 
 from lab import releases
 from lab.addresses import node_name
 from lab.images import PRODUCT
-from lab.releases import BEFORE_HAND_OVER, FIRST, NEWEST, RELEASES, V0_1_0
+from lab.releases import NEWEST
 from lab.settings import NAMESPACE
 from tests.e2e.applications import CLIENTS, applications
 from tests.e2e.claims.teams import Team, claim, from_snapshot, snapshot
@@ -34,8 +31,6 @@ from tests.releases import source
 
 pytestmark = pytest.mark.lab
 
-BEFORE_CLAIMS = (FIRST, V0_1_0)
-"""They provision no claims. Their clients enforce no limits, and leave empty folders on the machines."""
 thorough = pytest.mark.thorough
 
 
@@ -47,7 +42,6 @@ class Running:
     nodes: int
     replication: int
     writer: App
-    hands_over: bool
 
     def use(self, release: str | None, image: str) -> None:
         """Checks out a release, or today's program for None, and sets the image."""
@@ -56,11 +50,7 @@ class Running:
 
     def up_harms_nothing(self, image: str) -> None:
         stack, writer = self.stack, self.writer
-        machine = stack.machine(writer.name)
-        old_clients, disks = (
-            set(clients(stack, machine)),
-            {disk: disk.stat().st_ino for disk in stack.disks()},
-        )
+        disks = {disk: disk.stat().st_ino for disk in stack.disks()}
         with watched(stack) as history:
             stack.up()
         assert history.disrupted() == set()
@@ -68,8 +58,6 @@ class Running:
         assert max(history.pods_per_node().values()) <= 2, "no pod is replaced twice"
         images = stack.kubectl("get", "pods", "-l", "role=gluster", "-o", "jsonpath={..containers[*].image}")
         assert set(images.split()) == {image}
-        if not self.hands_over:
-            assert old_clients & set(clients(stack, machine)), "an old client that is in use still runs"
         assert {disk: disk.stat().st_ino for disk in stack.disks()} == disks
         writer.writes_on()
         assert writer.errors() == []
@@ -96,14 +84,6 @@ def provision_and_write(team: Team, name: str, machine: int = 0) -> None:
     team.bound(name)
     team.run(name, name, machine=machine or team.stack.machine(team.stack.pod(1)))
     assert team.shell(name, f"echo written > /{name}/file; cat /{name}/file") == "written"
-
-
-def upgrade_and_provision(running: Running) -> None:
-    stack, warning = running.stack, "Quotas are not enforced on kn"
-    running.up_harms_nothing(PRODUCT)
-    with new_team(stack) as team:
-        provision_and_write(team, "new")
-        wait_for("status names the old clients", lambda: warning in stack.command("status"))
 
 
 def outdated(stack: Stack) -> dict[str, str]:
@@ -138,14 +118,9 @@ def upgrade_with_a_claim(running: Running) -> None:
         team.apply(snapshot("before", "old"))
         team.await_snapshot("before")
         team.kubectl("delete", "pod/deleted", "pvc/deleted")
-        if running.hands_over:
-            upgrade_a_full_machine(running, team)
-        else:
-            running.up_harms_nothing(PRODUCT)
-            provision_and_write(team, "new")
+        upgrade_a_full_machine(running, team)
         assert team.shell("old", "echo again >> /old/file; cat /old/file").split() == ["written", "again"]
         assert team.size("old", "old") == team.size("new", "new") == 64 << 20
-        assert "Quotas are not enforced" not in running.stack.command("status")
         running.stack.command("claims", "restore", f"{team.namespace}/deleted")
         team.apply(snapshot("after", "old"))
         team.apply(*(claim(name, dataSource=from_snapshot(name)) for name in ("before", "after")))
@@ -156,39 +131,30 @@ def upgrade_with_a_claim(running: Running) -> None:
         ]
 
 
-def names_busy_old_clients(stack: Stack) -> bool:
-    busy = [machine for machine in stack.lab.ready() if clients(stack, machine)]
-    reasons = outdated(stack)
-    return set(reasons) <= set(map(node_name, busy)) and set(reasons.values()) == {IN_USE}
-
-
 def destroy(stack: Stack) -> None:
     stack.kubectl("delete", "pods", "-l", "app", "--grace-period=1")
     stack.destroy()
 
 
 @pytest.fixture
-def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[str, int, int], Running]]:
+def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[int, int], Running]]:
     """The shared stack gives up the machines meanwhile."""
     lab, old = stack.lab, Stack(stack.lab, tmp_path)
     writer = App(old, "writer")
 
-    def start(release: str, nodes: int, replication: int) -> Running:
-        check_out(source(release), tmp_path)
-        image = releases.load_image(lab, release, partial(print, file=sys.stderr, flush=True))
+    def start(nodes: int, replication: int) -> Running:
+        check_out(source(NEWEST), tmp_path)
+        image = releases.load_image(lab, NEWEST, partial(print, file=sys.stderr, flush=True))
         stack.destroy()
-        (tmp_path / "Pulumi.upgraded.yaml").write_bytes((source(release) / "Pulumi.dev.yaml").read_bytes())
+        (tmp_path / "Pulumi.upgraded.yaml").write_bytes((source(NEWEST) / "Pulumi.dev.yaml").read_bytes())
         old.pulumi("stack", "init", "upgraded")
-        if release == FIRST:  # it could not create a namespace
-            lab.kubectl("create", "namespace", NAMESPACE)
-            old.set(namespace=NAMESPACE, protectDisks=False)
         old.set(image=image, nodeCount=nodes, replication=replication)
         old.up()
         free = free_machines(old)
         writer.write(machine=free[0]).ready().writes_on()
         # A pod that finds no machine makes the scheduler look for one to preempt.
         lab.kubectl("cordon", *map(node_name, free))
-        return Running(old, nodes, replication, writer, release not in BEFORE_HAND_OVER)
+        return Running(old, nodes, replication, writer)
 
     yield start
     if (tmp_path / "Pulumi.upgraded.yaml").exists():
@@ -201,47 +167,24 @@ def run_release(stack: Stack, tmp_path: Path) -> Iterator[Callable[[str, int, in
         remove_empty_folders(old)
 
 
-@pytest.mark.parametrize(
-    ("release", "nodes", "replication"),
-    [
-        pytest.param(NEWEST, 3, 3),
-        *(pytest.param(release, 2, 2, marks=thorough) for release in RELEASES[1:]),
-        pytest.param(FIRST, 4, 2, marks=thorough),
-        pytest.param(FIRST, 3, 3, marks=thorough),
-    ],
-)
-def test_an_upgrade_is_one_pulumi_up(
-    run_release: Callable[[str, int, int], Running], release: str, nodes: int, replication: int
-) -> None:
-    running = run_release(release, nodes, replication)
-    stack, writer = running.stack, running.writer
+@pytest.mark.parametrize(("nodes", "replication"), [(3, 3), pytest.param(2, 2, marks=thorough)])
+def test_an_upgrade_is_one_pulumi_up(run_release, nodes, replication):
+    running = run_release(nodes, replication)
+    stack = running.stack
     running.use(None, PRODUCT)
-    if release != FIRST:
-        assert re.findall(r"\d+ to (?:replace|delete)", stack.pulumi("preview")) == []
-    if release in BEFORE_CLAIMS:
-        upgrade_and_provision(running)
-    else:
-        upgrade_with_a_claim(running)
+    assert re.findall(r"\d+ to (?:replace|delete)", stack.pulumi("preview")) == []
+    upgrade_with_a_claim(running)
     for machine in stack.lab.ready():
         wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)
-    if not running.hands_over:
-        # The new plugin mounts through the old holder.
-        stack.kubectl("rollout", "status", "daemonset/gluster-csi", "--timeout=300s")
-        reader = App(stack, "reader").sleep(machine=stack.machine(writer.name)).ready()
-        assert reader.shell(f"head -n 2 {PLACE}/{writer.name}").split() == ["0", "1"]
-        wait_for("only the old clients that are in use remain", partial(names_busy_old_clients, stack))
     destroy(stack)
-    await_clean(stack, old_holders=release in BEFORE_CLAIMS)
+    await_clean(stack)
 
 
 @thorough
-def test_an_upgrade_that_cannot_go_on_says_why(run_release: Callable[[str, int, int], Running]) -> None:
-    running = run_release(FIRST, 2, 2)
+def test_an_upgrade_that_cannot_go_on_says_why(run_release):
+    running = run_release(2, 2)
     stack, missing = running.stack, "gluster-stack:never-built"
-    running.use(None, releases.image_name(FIRST))
-    assert OLD_IMAGE in stack.pulumi("up", "--yes", "--skip-preview", ok=False)
-    assert OLD_IMAGE in stack.status()["advice"]
-    stack.set(image=missing)
+    running.use(None, missing)
     with stack.start("up", "--yes", "--skip-preview") as up:
         try:
             assert up.stdout
@@ -252,15 +195,7 @@ def test_an_upgrade_that_cannot_go_on_says_why(run_release: Callable[[str, int, 
             os.killpg(up.pid, signal.SIGINT)
             up.communicate()
     stack.set(image=PRODUCT)
-    with stack.start("up", "--yes", "--skip-preview") as up:
-        try:
-            assert up.stdout
-            way_out = next(filter(None, map(re.compile("only after `kubectl (.*?)`").search, up.stdout)))
-            stack.lab.kubectl(*shlex.split(way_out[1]))
-            output, _ = up.communicate(timeout=600)
-        finally:
-            up.kill()
-    assert up.returncode == 0, output
+    stack.up()
     running.writer.writes_on()
     assert running.writer.errors() == []
     wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
@@ -268,21 +203,19 @@ def test_an_upgrade_that_cannot_go_on_says_why(run_release: Callable[[str, int, 
 
 
 @thorough
-@pytest.mark.parametrize("release", RELEASES[1:])
-def test_going_back_is_one_pulumi_up(run_release: Callable[[str, int, int], Running], release: str) -> None:
-    running = run_release(release, 3, 3)
-    for program, image in ((None, PRODUCT), (release, releases.image_name(release))):
+def test_going_back_is_one_pulumi_up(run_release):
+    running = run_release(3, 3)
+    for program, image in ((None, PRODUCT), (NEWEST, releases.image_name(NEWEST))):
         running.use(program, image)
         running.up_harms_nothing(image)
-        if running.hands_over:
-            running.stack.kubectl("rollout", "status", f"daemonset/{CLIENT}", "--timeout=300s")
+        running.stack.kubectl("rollout", "status", f"daemonset/{CLIENT}", "--timeout=300s")
     running.writer.writes_on()
     assert running.writer.errors() == []
 
 
 @thorough
-def test_a_third_copy_that_a_release_has_added_stays(run_release: Callable[[str, int, int], Running]) -> None:
-    running = replace(run_release(NEWEST, 2, 2), nodes=3, replication=3)
+def test_a_third_copy_that_a_release_has_added_stays(run_release):
+    running = replace(run_release(2, 2), nodes=3, replication=3)
     stack = running.stack
     stack.lab.kubectl("uncordon", node_name(free_machines(stack)[-1]))
     stack.set(nodeCount=3, replication=3)

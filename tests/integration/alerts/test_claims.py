@@ -17,9 +17,7 @@ def test_a_nearly_full_claim(tmp_path):
         class OfController(Prometheus):
             def _scrape(self):
                 volumes = {claim.id: User("team/files", True)}
-                found = report.report(
-                    report.Sources(claims.provisioner, claims.recount(), 7, volumes, None), ()
-                )
+                found = report.report(report.Sources(claims.provisioner, claims.recount(), 7, volumes, None))
                 labels = 'namespace="default",claim_namespace="team",claim="files"'
                 return {
                     f"{key[0]}{{{labels}}}": value for key, value in report.samples(found).items() if key[1:]

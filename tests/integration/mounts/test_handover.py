@@ -241,10 +241,10 @@ def test_a_damaged_state_is_refused(holder, how):
 
 
 @pytest.mark.thorough
-def test_the_state_of_0_3_0_is_taken_over_whole(claims, record, other, tmp_path):
+def test_the_state_of_the_last_release_is_taken_over_whole(claims, record, other, tmp_path):
     pool, machine, folder = claims.pool, B + 1, f"{PLACE}/{directory(record.shown)}"
     other.create_many("many", 300)
-    power_on_release(pool, machine, releases.V0_3_0, tmp_path)
+    power_on_release(pool, machine, releases.NEWEST, tmp_path)
     with (
         held_mount(pool, machine, [f"xlator-option={LIMITING}"]) as holder,
         applications([pool.enter(machine)], folder) as start,

@@ -173,7 +173,7 @@ def test_a_new_graph_and_a_new_client_unmount_nothing(pool, start, other):
 @pytest.mark.thorough
 def test_an_upgrade_unmounts_nothing_and_protects_the_older_mounts(pool, folder, tmp_path):
     machine = B + 1
-    power_on_release(pool, machine, releases.V0_3_0, tmp_path)
+    power_on_release(pool, machine, releases.NEWEST, tmp_path)
     with (
         held_mount(pool, machine, ONLY_LOOKUPS) as holder,
         container(pool, machine, f"{PLACE}/{folder}") as application,

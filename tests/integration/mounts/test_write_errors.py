@@ -203,9 +203,9 @@ def programs_of(release, pool, folder):
     pool.shell(A, " && ".join(f"umount -l /{path}" for path in paths))
 
 
-def test_a_loss_under_0_3_0_is_reported_after_the_upgrade(pool, tmp_path):
+def test_a_loss_under_the_last_release_is_reported_after_the_upgrade(pool, tmp_path):
     with ExitStack() as stack:
-        with programs_of(releases.V0_3_0, pool, tmp_path):
+        with programs_of(releases.NEWEST, pool, tmp_path):
             holder = stack.enter_context(held_mount(pool, A))
             application = stack.enter_context(applications([pool.enter(A)], f"{PLACE}/upgrade"))(0)
             writer, syncer, unharmed = opened(application), opened(application), opened(application, "other")

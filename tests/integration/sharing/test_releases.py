@@ -1,4 +1,4 @@
-"""Clients and bricks of an earlier release share a volume with today's, as during an upgrade."""
+"""Clients and bricks of the last release share a volume with today's, as during an upgrade."""
 
 import os
 
@@ -11,23 +11,16 @@ from tests.integration.bare import bare, become_peers, mount, power_on, start_vo
 from tests.integration.sharing.pools import applications
 from tests.sharing import promises
 from tests.sharing.folders import ROUNDS, staged
-from tests.sharing.programs import lines_of
-from tests.sharing.remote import together
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
 OLD_NODE, NEW_NODE, OLD_CLIENT, NEW_CLIENTS = 1, 2, 3, (4, 5)
 
 
-@pytest.fixture(scope="module", params=releases.RELEASES[1:])
-def release(request):
-    return request.param
-
-
 @pytest.fixture(scope="module")
-def pool(tmp_path_factory, release):
+def pool(tmp_path_factory):
     old = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(release, print), old)
+    rootfs.unpack(releases.image_archive(releases.NEWEST, print), old)
     with bare(tmp_path_factory.mktemp("mixed"), NEW_NODE, *NEW_CLIENTS, clocks={OLD_CLIENT: 0}) as pool:
         pool.rootfs = old
         power_on(pool, OLD_NODE, OLD_CLIENT)
@@ -51,24 +44,14 @@ class TestNewClientsWithAnOldBrick(promises.Locks):
 class TestAnOldAndANewClient(promises.Locks, promises.Appends):
     test_an_upload = promises.CloseToOpen.test_an_upload_continues_on_the_other_machine
 
-    def test_all_appends_are_kept_and_readers_see_only_those(self, start, release):
-        """On a client of 0.2.0, a reader that came before the appends can see zeros."""
-        super().test_all_appends_are_kept_and_readers_see_only_those(
-            start, "after" if release == releases.V0_2_0 else "before"
-        )
-
     @pytest.fixture
-    def start(self, pool, release):
-        if release == releases.V0_1_0:
-            pytest.skip("the promises need clients of 0.2.0")
+    def start(self, pool):
         with applications(pool, (NEW_CLIENTS[0], OLD_CLIENT)) as start:
             yield start
 
 
 @pytest.mark.parametrize(("renamer", "reader"), [(0, 1), (0, 2), (2, 0)], ids=["new", "to old", "from old"])
-def test_the_old_name_of_a_folder_is_gone(start, release, renamer, reader):
-    if release != releases.V0_3_0:
-        pytest.skip("the promise needs 0.3.0")
+def test_the_old_name_of_a_folder_is_gone(start, renamer, reader):
     a, b = start(renamer), start(reader)
     for number in ROUNDS:
         staged(a, b, number)
@@ -82,14 +65,6 @@ def test_a_new_client_sees_what_an_old_one_has_closed(start):
         for text in ("one", "two"):
             old.write(f"f{number}", text, 1)
             assert new.read(f"f{number}") == text
-
-
-def test_the_appends_of_an_old_and_a_new_client_are_kept(start):
-    new, old = start(0), start(2)
-    new.write("log", "")
-    # A client of 0.1.0 cuts the line at the end of a page, so the log stays shorter than one.
-    together((new, "append", "log", "new", 20, "open"), (old, "append", "log", "old", 20, "open"))
-    assert sorted(new.read("log").splitlines()) == sorted(lines_of("new", 20) + lines_of("old", 20))
 
 
 def test_a_change_moves_the_time_that_an_old_client_with_a_fast_clock_has_set(pool, start):

@@ -107,7 +107,7 @@ def test_what_a_shortened_report_lacks_is_not_zero(top):
     [
         (Cluster(replace(REPORT, at=START - timedelta(minutes=5))), "last reported traffic 5 min ago"),
         (Cluster(None), "has not reported any traffic yet"),
-        (Cluster(maps=("gluster-claims",)), "upgrade it to 0.4.0"),
+        (Cluster(maps=("gluster-claims",)), "has reported no traffic yet"),
         (Cluster(maps=()), "no storage cluster in namespace default provisions PVCs"),
     ],
 )

@@ -127,7 +127,7 @@ def test_the_report_names_what_only_one_side_knows(tmp_path):
     used = {bound.id: 1000, orphan.id: 20, trashed.id: 3}
 
     def reported(provisioner, volumes):
-        return report.report(report.Sources(provisioner, used, 7, volumes, None), ("kn1",))
+        return report.report(report.Sources(provisioner, used, 7, volumes, None))
 
     found = reported(controller(tmp_path), volumes)
     states = {bound.id: State.READY, orphan.id: State.ORPHAN, trashed.id: State.TRASHED}
@@ -150,7 +150,6 @@ def test_the_report_names_what_only_one_side_knows(tmp_path):
     assert lines[0] == "Provisioned: 1 PVC, 2 MiB requested, 1020 B used, 3 B in the trash"
     assert [line.split(":")[0] for line in lines[1:]] == [
         "Provisioned PVCs are not known",
-        "Quotas are not enforced on kn1",
         "2 orphans (data without a PersistentVolume)",
     ]
     assert found.promised == 2 * MIB
@@ -163,7 +162,7 @@ def test_the_report_offers_an_import_only_the_room_of_what_is_discarded(tmp_path
         provisioner.delete(claim.id, is_snapshot=False)
     provisioner.purge(discarded.id)
     sources = report.Sources(provisioner, {live.id: 20, deleted.id: 300, discarded.id: 4000}, 7, {}, None)
-    whole = report.report(sources, ())
+    whole = report.report(sources)
     assert (whole.trashed, whole.purgeable) == (4300, 4000)
 
 

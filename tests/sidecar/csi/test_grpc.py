@@ -247,20 +247,11 @@ def test_a_holder_that_hangs_is_not_waited_for_by_a_probe(
         assert not Node("kn1", "data", ask).is_ready()
 
 
-def test_beside_an_old_holder_a_snapshot_is_mounted_and_a_read_only_borrower_is_not() -> None:
-    published = []
-
-    def old_holder(method: str, target: str, use: dict[str, Any]) -> None:
-        if "read_only_client" in use:
-            raise Refusal(Code.FAILED_PRECONDITION, "too old for read_only_client: delete it")
-        published.append(Use.from_json(use))
-
-    publish, view = Node("kn1", "data", old_holder).node_publish_volume, {claims.READ_ONLY_ATTRIBUTE: "true"}
-    publish(publish_request(volume_context=view))
-    with pytest.raises(Refusal, match="too old"):
-        publish(publish_request(volume_context=view | {claims.OWNER_ATTRIBUTE: "pvc-owner"}))
-    # Equal, so that the next holder accepts a repeated publish.
-    assert published == [Use("v", "data", read_only=True, read_only_client=True)]
+def test_a_read_only_volume_gets_a_read_only_client() -> None:
+    asked = []
+    node = Node("kn1", "data", lambda _, target, use: asked.append(Use.from_json(use)))
+    node.node_publish_volume(publish_request(volume_context={claims.READ_ONLY_ATTRIBUTE: "true"}))
+    assert [(use.read_only, use.read_only_client) for use in asked] == [(True, True)]
 
 
 # --- unpublish and stats
@@ -340,9 +331,3 @@ def test_the_holder_receives_the_pod_of_each_mount(driver: Driver, holder: Holde
     driver.publish(volume_context=POD)
     assert [method for method, _ in holder.asked] == ["publish", "name"]
     assert holder.asked[1][1] == {"target": TARGET, "pod": "namespace/name/uid"}
-
-
-def test_an_old_holder_without_the_name_method_still_mounts(driver: Driver, holder: Holder) -> None:
-    del holder.served["name"]
-    driver.publish(volume_context=POD)
-    assert [method for method, _ in holder.asked] == ["publish"]

@@ -36,7 +36,7 @@ pytestmark = pytest.mark.linux
 def reported(provisioner, volumes=None):
     recount = Recount(provisioner.store)
     recount.round()
-    return report.report(report.Sources(provisioner, recount.used, 7, volumes, None), ())
+    return report.report(report.Sources(provisioner, recount.used, 7, volumes, None))
 
 
 def marked(namespace, mark):

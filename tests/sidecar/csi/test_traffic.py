@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 from gluster_sidecar.codec import encode
-from gluster_sidecar.common.formats.traffic import METHOD, PATH, FolderTraffic, Rates, Reading
+from gluster_sidecar.common.formats.traffic import PATH, FolderTraffic, Rates, Reading
 from gluster_sidecar.common.system import exposition
 from gluster_sidecar.contract.metrics import METRICS, Reporter
 from gluster_sidecar.csi.controller import traffic
@@ -64,9 +64,7 @@ def test_a_restart_of_the_holder_gives_no_wrong_rate(parts, after_restart):
 @pytest.mark.parametrize(
     ("fault", "why"),
     [
-        (lambda parts: parts.holder.methods.pop(METHOD), "gluster-client pod runs a release before 0.4.0"),
         (lambda parts: parts.holder.stop(), "gluster-client pod does not answer"),
-        (lambda parts: parts.paths.clear(), "gluster-csi pod runs a release before 0.4.0"),
         (lambda parts: parts.paths.update({PATH: lambda: (200, '{"epoch": 1}')}), "is malformed"),
         (
             lambda parts: (parts.plugin.shutdown(), parts.plugin.server_close()),

@@ -30,9 +30,7 @@ class MaintenanceJobs:
         path = f"/api/v1/namespaces/{storage.namespace}/podtemplates"
         if (template := find(storage, path, MAINTENANCE)) is None:
             raise Unavailable(
-                f"namespace {storage.namespace} has no storage cluster of 0.4.0 or later, so no files can be"
-                " set aside: name the storage's namespace with -n, upgrade it with `pulumi up`, or use the"
-                " `kubectl gluster` of its release"
+                f"namespace {storage.namespace} has no storage cluster: name its namespace with -n"
             )
         self._owner, self._template = template["metadata"], template["template"]
 

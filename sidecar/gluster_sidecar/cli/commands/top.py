@@ -83,9 +83,7 @@ def _report(reader: Reader) -> Report:
         return report
     if reader.provisioned()[1] is None:
         raise wrong_namespace_error(reader)
-    raise Unavailable(
-        f"the storage in namespace {reader.source.namespace} counts no traffic: upgrade it to 0.4.0 or newer"
-    )
+    raise Unavailable(f"the controller in namespace {reader.source.namespace} has reported no traffic yet")
 
 
 def _show(options: argparse.Namespace, namespace: str, report: Report, users: Users) -> None:

@@ -44,16 +44,6 @@ def pods_table_name(namespace: str) -> str:
     return f"gluster-{namespace}.forward"
 
 
-def retired_table_name(namespace: str) -> str:
-    """Names the table for pods that a holder of 0.1.0 writes, with sets that crash older nft programs."""
-    return f"gluster-{namespace}.pods"
-
-
-def is_kept_out(message: str) -> bool:
-    """Whether an `UNFILTERED` Event only says that a holder of 0.1.0 has lost its table's name."""
-    return "does not keep its pods off" in message and "Operation not permitted" in message
-
-
 def removal(table: str) -> str:
     """Returns commands that delete the table and succeed even if it does not exist."""
     return f"table inet {table}\ndelete table inet {table}\n"

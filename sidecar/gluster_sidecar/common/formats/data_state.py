@@ -14,8 +14,6 @@ class DataState(StrEnum):
     DEGRADED = "degraded"
     """A set is down to one complete copy."""
     FULL = "full"
-    READ_ONLY = "read-only"
-    """Only a leader of 0.1.0 reports it, for a set without quorum."""
     UNAVAILABLE = "unavailable"
     """Too few copies of a set run."""
 
@@ -34,10 +32,6 @@ WORDS: Final[Mapping[DataState, tuple[str, str]]] = {
         "StorageFull",
         "disks of the volume are full: some writes fail; delete files, or ask the operator of the storage for"
         " more room",
-    ),
-    DataState.READ_ONLY: (
-        "StorageReadOnly",
-        "some files cannot be written, and perhaps not read, until more of their copies are back",
     ),
     DataState.UNAVAILABLE: (
         "StorageUnavailable",

@@ -98,8 +98,6 @@ class DeclaredClaim:
     modes: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
     parameters: Parameters = field(default_factory=Parameters)
-    starts_empty: bool = False
-    """Whether all files that are left are set aside. Only the command of 0.3.0 asks for that."""
     backed_up: float = 0.0
     """The earliest instant that its backup may show, in seconds since the epoch."""
     borrowers: tuple[DeclaredClaim, ...] = ()

@@ -36,9 +36,6 @@ IDLE_SECONDS: Final = 30.0
 """The least time between two counts of a claim. One without a charge for so long is at rest."""
 REST_AFTER_CHANGE: Final = 5
 REST_WHILE_CHANGING: Final = 50
-REST_WHILE_IDLE: Final = 100
-"""The least time until the next count as a multiple of the last one's. The last is for the counts of all
-claims together, while clients write without a meter."""
 SMALL_NAMES: Final = 10_000
 
 
@@ -122,8 +119,6 @@ class Auditor:
         """By the last count."""
         self.is_urgent = False
         """While inodes are scarce, each claim that has changed is counted."""
-        self.has_unmetered_clients = False
-        """Whether a node has a client of 0.1.0, which gives no sign of its writes."""
 
     def watch(self, report_seconds: float = REPORT_SECONDS) -> None:
         """Applies the counts that have ended, and finds out which are due."""
@@ -136,19 +131,15 @@ class Auditor:
         except OSError as error:
             outage = None
             log.warning("cannot tell whether bricks have restarted: %s", error)
-        all_took = sum(watched.audit.took for watched in self._watched.values())
-        least_rest = REST_WHILE_IDLE * all_took if self.has_unmetered_clients else 0.0
         for record in claims.values():
             try:
                 watched = self._examine(meter := Meter(self._store.folder(record.id)), outage)
                 if watched.count and self._clock() - watched.count.ended >= report_seconds:
                     self._apply(meter, watched, watched.count, record.size)
-                if self.has_unmetered_clients and not watched.audit.doubts:
-                    watched.audit = doubts.doubted(meter, watched.audit, "a client of 0.1.0 may write to it")
                 if not watched.audit.doubts and meter.is_blank():
                     watched.audit = doubts.doubted(meter, watched.audit, "its meter has lost its terms")
                 self.names[record.id] = watched.audit.names
-                watched.is_due = self._is_due(watched, least_rest)
+                watched.is_due = self._is_due(watched)
             except (OSError, SidecarError) as error:
                 log.warning("cannot tell whether the usage of %s is right: %s", record.id, error)
 
@@ -187,7 +178,7 @@ class Auditor:
         watched.used = meter.used()
         return watched
 
-    def _is_due(self, watched: _Watched, least_rest: float) -> bool:
+    def _is_due(self, watched: _Watched) -> bool:
         audit, is_at_rest = watched.audit, self._clock() - watched.changed_at >= IDLE_SECONDS
         age = abs(self._wall() - audit.counted_at)  # the last leader's clock may have been ahead
         if age >= DAY_SECONDS or not audit.counted_at:
@@ -195,7 +186,7 @@ class Auditor:
         if self.is_urgent and watched.counters.turnover != audit.turnover:
             return age >= REST_AFTER_CHANGE * audit.took
         factor = REST_AFTER_CHANGE if is_at_rest else REST_WHILE_CHANGING
-        return age >= max(IDLE_SECONDS, factor * audit.took, least_rest) and bool(
+        return age >= max(IDLE_SECONDS, factor * audit.took) and bool(
             audit.doubts
             or (audit.suspicions and age >= SUSPICION_SECONDS)
             or (is_at_rest and (audit.suspicions or audit.is_rough))

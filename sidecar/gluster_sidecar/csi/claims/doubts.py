@@ -29,25 +29,20 @@ def examine(meter: Meter, outage: int | None, *, is_turn_over: bool) -> tuple[Au
     """Brings the meter's audit up to date. `is_turn_over` says that living clients have had the time to move
     their tickets since the audit's `turn` has changed."""
     before, signals, counters = meter.audit(), meter.signals(), meter.counters()
-    unsignalled = (counters.turnover - signals.turnover) % 2**64
     if before is None:
-        seen = (signals.even, signals.odd, 0, signals.alarms, signals.races, unsignalled, outage or 0)
+        seen = (signals.even, signals.odd, 0, signals.alarms, signals.races, 0, outage or 0)
         meter.begin_audit(audit := Audit(*seen, serial=secrets.randbits(64)))
         return audit, counters
-    if unsignalled != before.unsignalled and meter.signals() != signals:  # it came between the two readings
-        unsignalled = before.unsignalled
     audit = replace(
         _after_turn(before, signals) if is_turn_over else before,
         alarms=signals.alarms,
         races=signals.races,
-        unsignalled=unsignalled,
         outage=before.outage if outage is None else outage,
         suspicions=before.suspicions + (signals.races != before.races),
     )
     causes = {
         "a client has ended while it wrote": (audit.even, audit.odd) != (before.even, before.odd),
         "a client was cut off while it wrote": audit.alarms != before.alarms,
-        "a client of an older release writes to it": audit.unsignalled != before.unsignalled,
         "all bricks of a replica set have restarted": audit.outage != before.outage,
     }
     if cause := next((cause for cause, applies in causes.items() if applies), ""):

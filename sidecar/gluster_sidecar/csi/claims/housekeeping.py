@@ -70,7 +70,7 @@ def start_removals(
 
 def remove_scratch(provisioner: Provisioner) -> None:
     try:
-        if workplaces.remove_dead(provisioner.store.root / workplaces.FOLDER, workplaces.GRACE_SECONDS):
+        if workplaces.remove_dead(provisioner.store.root / workplaces.FOLDER):
             provisioner.unremoved.discard(workplaces.FOLDER)
             return
     except OSError as error:

@@ -98,9 +98,9 @@ class Audit:
     """Its last bit names the bucket for the tickets."""
     alarms: int = 0
     races: int = 0
-    unsignalled: int = 0
+    _unused: int = 0
     outage: int = 0
-    """These four are the last values that were seen."""
+    """`alarms`, `races` and `outage` are the last values that were seen."""
     doubts: int = 1
     suspicions: int = 0
     """These two number the reasons for a count that none has answered. A suspicion is less urgent."""
@@ -149,7 +149,7 @@ class Meter:
             if not before.limit:
                 (self.folder / FILE).touch(0o600)
             if (terms := replace(before, **values)) != before:
-                text = " ".join(map(str, astuple(terms))).removesuffix(" 0 0")  # 0.2.0 reads three numbers
+                text = " ".join(map(str, astuple(terms)))
                 os.setxattr(self.folder / FILE, _TERMS, text.encode())
 
     def recreate(self, terms: QuotaSettings) -> None:

@@ -12,7 +12,6 @@ import logging
 import os
 import secrets
 import shutil
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -23,8 +22,6 @@ from . import tree
 log = logging.getLogger(__name__)
 
 FOLDER: Final = ".restores"
-GRACE_SECONDS: Final = 60.0
-"""A Job of 0.3.0 has no lock while it creates or removes its folder, and fails if that vanishes."""
 _LOCK: Final = "lock"
 _RETIRED: Final = ".removing-"
 
@@ -53,18 +50,18 @@ def occupied(place: Path, say: Callable[[str], None]) -> Iterator[None]:
         _delete_retired(place.parent)
 
 
-def retire_dead(scratch: Path, grace_seconds: float = 0.0) -> bool:
+def retire_dead(scratch: Path) -> bool:
     """Renames the folders of dead Jobs, which is quick. Returns whether any awaits its deletion."""
     for place in folders(scratch):
         if not place.name.startswith(_RETIRED):
             with _logging_errors(place), tree.unless_gone():
-                _retire_if_dead(place, grace_seconds)
+                _retire_if_dead(place)
     return any(place.name.startswith(_RETIRED) for place in folders(scratch))
 
 
-def remove_dead(scratch: Path, grace_seconds: float = 0.0) -> bool:
+def remove_dead(scratch: Path) -> bool:
     """Creates nothing, so it works on a full disk. Returns False if something could not be deleted."""
-    return not retire_dead(scratch, grace_seconds) or _delete_retired(scratch)
+    return not retire_dead(scratch) or _delete_retired(scratch)
 
 
 def _acquire(place: Path, say: Callable[[str], None]) -> IO[str] | None:
@@ -86,11 +83,8 @@ def _acquire(place: Path, say: Callable[[str], None]) -> IO[str] | None:
     return None
 
 
-def _retire_if_dead(place: Path, grace_seconds: float) -> None:
+def _retire_if_dead(place: Path) -> None:
     names = os.listdir(place)
-    is_in_use = _LOCK in names and len(names) > 1
-    if not is_in_use and abs(time.time() - place.stat().st_mtime) < grace_seconds:  # noqa: TID251
-        return
     if not names:
         place.rmdir()  # fails if a Job has just created its lock
     elif _LOCK not in names:

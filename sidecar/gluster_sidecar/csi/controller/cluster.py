@@ -10,12 +10,10 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import marks
-from gluster_sidecar.contract import CLIENT, LIMITS_ANNOTATION, MULTI_ATTACH_ANNOTATION, driver_name
+from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
-from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.contract.pvc_metadata import Metadata, lasting
 from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.errors import ApiError
 
 _VOLUMES: Final = "/api/v1/persistentvolumes"
@@ -45,13 +43,6 @@ class Cluster:
         self._volumes = Informer(api, _VOLUMES, {}, _unheeded, keep=self._volume)
         self._contents = Informer(api, _CONTENTS, {}, _unheeded, CRD_SECONDS, self._content)
         self._claims = Informer(api, _CLAIMS, {}, _unheeded, keep=_claim)
-        pods, clients = f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"name={CLIENT}"}
-        self._clients = Informer(api, pods, clients, _unheeded, keep=_client)
-        without_token = {
-            "labelSelector": f"name={PLUGIN}",
-            "fieldSelector": f"spec.serviceAccountName!={PLUGIN}",
-        }
-        self._old_plugins = Informer(api, pods, without_token, _unheeded, keep=_client)
 
     def volumes(self) -> dict[str, User] | None:
         """By volume handle."""
@@ -90,13 +81,6 @@ class Cluster:
             for item in informer.known() or ()
             if item["handle"] and item["is_deleted"]
         }
-
-    def old_clients(self) -> tuple[str, ...] | None:
-        found = self._clients.known()
-        return None if found is None else tuple(sorted({one["machine"] for one in found if one["is_old"]}))
-
-    def old_plugins(self) -> tuple[str, ...]:
-        return tuple(sorted({pod["machine"] for pod in self._old_plugins.known() or ()} - {""}))
 
     def allow_several_nodes(self, handles: Collection[str]) -> None:
         """Annotates these volumes, if they say nothing about it: 0.4.0 left the class parameter `multiAttach`
@@ -212,9 +196,3 @@ def _claim(item: Object) -> Object:
         "marks": marks([item]),
         "lasting": lasting(item["metadata"]),
     }
-
-
-def _client(pod: Object) -> Object:
-    node_name = "" if has_ended(pod) else pod["spec"].get("nodeName", "")
-    is_old = bool(node_name) and LIMITS_ANNOTATION not in (pod["metadata"].get("annotations") or {})
-    return {"metadata": {"name": pod["metadata"]["name"]}, "machine": node_name, "is_old": is_old}

@@ -105,7 +105,7 @@ class Leader:
         self._every(stop, "records", 0.5, self._load, always=True)
         self._every(stop, "set aside", set_aside_watcher.ROUND_SECONDS, self._set_aside.round)
         self._every(stop, "usage", recount.ROUND_SECONDS, self._recount.read)
-        self._every(stop, "audits", auditor.WATCH_SECONDS, self._watch_meters)
+        self._every(stop, "audits", auditor.WATCH_SECONDS, lambda: self._recount.auditor.watch())
         self._every(stop, "counts", 0.2, self._count)
         self._every(stop, "small counts", 0.2, lambda: self._count(only_small=True))
         self._every(stop, "trash", 2.0, self._start_removals)
@@ -162,10 +162,6 @@ class Leader:
         if self._lease.held(clock.now()) and (self._loaded_term != term or is_old):
             self.provisioner.store.load()
             self._loaded_term, self._loaded_at = term, time.monotonic()
-
-    def _watch_meters(self) -> None:
-        self._recount.auditor.has_unmetered_clients = bool(self._cluster.old_clients())
-        self._recount.auditor.watch()
 
     def _count(self, *, only_small: bool = False) -> None:
         while self.is_ready() and self._recount.auditor.count(only_small=only_small):
@@ -283,16 +279,13 @@ class Leader:
             self._publisher.guard(report.in_use(volumes, self._cluster.snapshots()))
 
     def _publish(self) -> None:
-        if (old_clients := self._cluster.old_clients()) is not None:
-            whole = report.report(self._sources(), old_clients)
-            self.report = replace(
-                whole,
-                multi_attached=self._detacher.multi_attached,
-                fenced=self._detacher.fenced,
-                old_plugins=self._cluster.old_plugins(),
-                marks=self._cluster.marks(),
-            )
-            self._publisher.report(report.shortened(self.report))
+        self.report = replace(
+            report.report(self._sources()),
+            multi_attached=self._detacher.multi_attached,
+            fenced=self._detacher.fenced,
+            marks=self._cluster.marks(),
+        )
+        self._publisher.report(report.shortened(self.report))
 
     # -- for `kubectl gluster claims`
 

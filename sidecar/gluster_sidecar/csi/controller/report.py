@@ -100,7 +100,7 @@ def _set_aside_entry(record: Record) -> Entry:
     return Entry(record.id, record.state, record.title, used=used, aside=record.aside, created=record.created)
 
 
-def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
+def report(sources: Sources) -> Report:
     """Has all entries; see `shortened`. Raises OSError."""
     provisioner, known = sources.provisioner, sources.provisioner.store.all()
     set_aside = sorted((record for record in known if record.aside), key=lambda record: record.created)
@@ -121,7 +121,6 @@ def report(sources: Sources, old_clients: tuple[str, ...]) -> Report:
         trashed=used(State.TRASHED, State.REMOVING),
         allowed=provisioner.allowed(),
         entries=tuple(entries(sources)),
-        without_limits=old_clients,
         set_aside=aside_entries,
         set_aside_bytes=sum(record.copied for record in set_aside),
         purgeable=sum(sources.used.get(record.id, 0) for record in owners if record.id in purgeable),

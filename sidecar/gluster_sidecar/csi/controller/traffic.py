@@ -131,8 +131,6 @@ def fetch(address: str, port: int) -> Reading:
                 status, body = response.status, response.read(LONGEST_ANSWER)
     except (OSError, HTTPException) as error:
         raise ObservationError(f"the {PLUGIN} pod does not answer the controller on port {port}") from error
-    if status == HTTPStatus.NOT_FOUND:
-        raise ObservationError(f"the {PLUGIN} pod runs a release before 0.4.0")
     if status != HTTPStatus.OK:
         raise ObservationError(body[:100].decode(errors="replace").strip() or f"HTTP status {status}")
     try:

@@ -66,8 +66,7 @@ def start(
             if event := failure(settings, node_name, gate.wrong):
                 recorder.put(event)
             gate.turn()
-            if not gate.wrong:  # an old holder's table filters until ours does
-                stale.turn()
+            stale.turn()
 
     recorder.start()
     keep_on("pods", maintain, stop, gate.distrust)

@@ -24,7 +24,7 @@ from gluster_sidecar.csi import rpc, session
 from gluster_sidecar.csi.leftovers import KEEPER_SOCKET
 from gluster_sidecar.csi.session import Offer
 
-from . import mount_users, old_holder
+from . import mount_users
 from .service import Holder
 from .upgrade_order import Surroundings
 
@@ -97,7 +97,6 @@ class Succession:
 
     def _take_mounts(self) -> bool:
         """Returns False if it is not this pod's turn."""
-        old_holder.restore(self._socket)
         try:
             offer = session.offer_at(self._socket)
         except rpc.NotListening:
@@ -106,8 +105,6 @@ class Succession:
             except (Refusal, OSError) as error:
                 log.info("no mounts of an earlier holder are kept: %s", error)
             return True
-        except rpc.UnknownMethod:
-            return self._around.nodes_are_upgraded() and self._displace_old_holder()
         delay = FIRST_RETRY_SECONDS if offer.is_leaving else self._retry_seconds
         if time.monotonic() < self._failed_at + delay or not (offer.is_leaving or self._around.has_turn()):
             return False
@@ -117,11 +114,6 @@ class Succession:
         self._holder.inherit_traffic(self._socket)
         log.info("has taken over the mounts of this node")
         return True
-
-    def _displace_old_holder(self) -> bool:
-        if not (is_displaced := old_holder.displace(self._socket)):
-            self._around.report(old_holder.IN_USE)
-        return is_displaced
 
     # -- as the holder
 

@@ -39,7 +39,7 @@ class Turns:
             lease = next((lease for lease in self._leases if lease.contend(now)), None)
         except ApiError as error:
             log.warning("cannot get a Lease for the hand-over: %s", error)
-            return error.status == 403  # the stack of an earlier release grants none
+            return False
         if lease is not None:
             self._ended = threading.Event()
             LeaseRenewer(lease, self._clock, lambda: self._clock() < now + STUCK_SECONDS).start(self._ended)

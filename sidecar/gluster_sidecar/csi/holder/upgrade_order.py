@@ -58,9 +58,6 @@ class Surroundings:
         self._has_held = False
         self._reported = ("", 0.0)
 
-    def nodes_are_upgraded(self) -> bool:
-        return True
-
     def has_turn(self) -> bool:
         return not self._has_held
 
@@ -110,12 +107,12 @@ class InCluster(Surroundings):
     def _own(self) -> ClientPod | None:
         return next((pod for pod in self._pods() if pod.name == self._name), None)
 
-    def nodes_are_upgraded(self) -> bool:
+    def _nodes_are_upgraded(self) -> bool:
         own, node_pods = self._own(), self._node_pods()
         return own is not None and node_pods is not None and all_nodes_run(own.image, node_pods)
 
     def has_turn(self) -> bool:
-        if not self.nodes_are_upgraded():
+        if not self._nodes_are_upgraded():
             self._nodes_busy_at = time.monotonic()
             return False
         waited = time.monotonic() - self._nodes_busy_at

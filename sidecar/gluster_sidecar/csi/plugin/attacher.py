@@ -1,7 +1,7 @@
 """Attaches a ReadWriteOnce PVC to this node before it is mounted, and detaches it after its last mount.
 
-The plugin does this, so that it also holds beside a holder of an earlier release. A pod starts only after a
-publish has succeeded within `attached`. From then on its target is in the holder's record.
+A pod starts only after a publish has succeeded within `attached`. From then on its target is in the holder's
+record.
 """
 
 from __future__ import annotations
@@ -128,7 +128,7 @@ class Attacher:
         return True
 
     def _adopt(self) -> None:
-        """Attaches what the plugin of an earlier release has mounted."""
+        """Attaches what was mounted before it needed an attachment."""
         self._ping()
         for target, use in Record(self._record).all().items():
             if use.pod and (volume := self._attachable(volume_of(target), use)):

@@ -42,8 +42,6 @@ class Keeper:
             if time.monotonic() - self._holder_seen > session.ORPHAN_SECONDS:
                 self._give_up()
             return
-        except rpc.UnknownMethod:
-            self._give_up()
         except Refusal as refusal:
             log.warning("cannot copy the mounts of the holder: %s", refusal)
         self._holder_seen = time.monotonic()

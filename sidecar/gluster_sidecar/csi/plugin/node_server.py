@@ -83,31 +83,21 @@ class Node:
         try:
             with attacher.attached(asked.target_path, use) if attacher else contextlib.nullcontext():
                 if is_unshared and use.group is not None and not use.read_only:
-                    with contextlib.suppress(rpc.UnknownMethod):  # an older holder changes only the top
-                        self.ask("regroup", target=asked.target_path, use=use.to_json())
+                    self.ask("regroup", target=asked.target_path, use=use.to_json())
                 self._publish(asked, use)
         except Refusal as refusal:
             if pod and refusal.code in _FINAL:
                 raise Refusal(Code.UNAVAILABLE, str(refusal)) from refusal
             raise
         if pod:
-            with contextlib.suppress(Refusal):  # an older holder refuses: the pod just gets no Events
+            with contextlib.suppress(Refusal):  # the pod just gets no Events
                 self.ask("name", target=asked.target_path, pod=pod)
         return csi.NodePublishVolumeResponse()
 
     def _publish(self, asked: csi.NodePublishVolumeRequest, use: volume_attributes.Use) -> None:
         """The runtime keeps a mount read-only if the pod asks for that. Otherwise the client has to."""
-        if use.read_only and not (asked.readonly or use.read_only_client):
-            try:
-                self.ask(
-                    "publish", target=asked.target_path, use=replace(use, read_only_client=True).to_json()
-                )
-            except Refusal as refusal:
-                # Such a pod has always started beside an older holder, and that may run for weeks.
-                if "read_only_client" not in str(refusal):
-                    raise
-            else:
-                return
+        if use.read_only and not asked.readonly:
+            use = replace(use, read_only_client=True)
         self.ask("publish", target=asked.target_path, use=use.to_json())
 
     def node_unpublish_volume(self, asked: csi.NodeUnpublishVolumeRequest) -> csi.NodeUnpublishVolumeResponse:

@@ -20,7 +20,5 @@ def answer(holder: Path) -> tuple[int, str]:
     """Returns a `Reading` as JSON, or why there is none."""
     try:
         return HTTPStatus.OK, json.dumps(rpc.call(holder, traffic.METHOD, rpc.HOLDER, ANSWER_SECONDS))
-    except rpc.UnknownMethod:
-        return HTTPStatus.NOT_IMPLEMENTED, f"the {CLIENT} pod runs a release before 0.4.0\n"
     except Refusal:
         return HTTPStatus.SERVICE_UNAVAILABLE, f"the {CLIENT} pod does not answer\n"

@@ -42,8 +42,6 @@ class ClaimFolders:
             if claim.id:
                 self._provide(claim, reported)
             with self._volume.opened(claim.folder, make=True) as folder:
-                if claim.starts_empty:
-                    self._empty(claim, folder)
                 os.fsync(folder)
         records.sync(self._store.root)
         room.delegate_to_jobs(self._volume)
@@ -157,17 +155,6 @@ class ClaimFolders:
         self._write(replace(record, is_snapshot=False, state=State.READY, trashed=None, aside=aside))
         if not record.id.startswith(ASIDE_PREFIX):
             self._store.folder(record.id).rename(self._store.folder(_new_aside_id()))
-
-    def _empty(self, claim: DeclaredClaim, folder: int) -> None:
-        if names := [name for name in os.listdir(folder) if claim.folder or name != FOLDER]:
-            identity = _new_aside_id()
-            record = Record(identity, 0, self._now, claim.title, id=identity)
-            # The record comes first, so that an interrupted move leaves its files under the PVC's name.
-            self._set_aside(record, "recovery")
-            (data := self._store.folder(identity) / DATA).mkdir()
-            for name in names:
-                os.rename(name, data / name, src_dir_fd=folder)
-            self._set_aside(record, "recovery")  # again, now that there are files to count
 
 
 def _is_old_remains(record: Record) -> bool:

@@ -24,13 +24,12 @@ class Superseded(Exception):
 
 @contextmanager
 def fenced(volume: Volume, term: int) -> Iterator[None]:
-    """Raises Superseded, BlockingIOError while another storage node is in such a block, or OSError. The
-    command of 0.3.0 has no term, and passes with 0."""
+    """Raises Superseded, BlockingIOError while another storage node is in such a block, or OSError."""
     volume.hidden.mkdir(0o700, exist_ok=True)
     with (volume.hidden / FILE).open("a") as file:
         fcntl.flock(handle := file.fileno(), fcntl.LOCK_EX | fcntl.LOCK_NB)
         latest = int(os.getxattr(handle, _TERM)) if _TERM in os.listxattr(handle) else 0
-        if 0 < term < latest:
+        if term < latest:
             raise Superseded(latest)
         if term > latest:
             os.setxattr(handle, _TERM, str(term).encode())

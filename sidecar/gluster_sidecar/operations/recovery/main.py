@@ -1,8 +1,5 @@
 """`python3 -m gluster_sidecar.recovery VERB VOLUME BRICK -` reads a `Request` and prints an `Answer`, each as
-one line of JSON. Every verb can be repeated.
-
-In place of the dash, the command of 0.3.0 passes each `DeclaredClaim` as an argument.
-"""
+one line of JSON. Every verb can be repeated."""
 
 from __future__ import annotations
 
@@ -15,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.codec import decode
-from gluster_sidecar.common.formats.recovery import BUSY, FROM_STDIN, Answer, DeclaredClaim, Request, Verb
+from gluster_sidecar.common.formats.recovery import BUSY, Answer, Request, Verb
 from gluster_sidecar.common.system.volume_mount import mounted
 from gluster_sidecar.contract import RUN_DIRECTORY
 from gluster_sidecar.csi.claims.volume import Volume
@@ -60,11 +57,8 @@ def perform(verb: Verb, brick: Path, root: Path, request: Request) -> Answer:
     return Answer()
 
 
-def _run(verb: str, volume: str, brick: str, *declared: str) -> Answer:
-    if declared == (FROM_STDIN,):
-        request = decode(Request, json.loads(sys.stdin.readline() or "null"))
-    else:
-        request = Request(tuple(decode(DeclaredClaim, json.loads(text)) for text in declared))
+def _run(verb: str, volume: str, brick: str, _dash: str) -> Answer:
+    request = decode(Request, json.loads(sys.stdin.readline() or "null"))
     if verb == Verb.SURVEY:
         return survey(Path(brick), request)
     with LOCK.open("a") as lock:

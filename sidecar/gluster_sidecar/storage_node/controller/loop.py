@@ -42,7 +42,6 @@ from .memory import Memory
 from .metrics import gauges
 from .observe.local import OwnNode
 from .observe.observer import Observer, Seen
-from .observe.partners import OlderPartners
 from .probes import Health
 from .publish.announcer import Announcer
 from .publish.writer import Writer
@@ -88,7 +87,7 @@ class Loop:
     """The error of the last cluster step. It is reported, but no decision depends on it."""
 
     def __post_init__(self) -> None:
-        self._node = OwnNode(self.settings.disk, partners=OlderPartners(self.executor.gluster))
+        self._node = OwnNode(self.settings.disk)
 
     def run(self) -> None:
         """Runs until `stop` is set. An external error ends a cycle; a bug ends the process."""
@@ -129,7 +128,6 @@ class Loop:
         except SidecarError as error:
             log.warning("cycle failed: %s", error)
             self.health.tally["gluster_sidecar_cycles_total", "failed"] += 1
-            self.health.tally["gluster_sidecar_cycles_failed_total",] += 1
             self._observes = isinstance(error, ActionError)
             if isinstance(error, ObservationError):
                 self.health.readiness = report.Readiness(False, str(error))

@@ -23,8 +23,7 @@ others."""
 CONTESTED_SECONDS: Final = 600
 """How long a plugin or filter waits for fear of pending pods. An old one may not protect the data."""
 NO_NODE: Final = (
-    "the new pod cannot be scheduled, so the old release still provisions PVCs (0.3.0 without enforcing"
-    " ReadWriteOnce): make room, or add a node"
+    "the new pod cannot be scheduled, so the old release still provisions PVCs: make room, or add a node"
 )
 _WORDS: Final = {"cpu": "CPU", "pods": "pod slots"}
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -15,7 +14,7 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER
 from gluster_sidecar.contract.amounts import count, first_few, size
-from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State, Unmeasured
+from gluster_sidecar.contract.claims import REPORT_KEY, Entry, Report, State
 
 from .phrases import duration
 from .shares import describe, shares
@@ -52,10 +51,8 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
         allowed=report.allowed,
         trashed=None if "trashed" in partial else report.trashed,
         orphans=number(State.ORPHAN, State.DAMAGED),
-        without_limits=report.without_limits,
         multi_attached=tuple(MultiAttached(*item) for item in sorted(report.multi_attached.items())),
         fenced=report.fenced,
-        old_plugins=report.old_plugins,
         set_aside=None if "setAside" in partial else report.set_aside_bytes,
         set_aside_entries=len(report.set_aside) + report.set_aside_omitted,
         marked=tuple(sorted(report.marks)),
@@ -73,14 +70,7 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
 
 
 def _partial_sums(report: Report) -> Iterator[PartialSum]:
-    """A controller before 0.4.0 tells what it does not know only in its entries."""
-    lacking, unknown = report.unmeasured, Counter(one.state for one in report.entries if one.used is None)
-    if lacking == Unmeasured():
-        lacking = Unmeasured(
-            unknown[State.READY] + unknown[State.ORPHAN],
-            unknown[State.TRASHED] + unknown[State.REMOVING],
-            sum(one.used is None for one in report.set_aside),
-        )
+    lacking = report.unmeasured
     sums = (
         PartialSum("used", report.used, lacking.used),
         PartialSum("trashed", report.trashed, lacking.trashed),
@@ -139,22 +129,12 @@ def summary(found: Provisioned) -> Iterator[str]:
         )
     if found.unknown:
         yield f"Provisioned PVCs are not known: {found.unknown}"
-    if node_names := found.without_limits:
-        yield (
-            f"Quotas are not enforced on {first_few(node_names, MOST_NAMED)}: an old client runs there until"
-            " you drain the node (docs/how-to/upgrade.md)"
-        )
     if shared := [
         f"{item.claim} (on {first_few(item.node_names, MOST_NAMED)})" for item in found.multi_attached
     ]:
         yield (
             "Several Kubernetes nodes use one ReadWriteOnce PVC, which can damage a database:"
             f" {first_few(shared, MOST_NAMED)}. See docs/access-modes.md"
-        )
-    if found.old_plugins:
-        yield (
-            f"ReadWriteOnce is not enforced on {first_few(found.old_plugins, MOST_NAMED)} until the pod"
-            " gluster-csi there is upgraded"
         )
     if found.fenced:
         yield (

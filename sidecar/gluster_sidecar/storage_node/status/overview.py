@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.common.firewall.rules import UNFILTERED, UNFILTERED_SECONDS, is_kept_out
+from gluster_sidecar.common.firewall.rules import UNFILTERED, UNFILTERED_SECONDS
 from gluster_sidecar.common.kube.parse.jobs import job_troubles
 from gluster_sidecar.common.model import TaskState
 from gluster_sidecar.contract import (
@@ -17,7 +17,6 @@ from gluster_sidecar.contract import (
     SettledKey,
     StatusKey,
     controller_name,
-    first_release,
     settled_mark,
 )
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
@@ -115,7 +114,6 @@ def _unfiltered(objects: Objects) -> Iterator[str]:
     events = tuple(one for one in objects.events if isinstance(one, dict) and one.get("reason") == UNFILTERED)
     since = objects.at - timedelta(seconds=2 * UNFILTERED_SECONDS)
     recent = {one.message for one in happened(replace(objects, events=events)) if one.at and one.at > since}
-    recent = {message for message in recent if not is_kept_out(message)}
     if recent:
         others = f" (and {len(recent) - 1} more)" if len(recent) > 1 else ""
         yield f"{min(recent)}{others}; see docs/security.md"
@@ -186,10 +184,7 @@ def _waits(seen: ClusterSnapshot) -> str:
     """Returns the unmet parts of the plan, as `pulumi up` shows them; empty if there are none."""
     if PLAN_NAME not in seen.data:
         return f"there is no plan: `pulumi up` creates ConfigMap {PLAN_NAME}, and `pulumi destroy` deletes it"
-    if SETTLED_NAME in seen.data:
-        settled = rollout.old_answer(seen) or seen.value(SETTLED_NAME, SettledKey.SETTLED)
-    else:  # a stack of the first release
-        settled = seen.value(PLAN_NAME, first_release.MARK)
+    settled = seen.value(SETTLED_NAME, SettledKey.SETTLED)
     holds = settled == settled_mark(seen.data[PLAN_NAME])
     return (
         ""

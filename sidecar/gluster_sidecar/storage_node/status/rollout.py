@@ -9,40 +9,24 @@ from collections.abc import Iterator, Sequence
 from datetime import timedelta
 from typing import Final
 
-from gluster_sidecar.contract import PLAN_NAME, SETTLED_NAME, MemberKey, first_release, member_name
-from gluster_sidecar.storage_node.report.replicas import CopyState
+from gluster_sidecar.contract import MemberKey, member_name
 
 from .phrases import duration, short
 from .snapshot import ClusterSnapshot
-from .view import Copy, Set
+from .view import Set
 
 PATIENCE: Final = timedelta(minutes=5)
 """How long a pod may take to fetch its image, attach its disk and become Ready, unless its copy heals."""
 NAMED: Final = 3
 
 
-def old_answer(seen: ClusterSnapshot) -> str:
-    """Returns `first_release.answer`."""
-    return first_release.answer(seen.data.get(PLAN_NAME, {}), seen.data.get(SETTLED_NAME, {}))
-
-
 def obstacles(seen: ClusterSnapshot, sets: Sequence[Set]) -> list[str]:
     """Returns what keeps the roll from going on until an operator acts, each with the way out."""
-    if SETTLED_NAME in seen.data and old_answer(seen) == first_release.OLD_IMAGE:
-        return [first_release.OLD_IMAGE]
     plan = seen.cluster.plan
     if plan is None or not plan.template or all(pod.template == plan.template for pod in seen.cluster.pods):
         return []
-    healing = {copy.node for one in sets for copy in one.copies if _heals(seen, copy, one)}
+    healing = {copy.node for one in sets for copy in one.copies if copy.entries}
     return list(_unready(seen, plan.template, sorted(plan.named - healing)))[:NAMED]
-
-
-def _heals(seen: ClusterSnapshot, copy: Copy, its_set: Set) -> bool:
-    """A copy of the first release reports how many entries the others lack, but not which of them."""
-    if copy.entries:
-        return True
-    runs = copy.state is CopyState.UNKNOWN and not seen.host(copy.node).silent
-    return runs and any(other.pending for other in its_set.copies if other is not copy)
 
 
 def _unready(seen: ClusterSnapshot, template: str, nodes: Sequence[int]) -> Iterator[str]:

@@ -19,7 +19,6 @@ from gluster_sidecar.contract import (
     STATUS_NAME,
     ZONE_LABEL,
     StatusKey,
-    first_release,
     parse_brick,
 )
 from gluster_sidecar.contract.kubelet import PULL_FAILURES
@@ -86,7 +85,7 @@ def picture(objects: Objects) -> ClusterSnapshot:
     data = {name: item.get("data") or {} for name, item in maps.items()}
     pods = _by_name(objects.pods, "Pod", wrong)
     said = data.get(STATUS_NAME, {})
-    volume = _read(lambda it: _volume(_with_shape(it, pods), plan, wrong), said, STATUS_NAME, wrong)
+    volume = _read(lambda it: _volume(it, plan, wrong), said, STATUS_NAME, wrong)
     known = {name: _read(parse.pod, item, f"Pod {name}", wrong) for name, item in pods.items()}
     leader = said.get(StatusKey.LEADER, "")
     cluster = Cluster(
@@ -154,21 +153,12 @@ def _read(read: Callable[[Object], T | None], item: Object | None, name: str, wr
     return None
 
 
-def _with_shape(said: Mapping[str, str], pods: Mapping[str, Object]) -> Mapping[str, str]:
-    """Completes the status of a leader of the first release. Raises one of `MALFORMED_OBJECT_ERRORS`."""
-    if StatusKey.SHAPE in said or not said.get(StatusKey.BRICKS):
-        return said
-    variables = [one for pod in pods.values() for one in pod["spec"]["containers"][0]["env"]]
-    arbiter = {"name": first_release.ARBITER, "value": "true"} in variables
-    return {**said, StatusKey.SHAPE: first_release.shape(said.get(StatusKey.VOLUME, ""), arbiter=arbiter)}
-
-
 def _volume(said: Mapping[str, str], plan: Plan | None, wrong: list[str]) -> Volume | None:
     """Parses the volume from `report.shape` and `StatusKey.BRICKS`. Raises one of
     `MALFORMED_OBJECT_ERRORS`."""
     if not (text := said.get(StatusKey.SHAPE)):
         if said.get(StatusKey.BRICKS):
-            raise ValueError(f"no {StatusKey.SHAPE}: older sidecars?")
+            raise ValueError(f"it lacks the key {StatusKey.SHAPE}")
         return None
     shape = json.loads(text)
     bricks = list[tuple[int, Brick]]()

@@ -235,7 +235,6 @@ class Removing:
     used: int | None
     """Before the removal began."""
     removed: Removed | None
-    """None from a controller before 0.4.0."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -250,13 +249,10 @@ class Provisioned:
     """The most that may be promised; None also without a bound."""
     trashed: int | None = None
     orphans: int = 0
-    without_limits: tuple[str, ...] = ()
-    """The Kubernetes nodes whose clients are too old for limits."""
     unknown: str = ""
     """Why this is missing or old."""
     multi_attached: tuple[MultiAttached, ...] = ()
     fenced: tuple[str, ...] = ()
-    old_plugins: tuple[str, ...] = ()
     set_aside: int | None = None
     set_aside_entries: int = 0
     marked: tuple[str, ...] = ()

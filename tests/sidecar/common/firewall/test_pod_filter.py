@@ -35,17 +35,3 @@ def test_status_shows_a_failure_until_it_is_no_longer_repeated(intervals: int, l
     view = status(replace(objects, events=(posted,)))
     assert view.level is level
     assert any("node kn3" in line for line in view.advice) == (level is Level.OPERATOR)
-
-
-def test_an_old_holder_that_has_lost_its_tables_name_is_no_failure() -> None:
-    """The first message is that of 0.1.0. Today's filter may fail for the same reason."""
-    objects, why = healthy(), "nft: Error: Could not process rule: Operation not permitted"
-    event = failure(Settings(), "kn3", why)
-    assert event
-    old = f"machine kn3 does not keep its pods off the storage machines: {why}"
-    for message, level in ((old, Level.HEALTHY), (event.message, Level.OPERATOR)):
-        about = {"involvedObject": {"name": event.name}, "lastTimestamp": stamp(objects.at)}
-        assert (
-            status(replace(objects, events=({**about, "reason": event.reason, "message": message},))).level
-            is level
-        )

@@ -136,8 +136,7 @@ def test_a_removal_is_done_when_every_leaving_node_has_done_its_share(
 def test_heals_of_a_brick_that_does_not_answer_are_unknown_not_zero(folder: Path) -> None:
     assert parse.heals(xml(folder, "heal-summary")) == {brick(1): 0, brick(2): 0}
     away = parse.heals(xml(folder, "heal-brick-down"))
-    waiting = {"glusterfs-10.3": 4, "glusterfs-11.1": 5}
-    assert away == {brick(1): waiting[folder.name], brick(2): None}
+    assert away == {brick(1): 5, brick(2): None}
 
 
 def test_the_queried_node_is_not_its_own_peer(folder: Path) -> None:

@@ -124,7 +124,7 @@ class Namespaces:
 
     def report(self, used):
         self.provisioner.asked.clear()
-        return report.report(report.Sources(self.provisioner, used, 7, self.users(), None), ())
+        return report.report(report.Sources(self.provisioner, used, 7, self.users(), None))
 
     # -- the API
 

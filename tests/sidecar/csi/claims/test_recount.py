@@ -40,11 +40,11 @@ class Counted:
         after = replace(before, **{key: (getattr(before, key) + amounts[key]) % 2**64 for key in amounts})
         os.setxattr(self.meter.folder / "meter", "user.claim.signals", struct.pack(">5Q", *astuple(after)))
 
-    def charge(self, taken, freed, is_old=False):
+    def charge(self, taken, freed):
         before = self.meter.counters()
         counters = struct.pack(">QQ", before.taken + taken, before.freed + freed)
         os.setxattr(self.meter.folder / "meter", "user.claim.counters", counters)
-        self.signal(turnover=0 if is_old else taken + freed)
+        self.signal(turnover=taken + freed)
 
     def lose_charge(self):
         (self.data / "unreported").write_bytes(b"x" * 100)
@@ -102,7 +102,6 @@ def bypass(claim):
 CAUSES = {
     "a dead client": lambda claim: claim.signal(**{claim.bucket(): 77}),
     "a failed exchange": lambda claim: claim.signal(alarms=1),
-    "an old client": lambda claim: claim.charge(5, 0, is_old=True),
     "two writers": lambda claim: claim.signal(races=1),
     "a Job": bypass,
 }
@@ -116,17 +115,6 @@ def test_each_cause_leads_to_one_count_although_the_controller_restarts(claim, c
     claim.restart()
     assert claim.rounds(5 * MINUTE)[-1] == lost
     assert (claim.walks.call_count, claim.counter.names) == (1, {claim.id: 1})
-
-
-def test_clients_without_meters_keep_the_counts_going_until_one_after_they_have_gone(claim):
-    claim.counter.auditor.has_unmetered_clients = True
-    claim.rounds(2 * MINUTE)
-    claim.counter.auditor.has_unmetered_clients = False
-    lost = claim.lose_charge()
-    assert claim.rounds(MINUTE)[-1] == lost
-    claim.walks.reset_mock()
-    claim.rounds(5 * MINUTE)
-    assert claim.walks.call_count == 0
 
 
 def test_a_count_beside_changes_is_repeated_once_the_claim_rests(claim):

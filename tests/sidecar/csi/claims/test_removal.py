@@ -44,7 +44,7 @@ class Leader:
 
     def report(self):
         sources = report.Sources(self.provisioner, self.recount.used, 7, None, None)
-        whole = report.report(replace(sources, removals=self.removals.progress()), ())
+        whole = report.report(replace(sources, removals=self.removals.progress()))
         return decode(Report, encode(whole))
 
 
@@ -131,17 +131,15 @@ def test_a_sum_with_an_unknown_part_says_so(leader):
     created(leader.provisioner, wanted(MIB, parameters=REMOVE))
     leader.deleted(0)
     leader.recount.used[known.id] = 4096
-    whole = leader.report()
-    for sent in (whole, replace(whole, unmeasured=Unmeasured())):  # the second as from 0.3.0
-        sums = provisioned(sent, now())
-        assert (sums.used, sums.trashed, sums.set_aside) == (None, None, None)
-        assert plain(sums)["partialSums"][0] == {"name": "used", "atLeast": 4096, "unmeasured": 1}
-        first, second, *_ = summary(sums)
-        assert first.endswith(
-            "at least 4 KiB used (1 not measured), an unknown amount in the trash (1 not measured)"
-        )
-        assert second.startswith("Set aside: an unknown amount from 1 change (1 not measured), kept")
-    samples = report.samples(whole)
+    sums = provisioned(leader.report(), now())
+    assert (sums.used, sums.trashed, sums.set_aside) == (None, None, None)
+    assert plain(sums)["partialSums"][0] == {"name": "used", "atLeast": 4096, "unmeasured": 1}
+    first, second, *_ = summary(sums)
+    assert first.endswith(
+        "at least 4 KiB used (1 not measured), an unknown amount in the trash (1 not measured)"
+    )
+    assert second.startswith("Set aside: an unknown amount from 1 change (1 not measured), kept")
+    samples = report.samples(leader.report())
     assert samples.keys().isdisjoint({("gluster_claims_trashed_bytes",), ("gluster_claims_set_aside_bytes",)})
     assert samples["gluster_claims_unmeasured", "used"] == 1
     leader.recount.read()

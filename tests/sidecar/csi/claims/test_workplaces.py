@@ -48,19 +48,13 @@ def test_a_job_that_fails_leaves_nothing(volume, ending):
 @pytest.mark.parametrize("clean", [by_job, by_controller])
 def test_dead_jobs_lose_their_files_and_live_ones_keep_them(volume, clean):
     leave(volume, "killed", "lock", "file")
-    for place in (leave(volume, "discarded", "file"), leave(volume, "empty"), leave(volume, "new", "lock")):
-        os.utime(place, (0, 0))
-    with (leave(volume, "of-0.3.0", "file") / "lock").open("a") as lock:
+    leave(volume, "discarded", "file")
+    leave(volume, "empty")
+    leave(volume, "new", "lock")
+    with (leave(volume, "live", "file") / "lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         clean(volume)
-    assert sorted(os.listdir(volume.scratch)) == ["meter", "of-0.3.0"]
-
-
-@pytest.mark.parametrize("files", [(), ("lock",), ("file",)])
-def test_the_controller_spares_an_old_job_that_begins_or_ends(volume, files):
-    place = leave(volume, "of-0.3.0", *files)
-    by_controller(volume)
-    assert place.exists()
+    assert sorted(os.listdir(volume.scratch)) == ["live", "meter"]
 
 
 def test_a_job_inherits_no_files_from_one_that_dies_while_it_waits(volume):

@@ -80,12 +80,6 @@ class Kubernetes:
         assert len(" ".join(command)) < 8000, "a proxy refuses such a URL"
         verb, volume, _, *rest = command[command.index("gluster_sidecar.recovery") + 1 :]
         self.site.reach(verb)
-        if self.site.has_old_nodes:
-            assert verb != "finish" or rest == ["-"]
-            try:
-                [*map(json.loads, rest)]
-            except ValueError as error:
-                return json.dumps({"error": str(error)})
         with self.site.patch.context() as patch:
             patch.setattr("sys.argv", ["", verb, volume, str(self.site.root), *rest])
             patch.setattr("sys.stdin", io.StringIO(stdin))
@@ -96,7 +90,6 @@ class Site:
     def __init__(self, folder, patch, capsys):
         self.root, self.patch, self.capsys = folder / "volume", patch, capsys
         self.objects, self.backups, self.restores = defaultdict(dict), [], []
-        self.has_old_nodes = False
         self.before = {}
         """What happens once, just before a step of that name."""
         (self.root / FOLDER).mkdir(parents=True)
@@ -147,7 +140,7 @@ class Site:
     def publish(self):
         """Lets the controller read the records and report."""
         self.store.load()
-        whole = report.report(report.Sources(self.provisioner, {}, 7, None, None), ())
+        whole = report.report(report.Sources(self.provisioner, {}, 7, None, None))
         self.add("configmaps", CLAIMS_NAME)["data"] = {"report": json.dumps(encode(whole))}
         return whole
 

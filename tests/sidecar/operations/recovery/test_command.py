@@ -6,11 +6,9 @@ from copy import deepcopy
 
 import pytest
 from gluster_sidecar.cli.commands.job_runner import JobFailed
-from gluster_sidecar.common.formats.recovery import Phase, Recovery
+from gluster_sidecar.common.formats.recovery import Phase
 from gluster_sidecar.contract import (
     BACKUP,
-    CLIENT,
-    RECOVERY_ANNOTATION,
     RESTORING_ANNOTATION,
     STATUS_NAME,
     backup,
@@ -196,25 +194,6 @@ def test_the_recovery_does_not_end_while_another_restore_runs(site, data, monkey
     monkeypatch.setattr(time, "sleep", end_slowly)
     site.recover(*([] if is_late else ["--no-restore"]))
     assert seen == [(Phase.FILES, not is_late)] * 2
-
-
-def test_old_clients_with_pods_need_a_flag(site, data):
-    volumes = [{"name": "db", "persistentVolumeClaim": {"claimName": "db"}}]
-    for node, container in {"old": {}, "idle": {}, "new": {"startupProbe": {}}}.items():
-        site.add("pods", node, {"name": CLIENT}, nodeName=node, containers=[container])
-        site.add("pods", f"app-{node}", nodeName=node, volumes=volumes * (node != "idle"))
-    assert "the pods on old write" in site.recover("--yes", code=2)
-    assert site.recovery is None
-    assert "All pods lose" not in site.recover("--yes", "--in-use")
-
-
-@pytest.mark.parametrize(("phase", "rolled_back"), [(Phase.BRICKS, ()), (Phase.FILES, ("shop/db",))])
-def test_a_recovery_of_0_3_0_is_finished_with_its_images(site, data, phase, rolled_back):
-    begun = Recovery(now(), phase, frozenset("b"), (2,), rolled_back=rolled_back)
-    site.annotations[RECOVERY_ANNOTATION], site.has_old_nodes = begun.text(), True
-    site.before["list"] = lambda: fail("the job was killed (it ended with status 2); nothing is lost")
-    site.recover()
-    assert (site.restores, site.recovery.phase) == ([["aaaa=shop/db"]], Phase.DONE)
 
 
 def silence_the_leader(site):

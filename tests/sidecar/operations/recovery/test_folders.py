@@ -2,7 +2,7 @@
 
 import pytest
 from gluster_sidecar.cli.commands.claims import undelete
-from gluster_sidecar.common.formats.recovery import DeclaredClaim, Phase, Recovery
+from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import SetAside
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, State, directory
@@ -10,7 +10,6 @@ from gluster_sidecar.csi.claims import housekeeping, tree
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.volume import NO_LIMIT
 from gluster_sidecar.csi.controller.leader import Leader, Options
-from gluster_sidecar.operations.recovery.claim_folders import ClaimFolders
 
 from tests.sidecar.operations.recovery.site import GIB, Kubernetes, now
 
@@ -102,13 +101,6 @@ def test_what_0_3_0_has_rolled_back_leaves_the_trash(site, phase):
     site.annotations[RECOVERY_ANNOTATION] = Recovery(now(), phase, frozenset("b"), (2,)).text()
     site.recover()
     assert kept_aside(site) == ["shop/db"]
-
-
-def test_the_command_of_0_3_0_still_gets_an_empty_pvc(site):
-    data = site.folder("pvc-db")
-    claim = DeclaredClaim("shop/db", directory("pvc-db"), "pvc-db", GIB, starts_empty=True)
-    ClaimFolders(site.root, now()).rebuild([claim])
-    assert ([*data.iterdir()], kept_aside(site)) == ([], ["shop/db"])
 
 
 def test_the_meters_need_no_correction(site):

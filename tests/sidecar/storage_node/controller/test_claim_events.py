@@ -185,11 +185,11 @@ def test_pods_get_events_if_there_are_few(tmp_path: Path, pods: int, told: int) 
     marks[DATA_ANNOTATION] = "degraded"
     one.refresh()
     assert box.events == [], "the holder before this one has told it"
-    marks[DATA_ANNOTATION] = "read-only"
+    marks[DATA_ANNOTATION] = "unavailable"
     one.refresh()
     one.refresh()
     assert len(box.events) == told
-    assert {event.reason for event in box.events} <= {"StorageReadOnly"}
+    assert {event.reason for event in box.events} <= {"StorageUnavailable"}
 
 
 def test_only_the_pods_of_a_claim_at_its_limit_are_told_how_to_raise_it(tmp_path: Path) -> None:

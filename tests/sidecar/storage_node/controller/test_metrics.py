@@ -72,16 +72,6 @@ def test_a_copy_that_no_other_blames_is_in_sync_although_the_notes_have_dropped_
     assert in_sync(1, 2) == [0, 0]
 
 
-def test_the_first_releases_gauges_keep_their_meaning() -> None:
-    world = formed(1, 2, 3, 4)
-    world.down.add(3)
-    world.decide()
-    said = {name.removeprefix("gluster_sidecar_"): n for (name, *_), n in gauges(world.cluster(1), 7).items()}
-    expected = {"ready": 1, "actor": 1, "glusterd_up": 1, "pending_heals": 7, "troubles": 0}
-    expected |= {"peers": 3, "peers_connected": 3, "bricks": 4, "bricks_up": 3, "bricks_whole": 3}
-    assert said.items() >= expected.items()
-
-
 def test_an_arbiter_is_no_copy_of_the_data() -> None:
     cluster = with_volume(formed(1, 2, 3, replication=3).cluster(1), arbiter=True)
     said = gauges(cluster)

@@ -17,7 +17,6 @@ from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, ad
 from gluster_sidecar.cli.commands.change.writers import bound_claims
 from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
 from gluster_sidecar.cli.commands.lookup import new_title, table
-from gluster_sidecar.cli.commands.maintenance_jobs import MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.amounts import count, first_few, size
@@ -154,8 +153,6 @@ class Commands:
 
     def _restore(self, change: ChangeRunner, backups: Mapping[str, Backup], where: str) -> None:
         options, storage = self.options, self.jobs.source
-        if options.overwrite or change.consent.dry_run:
-            MaintenanceJobs(storage)  # an older storage would not set files aside
         Targets(storage, self.jobs.tell).ensure(
             backups, path_of(options.path), dry_run=change.consent.dry_run
         )

@@ -28,7 +28,7 @@ class Jobs(JobRunner):
         self.execute(job(self._template(), f"{BACKUP}-{verb}-{secrets.token_hex(3)}", verb, words), take)
 
     def restore(self, change: ChangeRunner, words: Sequence[str], *, only_adds: bool = False) -> None:
-        """A restore that only adds has no terms, so it also works with the image of an older release."""
+        """A restore that only adds needs no consent, so it has no terms."""
         template = self._template()
 
         def body(terms: Terms | None = None) -> Object:

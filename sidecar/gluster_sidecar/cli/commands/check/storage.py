@@ -35,7 +35,7 @@ def disks(objects: Objects) -> Iterator[Result]:
         else:
             result = not_checked(
                 "The storage node has not reported whether it shares the kubelet's disk.",
-                "That needs a running pod of 0.4.0 or later.",
+                "That needs a running pod.",
                 applies=False,
             )
         yield result.of(Check.DISKS, seen.host(node).node_name)

@@ -47,7 +47,7 @@ def restore(source: Source, entry: Entry, name: str) -> str:
         raise Unavailable(f"PVC {title} exists: delete it, or restore under another name with --as")
     has_volume = _has_volume(source, identity, title)
     restored = decode(Restored, call_controller(source, "restore", identity=entry.id, title=title))
-    if restored.id not in ("", identity):  # an earlier view of that name is still being removed
+    if restored.id != identity:  # an earlier view of that name is still being removed
         identity, has_volume = restored.id, _has_volume(source, restored.id, title)
     shared = {"accessModes": [*restored.modes], "storageClassName": restored.storage_class}
     if not has_volume:

@@ -132,7 +132,7 @@ class Import:
         return needs
 
     def _refuse_second_job(self) -> None:
-        """Spares a second measurement, and knows the Jobs of 0.3.0, which take no lock."""
+        """Spares a second measurement."""
         namespace, query = self.there.namespace, {"labelSelector": f"{LABEL}={label_of(self.jobs.claim)}"}
         for job in self.there.get(f"/apis/batch/v1/namespaces/{namespace}/jobs", query)["items"]:
             if job["status"].get("active") and job["spec"].get("ttlSecondsAfterFinished"):

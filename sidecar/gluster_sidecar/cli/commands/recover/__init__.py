@@ -27,7 +27,6 @@ from gluster_sidecar.storage_node.planner.lost_sets import (
 from gluster_sidecar.storage_node.planner.queries import is_ready, said_lost, the_bricks, the_nodes
 
 from .claims import AffectedClaim, loss_table
-from .objects import old_client_nodes
 from .plan import plan_lines
 from .steps import PAUSE_SECONDS, RecoverySteps
 
@@ -52,7 +51,6 @@ def register(commands: Subparsers) -> None:
         action="store_true",
         help="use another storage's backup for each PVC that has none by this storage",
     )
-    parser.add_argument("--in-use", action="store_true", help="go on although old clients keep the volume")
     parser.add_argument("--dry-run", action="store_true", help="only show the plan")
     common.add_yes_flag(parser)
 
@@ -75,7 +73,7 @@ def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
             owes_files = running.owes_files or running.phase is Phase.FILES
             wanted = replace(wanted, rolled_back=running.rolled_back, owes_files=owes_files)
         planned = _planned(steps, wanted, options)
-        if _goes_on(steps, options):
+        if _goes_on(options):
             _ask(options, "Give the lost disks up, and recover?")
             with steps.lock.held(last):
                 steps.run(steps.record(planned))
@@ -116,20 +114,14 @@ def _resume(steps: RecoverySteps, recovery: Recovery, options: argparse.Namespac
             f"{', '.join(abandoned)} may stay half rolled back: `kubectl gluster claims set-aside` will list"
             " the files that were taken out."
         )
-    if _goes_on(steps, options):
+    if _goes_on(options):
         if abandoned:
             _ask(options, "Go on without the backups?")
         steps.run(recovery)
 
 
-def _goes_on(steps: RecoverySteps, options: argparse.Namespace) -> bool:
-    if nodes := old_client_nodes(steps.reader):
-        danger = f"clients from before 0.3.0 let the pods on {', '.join(nodes)} write during the recovery"
-        if not options.in_use:
-            raise UsageError(f"nothing was changed: {danger}. Drain those nodes, or add --in-use")
-        print_lines(f"The {danger}. Restart those pods afterwards. All others lose the volume until then.")
-    else:
-        print_lines("All pods lose the volume until the recovery has ended.")
+def _goes_on(options: argparse.Namespace) -> bool:
+    print_lines("All pods lose the volume until the recovery has ended.")
     if options.dry_run:
         print_lines("Nothing was changed, because of --dry-run.")
     return not options.dry_run

@@ -128,7 +128,6 @@ class RecoveryLock:
 
     def _read_own(self) -> _Stored:
         stored = self._read()
-        # The command of 0.3.0 records its phases without the lock.
         if stored.lease.holder != self._holder or stored.recovery != self._recovery:
             raise Unavailable(OVERTAKEN)
         return stored

@@ -1,4 +1,4 @@
-"""The clients, Jobs, PVCs and report that a recovery deals with. Functions raise Unavailable."""
+"""The Jobs, PVCs and report that a recovery deals with. Functions raise Unavailable."""
 
 from __future__ import annotations
 
@@ -16,33 +16,16 @@ from gluster_sidecar.common.formats.recovery import Reported
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Changed, Kubectl, Source, Unavailable
 from gluster_sidecar.common.kube.parse.jobs import container_end, has_finished
-from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, RESTORING_ANNOTATION, backup
+from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CONTROLLER, RESTORING_ANNOTATION, backup
 from gluster_sidecar.contract.claims import FOLDER, State
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.storage_node.status.claims import parse_report
-from gluster_sidecar.storage_node.status.reader import Reader
 
 from .lock import RecoveryLock
 
 PAUSE_SECONDS: Final = 1.0
 _RESTORE: Final = [*backup.COMMAND, backup.Verb.RESTORE]
-
-
-def old_client_nodes(reader: Reader) -> list[str]:
-    """Names the nodes on which a client from before 0.3.0 serves pods. No recovery ends its mounts."""
-    old = {
-        pod["spec"].get("nodeName")
-        for pod in _pods(reader.source, CLIENT)
-        # The probe came with 0.3.0, whatever the image is called.
-        if not has_ended(pod) and not any("startupProbe" in each for each in pod["spec"]["containers"])
-    }
-    if not old:
-        return []
-    _, users, unread_namespaces = reader.users()
-    used = {pod["spec"].get("nodeName") for pod in _pods(reader.source, CONTROLLER) if not has_ended(pod)}
-    used |= {user.node_name for user in users}
-    return sorted(node for node in old if node and (unread_namespaces or node in used))
 
 
 def stop_restores(source: Source, lock: RecoveryLock, tell: Callable[[str], None]) -> None:

@@ -20,8 +20,6 @@ def plan_lines(affected: Sequence[AffectedClaim], recovery: Recovery, view: View
         if claim.title in recovery.rolled_back:
             left = claim.left
             amount = f"about {count(left.newer_files, 'file', 'files')} ({size(left.newer_bytes)})"
-            if left.files and not left.bytes:  # a storage node of 0.3.0 only counts the files
-                amount = f"up to {count(left.files, 'file', 'files')}"
             yield f"Rolling back {claim.title} sets aside what has changed since its backup: {amount}."
     if restored:
         lost = len(recovery.sets) if recovery.phase is Phase.BRICKS else 0

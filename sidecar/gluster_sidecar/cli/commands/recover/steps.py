@@ -43,10 +43,6 @@ from .plan import summary_lines
 PAUSE_SECONDS: Final = 3.0
 TOOL_SECONDS: Final = 24 * 3600.0
 WITHOUT_BACKUPS: Final = "To go on without the backups, add --no-restore"
-_OLD_TOOL: Final = "Expecting value: line 1 column 1"
-"""How a storage node of 0.3.0 answers `FROM_STDIN`."""
-_OLD_JOB: Final = "it ended with status 2)"
-"""How a Job of 0.3.0 answers a flag that it does not know."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +51,6 @@ class _Backups:
     """By title."""
     storage: str = ""
     """This storage's identity."""
-    has_old_job: bool = False
     left_out: frozenset[str] = frozenset()
     """The PVCs that the last complete run has not backed up."""
 
@@ -100,12 +95,6 @@ class RecoverySteps:
         """Refuses if a PVC would not be rolled back as agreed."""
         if not (self.restores and recovery.rolled_back):
             return
-        # In the next phase, the command of 0.3.0 has emptied the PVCs for its Job.
-        if self._backups.has_old_job and recovery.phase is Phase.BRICKS:
-            raise Unavailable(
-                "--roll-back: the backups' Jobs run an earlier release, which cannot set files aside: upgrade"
-                " the stack, or use the `kubectl gluster` of that release"
-            )
         for claim in self._claims():
             if claim.title in recovery.rolled_back and claim.foreign:
                 raise Unavailable(
@@ -142,11 +131,9 @@ class RecoverySteps:
 
     def _restore(self, change: ChangeRunner, recovery: Recovery, claims: Sequence[AffectedClaim]) -> None:
         words = [f"{claim.backup.id}={claim.title}" for claim in claims if claim.backup]
-        rolled_back = []
-        if not self._backups.has_old_job:
-            rolled_back = [claim.title for claim in claims if claim.title in recovery.rolled_back]
-            flags = (f"--roll-back={title}" for title in rolled_back)
-            words = [*flags, f"--recovery={recovery.since.isoformat()}", *words]
+        rolled_back = [claim.title for claim in claims if claim.title in recovery.rolled_back]
+        flags = (f"--roll-back={title}" for title in rolled_back)
+        words = [*flags, f"--recovery={recovery.since.isoformat()}", *words]
         for title in rolled_back:  # the Job clears the mark, and an undo brings it back
             mark_damaged(self.reader.source, self.lock, title, lambda mark: mark or recovery.mark)
         try:
@@ -181,19 +168,13 @@ class RecoverySteps:
     def _backups(self) -> _Backups:
         if not self.restores or self.observe()[1].backups is None:
             return _Backups()
-        return self._list_backups(has_old_job=False)
-
-    def _list_backups(self, *, has_old_job: bool) -> _Backups:
         try:
-            listed = Jobs(self.reader.source, self.tell).listed(*([] if has_old_job else ["--prefer-own"]))
+            listed = Jobs(self.reader.source, self.tell).listed("--prefer-own")
         except JobFailed as error:
-            if _OLD_JOB in str(error) and not has_old_job:
-                self.tell("The backups' Jobs run an earlier release, so asking again without that flag")
-                return self._list_backups(has_old_job=True)
             raise JobFailed(f"{error}. {WITHOUT_BACKUPS}") from error
         newest = {entry.backup.claim.title: entry.backup for entry in listed if entry.backup.is_complete}
         left_out = frozenset(entry.backup.claim.title for entry in listed if not entry.is_current)
-        return _Backups(newest, status_metadata(self.reader.source)["uid"], has_old_job, left_out)
+        return _Backups(newest, status_metadata(self.reader.source)["uid"], left_out)
 
     def _claims(self) -> list[AffectedClaim]:
         claims = []
@@ -273,18 +254,7 @@ class RecoverySteps:
     def _ask(self, copy: Copy, verb: Verb, volume: str, request: Request) -> Answer:
         source, words = self.reader.source, ("recovery", verb, volume, path_on_disk(copy))
         line = f"{json.dumps(encode(request))}\n"
-        try:
-            return run_tool(source, copy, Answer, (*words, FROM_STDIN), TOOL_SECONDS, stdin=line)
-        except Unavailable as error:
-            if not str(error).startswith(_OLD_TOOL):
-                raise
-        # Storage nodes are not upgraded while a replica set is lost.
-        if verb in (Verb.SURVEY, Verb.FINISH):
-            self.tell(f"Storage node {copy.node} runs 0.3.0, which protects less")
-        if verb is Verb.FINISH:
-            return Answer()
-        declared = (json.dumps(encode(claim)) for claim in request.claims)
-        return run_tool(source, copy, Answer, (*words, *declared), TOOL_SECONDS)
+        return run_tool(source, copy, Answer, (*words, FROM_STDIN), TOOL_SECONDS, stdin=line)
 
 
 def _surviving(view: View, recovery: Recovery) -> list[Set]:

@@ -50,13 +50,6 @@ def of(
         found |= dict(_of_cluster(cluster))
         found |= {("gluster_troubles", kind): n for kind, n in kinds.items()}
         found |= {("gluster_blocked_request", *astuple(wait)): 1 for wait in trouble.lock_waits(cluster)}
-    first = {
-        "ready": ready,
-        "pending_heals": pending,
-        "troubles": kinds.total(),
-        **dict(_deprecated(cluster)),
-    }
-    found |= {(f"gluster_sidecar_{name}",): value for name, value in first.items()}
     return {sample: float(value) for sample, value in found.items() if value is not None}
 
 
@@ -70,23 +63,6 @@ def of_disk(node: int, usage: Usage) -> dict[tuple[str, ...], float]:
         ("gluster_disk_free_inodes", me): usage.inodes_free,
         ("gluster_disk_shared", me): int(usage.is_shared),
     }
-
-
-def _deprecated(cluster: Cluster) -> Found:
-    """Yields the first release's gauges, by the ends of their names."""
-    pool, volume = cluster.pool, _volume(cluster.pool)
-    yield "actor", planner.is_leader(cluster)
-    yield "glusterd_up", pool is not None
-    if pool is not None:
-        yield "peers", len(pool.peers)
-        yield "peers_connected", _connected(pool)
-    if volume is not None:
-        yield "bricks", len(volume.bricks)
-    if volume is not None and volume.detailed and planner.is_leader(cluster):
-        yield "bricks_up", sum(brick.online is True for brick in volume.bricks)
-        yield "bricks_whole", sum(brick.id in cluster.notes.in_sync for brick in volume.bricks)
-        yield "volume_pending_heals", volume.heals
-        yield "split_brain_entries", volume.split_brain
 
 
 def _connected(pool: Pool) -> int:

@@ -18,8 +18,6 @@ from gluster_sidecar.storage_node.planner import is_leader
 from gluster_sidecar.storage_node.planner.safety import entries_missing
 from gluster_sidecar.storage_node.planner.shrink import to_search
 
-from .partners import OlderPartners
-
 log = logging.getLogger(__name__)
 
 WALK_SECONDS: Final = 60.0
@@ -36,8 +34,6 @@ class OwnNode:
     """The mount point of the node's disk."""
     caught_up: str = ""
     """The process of this node's brick if it is in sync (`Own.processes`), else empty."""
-    partners: OlderPartners | None = None
-    """Answers for the copies that do not report on this node's brick."""
     _versioned: tuple[fingerprints.FileFingerprint | None, str] = None, ""
     """The fingerprint of glusterd.info, and glusterd's operating version at that time."""
     _max_op_version: str | None = None
@@ -66,10 +62,6 @@ class OwnNode:
             self.caught_up = ""
             return None
         behind = entries_missing(cluster, brick)
-        if self.partners and behind is not None:
-            self.partners.forget()
-        elif self.partners and pool.volume and not self.caught_up:
-            behind = self.partners.behind(cluster, pool.volume, brick)
         if behind is None:
             return 0 if self.caught_up else None
         self.caught_up = "" if behind else processes.get(brick.path, "")

@@ -12,12 +12,10 @@ from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import (
     ENCRYPTION_ANNOTATION,
-    PLAN_NAME,
     RECOVERY_ANNOTATION,
     SETTLED_NAME,
     STATUS_NAME,
     endpoint_slice_name,
-    first_release,
     member_name,
 )
 from gluster_sidecar.contract.settings import Settings
@@ -60,15 +58,6 @@ class Writer:
                 order, held = member_order(cluster, decision, node), document.get("data") or {}
                 self.write(document, {key: said for key, said in order.items() if said or key in held})
         self.write_endpoints(cluster)
-        if PLAN_NAME in documents:
-            self._drop_old_answer(documents[PLAN_NAME])
-
-    def _drop_old_answer(self, plan: Object) -> None:
-        """Removes the last report of a leader of the first release, which would mislead its readers."""
-        try:
-            self.write(plan, dict.fromkeys(first_release.PLAN_KEYS))
-        except ApiError as error:  # an older stack forbids this, and repairs must not wait for it
-            log.warning("%s keeps an outdated report: %s", PLAN_NAME, error)
 
     def write(self, document: Object, data: Mapping[str, str | None]) -> None:
         """Merges the changed keys by compare-and-swap, so that it never overwrites an unseen change. None
@@ -89,7 +78,7 @@ class Writer:
         self._write_slice(wanted, {ENCRYPTION_ANNOTATION: own_stage(cluster), RECOVERY_ANNOTATION: phase})
         try:
             self._write_for_kube_dns({address for one in wanted for address in one["addresses"]})
-        except ApiError as error:  # an older stack does not grant this, and repairs must not wait for it
+        except ApiError as error:  # repairs must not wait for it
             log.warning("kube-dns may not know the members: %s", error)
 
     def _write_slice(self, wanted: list[Object], notes: Mapping[str, str | None]) -> None:
