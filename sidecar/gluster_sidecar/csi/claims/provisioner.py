@@ -45,24 +45,32 @@ class Provisioner:
         self.unremoved: set[str] = set()
         """The IDs whose removal waits or fails, so that nobody waits for their room."""
 
-    def allowed(self) -> int | None:
+    def allowed(self, *, counts_trash: bool = True) -> int | None:
         """The most bytes that may be promised. What the trash keeps is not there to be promised."""
         if not self._overcommit:
             return None
-        volume = os.statvfs(self.store.root)
-        return max(0, volume.f_blocks * volume.f_frsize - self._kept()) * self._overcommit // 100
+        volume, kept = os.statvfs(self.store.root), self._kept() if counts_trash else 0
+        return max(0, volume.f_blocks * volume.f_frsize - kept) * self._overcommit // 100
 
     def _kept(self) -> int:
         """The bytes of deleted PVCs and set-aside files. Each meter is read once, because nobody writes."""
         known, earlier = self.store.all(), self._trashed
-        deleted = (record for record in known if record.state is State.TRASHED and not record.is_snapshot)
-        self._trashed = usage = {
-            record: earlier[record] if record in earlier else Meter(self.store.folder(record.id)).used()
-            for record in deleted
-            if not record.aside
+        trashed = (record for record in known if record.state is State.TRASHED)
+        deleted = [record for record in trashed if not (record.is_snapshot or record.aside or record.is_view)]
+        usage = {
+            record: earlier[record] if record in earlier else self._metered(record) for record in deleted
         }
+        self._trashed = metered = {record: used for record, used in usage.items() if used is not None}
         aside = (record for record in known if record.aside and record.state is not State.REMOVING)
-        return sum(usage.values()) + sum(record.copied for record in aside)
+        return sum(metered.get(record, record.size) for record in deleted) + sum(one.copied for one in aside)
+
+    def _metered(self, record: Record) -> int | None:
+        """None if the meter is missing or cannot be read."""
+        meter = Meter(self.store.folder(record.id))
+        try:
+            return meter.used() if meter.terms().limit else None
+        except OSError:
+            return None
 
     def promised(self) -> int:
         return sum(record.promised for record in self.store.all())
@@ -134,9 +142,11 @@ class Provisioner:
 
     def _promise(self, record: Record, before: Record | None) -> Record:
         """Writes the record if the bound on overcommit allows it."""
-        more, allowed = record.promised - (before.promised if before else 0), self.allowed()
+        more = record.promised - (before.promised if before else 0)
         with self._promises:
-            if more and allowed is not None and (promised := self.promised()) + more > allowed:
+            # In this order, a PVC that is deleted meanwhile counts twice rather than not at all.
+            promised, allowed = self.promised(), self.allowed(counts_trash=not record.is_for_backup)
+            if more and allowed is not None and promised + more > allowed:
                 kept = self._kept()
                 discard = f"free the {size(kept)} in the trash with `kubectl gluster claims discard`, "
                 raise Refusal(

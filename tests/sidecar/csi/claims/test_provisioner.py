@@ -10,7 +10,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.csi.claims import housekeeping
 from gluster_sidecar.csi.claims.copies import Throttle
 from gluster_sidecar.csi.claims.meter import Meter
-from gluster_sidecar.csi.claims.records import Damaged
+from gluster_sidecar.csi.claims.records import BACKUP_PREFIX, Damaged
 
 from tests.integration.claims.provisioned import MIB, controller, created, now, wanted
 from tests.sidecar.csi.claims.deaths import dies_at
@@ -124,6 +124,35 @@ def test_a_pvc_waits_for_the_room_that_the_trash_keeps(tmp_path):
     assert provisioner.allowed() == everything - 5 * MIB
     provisioner.purge(first.id)
     assert created(provisioner, asked(everything)).state is State.READY
+
+
+def half_in_the_trash(tmp_path):
+    provisioner = controller(tmp_path, overcommit=100)
+    half = provisioner.allowed() // 2
+    deleted, live = (created(provisioner, asked(half)) for _ in range(2))
+    Meter(tmp_path / deleted.id).set(base=half)
+    provisioner.delete(deleted.id, is_snapshot=False)
+    return provisioner, deleted, live
+
+
+def test_a_deleted_pvc_without_a_meter_counts_with_its_size(tmp_path):
+    provisioner, deleted, live = half_in_the_trash(tmp_path)
+    (tmp_path / deleted.id / "meter").unlink()
+    assert provisioner.allowed() - live.size < MIB
+
+
+def test_an_unreadable_meter_in_the_trash_stops_nothing(tmp_path):
+    provisioner, deleted, live = half_in_the_trash(tmp_path)
+    (meter := tmp_path / deleted.id / "meter").unlink()
+    meter.symlink_to(meter.name)
+    assert provisioner.allowed() - live.size < MIB
+
+
+def test_the_trash_keeps_no_backup_waiting(tmp_path):
+    provisioner, _, live = half_in_the_trash(tmp_path)
+    Meter(tmp_path / live.id).set(base=2 * MIB)
+    snapshot = wanted(live.size, is_snapshot=True, source=live.id, title=f"shop/{BACKUP_PREFIX}1")
+    assert provisioner._add(snapshot).promised == 2 * MIB
 
 
 def test_a_snapshot_stays_while_a_claim_shows_it(tmp_path):
