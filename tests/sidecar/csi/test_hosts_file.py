@@ -67,6 +67,13 @@ def test_member_and_service_addresses_are_written(file: Path) -> None:
     ]
 
 
+def test_a_member_whose_pod_has_ended_has_a_name(file: Path) -> None:
+    cluster = Cluster()
+    cluster.pods = [pod(1, "10.0.0.1"), pod(2, "10.0.0.2") | {"status": {"phase": "Failed"}}]
+    cluster.names(file).refresh()
+    assert "239.0.0.2\tgluster-2.default.svc.cluster.local" in lines(file)
+
+
 def test_a_member_that_moved_has_its_new_address_only(file: Path) -> None:
     cluster = Cluster()
     cluster.pods = [pod(1, "10.0.0.1")]

@@ -45,10 +45,12 @@ def service_name(settings: Settings) -> str:
     return f"{settings.cluster_name}.{settings.namespace}.svc.{settings.cluster_domain}"
 
 
-def addresses(pods: Iterable[Object]) -> dict[int, str | None]:
+def addresses(pods: Sequence[Object]) -> dict[int, str | None]:
     """Returns the address of each storage node, if it has one. Of two pods with one, the newer wins."""
     parsed = [seen for item in pods if (seen := pod(item)) is not None]
-    return {p.node: p.address for p in sorted(parsed, key=lambda p: (bool(p.address), p.created))}
+    numbers = ((item["metadata"].get("labels") or {}).get(NODE_LABEL, "") for item in pods)
+    live = {p.node: p.address for p in sorted(parsed, key=lambda p: (bool(p.address), p.created))}
+    return dict.fromkeys(map(int, filter(str.isdecimal, numbers))) | live
 
 
 def serving(slices: Iterable[Object]) -> list[str]:
