@@ -43,3 +43,21 @@ def test_a_disk_that_does_not_follow_needs_an_operator(minutes, level):
     view = status(replace(objects, pods=(*objects.pods, successor)))
     assert view.level is level
     assert (COMMAND in " ".join(view.advice)) == (level is Level.OPERATOR)
+
+
+@pytest.mark.parametrize(("minutes", "level"), [(5, Level.DEGRADED), (11, Level.OPERATOR)])
+def test_a_successor_without_a_free_node_needs_an_operator(minutes, level):
+    objects, _, successor = dead_node()
+    successor["metadata"]["creationTimestamp"] = stamp(objects.at - timedelta(minutes=minutes))
+    view = status(replace(objects, pods=(*objects.pods, successor)))
+    assert view.level is level
+    assert (f"Bring back node {DEAD}, or add a node" in " ".join(view.advice)) == (level is Level.OPERATOR)
+
+
+def test_a_pod_that_tolerates_its_dead_node_needs_an_operator():
+    objects, old, _ = dead_node()
+    for condition in objects.kube_nodes[1]["status"]["conditions"]:
+        condition["lastTransitionTime"] = stamp(objects.at - timedelta(minutes=11))
+    view = status(replace(objects, pods=(*objects.pods, old)))
+    assert view.level is Level.OPERATOR
+    assert f"kubectl delete node {DEAD}" in " ".join(view.advice)
