@@ -10,6 +10,7 @@ from gluster_stack.claim import GlusterClaim
 from gluster_stack.cluster import GlusterCluster
 from gluster_stack.connection.placement import read_placements
 from gluster_stack.connection.providers import kubernetes_provider
+from gluster_stack.connection.upgrade_path import check_upgrade
 from gluster_stack.program import deploy
 
 __all__ = [
@@ -19,6 +20,7 @@ __all__ = [
     "GlusterCluster",
     "GlusterClusterArgs",
     "__version__",
+    "check_upgrade",
     "deploy",
     "kubernetes_provider",
     "read_placements",

@@ -47,5 +47,13 @@ class Kubectl:
             raise Unreadable(f"kubectl: {error}") from error
         return items
 
+    def execute(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
+        """Returns the output of a command in a container. Raises Unreadable."""
+        try:
+            with self.target.flags() as flags:
+                return self._run(flags, ("exec", "-n", namespace, pod, "-c", container, "--", *command))
+        except OSError as error:
+            raise Unreadable(f"kubectl: {error}") from error
+
     def _run(self, flags: Sequence[str], words: Sequence[str]) -> str:
         return run_kubectl([self.program, *flags, *words], ANSWER_SECONDS, Unreadable, stdin="")

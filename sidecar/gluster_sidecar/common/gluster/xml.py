@@ -1,6 +1,6 @@
 """Parses glusterd's XML answers into the model. Pure; fields are read by name, never matched by substring.
 
-The formats are those of glusterfs 10 and 11 (cli/src/cli-xml-output.c).
+The formats are those of GlusterFS 11 (cli/src/cli-xml-output.c).
 """
 
 from __future__ import annotations

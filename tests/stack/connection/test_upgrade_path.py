@@ -1,0 +1,120 @@
+"""The program refuses an upgrade that is not safe. Each scripted pod answers from its release's own files."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import sys
+from collections.abc import Callable, Mapping
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+from gluster_sidecar.common.formats.recovery import Phase, Recovery
+from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, SIDECAR_CONTAINER
+from gluster_sidecar.contract.releases import PREVIOUS
+
+from lab.releases import FIRST, NEWEST, V0_2_0, V0_3_0
+from tests.releases import source
+from tests.stack.connection.fakes import kubectl
+from tests.stack.kubelet import Object
+from tests.stack.recording import ROOT, Recording, record_main, settings
+
+TODAY, SILENT = "today", "silent"
+SINCE = datetime(2026, 1, 1, tzinfo=UTC)
+Preview = Callable[..., Recording]
+
+
+def pod(name: str, container: str, release: str, *, ready: bool) -> Object:
+    state = {"name": container, "image": release, "imageID": release, "state": {"running": {}}}
+    return {
+        "metadata": {"name": name},
+        "spec": {"containers": [{"name": container, "image": release}]},
+        "status": {"containerStatuses": [state], "conditions": [{"type": "Ready", "status": str(ready)}]},
+    }
+
+
+@pytest.fixture
+def preview(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Preview:
+    """Runs the program beside pods, which are given as releases by name."""
+
+    def run(
+        pods: Mapping[str, str], recovery: Phase | None = None, *, ready: bool = True, image: str = TODAY
+    ) -> Recording:
+        for kind, container in (("node", SIDECAR_CONTAINER), ("client", CLIENT_CONTAINER)):
+            items = [pod(name, container, pods[name], ready=ready) for name in pods if name.startswith(kind)]
+            (tmp_path / f"{kind}s").write_text(json.dumps({"items": items}))
+        for name, release in pods.items():
+            if release != SILENT and "dead" not in name:
+                (tmp_path / name).symlink_to((ROOT if release == TODAY else source(release)) / "sidecar")
+        marks = {RECOVERY_ANNOTATION: Recovery(SINCE, recovery).text()} if recovery else {}
+        (tmp_path / "status").write_text(json.dumps({"items": [{"metadata": {"annotations": marks}}]}))
+        script = f"""cd {tmp_path}; case "$*" in
+            exec*) cd "$4" 2>&- || {{ echo "no route to the kubelet" >&2; exit 1; }}
+                   shift 8; {shlex.quote(sys.executable)} -B "$@";;
+            */pods*gluster-client) /bin/cat clients;;
+            */pods*%2Fnode) /bin/cat nodes;;
+            */configmaps*metadata.name*) /bin/cat status;;
+        esac"""
+        kubectl(tmp_path, script)
+        monkeypatch.setenv("PATH", str(tmp_path))
+        return record_main(settings(image=image, namespace="gluster"), preview=True)
+
+    return run
+
+
+def test_the_previous_release_is_the_last_one_that_was_made() -> None:
+    assert f'"{PREVIOUS}"' in (source(NEWEST) / "sidecar/gluster_sidecar/__init__.py").read_text()
+
+
+@pytest.mark.parametrize(
+    ("pods", "said"),
+    [
+        ({"node-1": FIRST, "node-2": FIRST}, "storage nodes (node-1 and 1 more) run 0.1.0 or older"),
+        ({"node-1": NEWEST, "node-2": V0_3_0}, "storage nodes (node-2) run 0.3.0"),
+        ({"node-1": NEWEST, "client-1": NEWEST, "client-2": V0_2_0}, "clients (client-2) run 0.2.0"),
+        ({"node-dead": V0_3_0, "node-2": V0_3_0}, "run 0.3.0"),
+    ],
+)
+def test_an_older_release_is_refused_before_anything_is_declared(
+    preview: Preview, pods: Mapping[str, str], said: str
+) -> None:
+    found = preview(pods)
+    assert said in found.refusal
+    assert f"with the program and the image of {PREVIOUS} first" in found.refusal
+    assert not found.requests
+
+
+@pytest.mark.parametrize("pods", [{}, {"node-1": NEWEST, "node-2": TODAY, "client-1": NEWEST}])
+def test_the_previous_release_and_a_stopped_cluster_are_taken_over(
+    preview: Preview, pods: Mapping[str, str]
+) -> None:
+    assert not preview(pods).refusal
+
+
+@pytest.mark.parametrize(
+    ("image", "ready", "is_refused"), [(TODAY, True, True), (SILENT, True, False), (TODAY, False, False)]
+)
+def test_pods_that_cannot_be_asked_stop_an_upgrade_but_no_repair(
+    preview: Preview, image: str, ready: bool, is_refused: bool
+) -> None:
+    refusal = preview({"node-1": SILENT}, ready=ready, image=image).refusal
+    assert "not known (kubectl: no route to the kubelet)" in refusal if is_refused else not refusal
+
+
+@pytest.mark.parametrize(
+    ("second", "phase", "is_refused"),
+    [
+        (NEWEST, Phase.BRICKS, True),
+        (NEWEST, Phase.FILES, True),
+        (NEWEST, Phase.DONE, False),
+        (NEWEST, None, False),
+        (TODAY, Phase.BRICKS, False),
+    ],
+)
+def test_no_upgrade_begins_during_a_recovery(
+    preview: Preview, second: str, phase: Phase | None, is_refused: bool
+) -> None:
+    found = preview({"node-1": NEWEST, "node-2": second}, phase)
+    assert f"recover -n gluster` of release {PREVIOUS}" in found.refusal if is_refused else not found.refusal
+    assert bool(found.requests) is not is_refused
