@@ -78,9 +78,9 @@ config:
     description: Addresses and networks of clients outside of the cluster, such as 10.1.0.0/16, which may connect as well
   encryption:
     type: string
-    default: none
+    default: ""
     description: >-
-      Whether connections between Kubernetes nodes are encrypted: tls or none. A running cluster is changed without a pause (docs/security.md)
+      Whether connections between Kubernetes nodes are encrypted: tls or none. Empty means tls, but must be set with clientNetworks or with access open. A running cluster is changed without a pause (docs/security.md)
   certificateAuthority:
     type: string
     default: ""

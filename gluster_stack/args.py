@@ -14,7 +14,7 @@ from typing import Any, Final
 import pulumi
 from gluster_sidecar.contract import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER
 from gluster_sidecar.contract.scrub import RATE
-from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.settings import KUBE_NODES, Settings
 from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES, UNSUPPORTED
 
 from gluster_stack import layout
@@ -68,8 +68,9 @@ class GlusterClusterArgs:
     """Who may connect to glusterd and the bricks: this cluster's `machines`, or everybody (`open`)."""
     client_networks: Sequence[str] = ()
     """Addresses and networks of clients outside of the cluster, which may connect as its machines do."""
-    encryption: str = "none"
-    """Whether connections between machines are encrypted: `tls`, or not (`none`)."""
+    encryption: str = ""
+    """Whether connections between machines are encrypted: `tls`, or not (`none`). Empty means `tls`, but a
+    cluster that admits outside clients must choose."""
     certificate_authority: str = ""
     """Secret in the namespace, with `tls.crt` and `tls.key` of the authority that signs the machines'
     certificates. If empty, the cluster creates its own authority."""
@@ -199,6 +200,13 @@ class GlusterClusterArgs:
             authority=self.certificate_authority or AUTHORITY,
             log_level=self.log_level,
         )
+
+    def is_encrypted(self) -> bool:
+        return self.encryption != "none"
+
+    def needs_filter(self) -> bool:
+        """Whether only the firewall keeps pods off the storage nodes."""
+        return self.access == KUBE_NODES and not self.is_encrypted()
 
     def server(self) -> str:
         """The name by which clients find the nodes."""

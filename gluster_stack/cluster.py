@@ -135,7 +135,7 @@ class GlusterCluster(pulumi.ComponentResource):
         self.settled = settled = declare_settled(name, args, mark, self.plan, child, copies)
         last: list[pulumi.Resource] = [settled, *clients]
         driver = declare_driver(
-            name, args, [*shared, *declare_client_guard(name, args, child)], child, [settled]
+            name, args, [*shared, *declare_client_guard(name, args, child)], child, self.plan, [settled]
         )
         self.reference = ClusterReference(
             namespace=args.namespace,

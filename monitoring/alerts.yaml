@@ -59,13 +59,13 @@ groups:
       summary: Some files have fewer good copies than they should, and heals do not change that.
       runbook: docs/runbooks/GlusterHealsStuck.md
   - alert: GlusterRequestBlocked
-    expr: max by (namespace, path, machine, holder) (max_over_time(gluster_blocked_request[5m])) > 0
+    expr: max by (namespace, machine, holder) (max_over_time(gluster_blocked_request[5m])) > 0
     for: 1m
     labels:
       severity: warning
     annotations:
-      summary: 'An application on {{ $labels.machine }} hangs: it waits for a lock on {{ $labels.path
-        }} that {{ $labels.holder }} holds.'
+      summary: 'An application on {{ $labels.machine }} hangs: it waits for a lock that {{ $labels.holder
+        }} holds.'
       runbook: docs/runbooks/GlusterRequestBlocked.md
   - alert: GlusterDiskFails
     expr: max by (namespace, gluster_node) (gluster_node_part_up{part="disk"}) == 0

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gluster_sidecar.contract import ENCRYPTED, backup_settings
-from gluster_sidecar.contract.settings import KUBE_NODES
+from gluster_sidecar.contract import backup_settings
 from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
@@ -18,10 +17,6 @@ TWO_COPIES: Final = (
     " you have to resolve the split-brain. With 3 a majority decides: `pulumi config set replication 3`"
     " with a nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy"
     " should hold only metadata. A running cluster can change too (docs/how-to/third-copy.md)."
-)
-OUTSIDE_CLIENTS: Final = (
-    "encryption is tls, and clientNetworks is set: clients outside of the cluster have no certificate, and"
-    " are refused. If you have such clients, run `pulumi config set encryption none`."
 )
 UNFILTERED_PODS: Final = (
     "architectures is set: Kubernetes nodes of another architecture do not filter their pods. If you have"
@@ -42,9 +37,7 @@ UNUSED_RETENTION: Final = (
 def cautions(args: GlusterClusterArgs) -> Iterator[str]:
     if args.replication == 2:
         yield TWO_COPIES
-    if args.encryption == ENCRYPTED and args.client_networks:
-        yield OUTSIDE_CLIENTS
-    if args.encryption != ENCRYPTED and args.access == KUBE_NODES and args.architectures:
+    if args.needs_filter() and args.architectures:
         yield UNFILTERED_PODS
     if args.namespace == "default":
         yield SHARED_NAMESPACE

@@ -13,7 +13,7 @@ from typing import Any, Final
 from gluster_sidecar import contract
 from gluster_sidecar.contract import backup_settings, schedule
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.settings import OPEN, Settings
 
 from gluster_stack import disks, layout
 from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs, default
@@ -103,6 +103,12 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
     if not wrong & {"arbiter", "replication"} and args.arbiter and args.replication != 3:
         why = f"needs replication 3, which is {args.replication}: it is the third of three copies"
         yield Problem("arbiter", args.arbiter, why, False)
+    if not wrong & {"client_networks", "access"} and not args.encryption and _admits_outsiders(args):
+        why = (
+            "must be chosen, because clientNetworks or access admits outside clients: with tls each needs"
+            " `kubectl gluster certificate`, and with none they connect without authentication"
+        )
+        yield Problem("encryption", "", why, contract.ENCRYPTED)
     if args.create_namespace and "namespace" not in wrong and _EVERYWHERE.fullmatch(args.namespace):
         why = f"needs a name of its own in namespace, because every cluster has {args.namespace}"
         yield Problem("create_namespace", args.create_namespace, why, False)
@@ -123,6 +129,10 @@ def _together(args: GlusterClusterArgs, wrong: set[str]) -> Iterator[Problem]:
         names = (f"{part}_requests", f"{part}_limits")
         if not wrong & {*names}:
             yield from _above_limit(*names, *(getattr(args, name) for name in names))
+
+
+def _admits_outsiders(args: GlusterClusterArgs) -> bool:
+    return bool(args.client_networks) or args.access == OPEN
 
 
 def _above_limit(
@@ -165,6 +175,7 @@ def _as_variable(value: object) -> str:
 
 _OWN: Final[Mapping[str, Check]] = {
     **{name: validators.one_of(choices) for name, choices in spelling.CHOICES.items()},
+    "encryption": lambda text: validators.one_of(spelling.CHOICES["encryption"])(text) if text else None,
     "storage_class": like(r"([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)?", "the name of a StorageClass"),
     "node_count": between(2, MAX_NODES),
     "spare_count": between(0, MAX_NODES),

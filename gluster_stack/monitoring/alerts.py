@@ -102,8 +102,8 @@ ALERTS: Final = (
         "GlusterRequestBlocked",
         WARNING,
         1,
-        "An application on {machine} hangs: it waits for a lock on {path} that {holder} holds.",
-        f"{_leader('gluster_blocked_request', 'path', 'machine', 'holder')} > 0",
+        "An application on {machine} hangs: it waits for a lock that {holder} holds.",
+        f"{_leader('gluster_blocked_request', 'machine', 'holder')} > 0",
     ),
     Alert(
         "GlusterDiskFails",

@@ -2,7 +2,7 @@
 
 There are two DaemonSets, because an upgrade must not stop the clients. The plugin holds no mounts, and is
 restarted. A new holder of the FUSE processes starts beside the old one, and takes its mounts over.
-A third DaemonSet filters the traffic of pods. It is restarted too, so that no old rules stay in force.
+Without TLS, a third DaemonSet filters the traffic of pods. It is restarted too, so that no old rules stay.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ from typing import Final
 import pulumi
 from gluster_sidecar import contract
 from gluster_sidecar.contract import replacements
-from gluster_sidecar.contract.settings import KUBE_NODES
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -69,12 +68,14 @@ def declare_driver(
     args: GlusterClusterArgs,
     after: Sequence[pulumi.Resource],
     opts: pulumi.ResourceOptions,
+    plan: pulumi.Resource,
     rolled: Sequence[pulumi.Resource] = (),
 ) -> tuple[pulumi.Resource, ...]:
     """Declares what must exist while any pod uses a claim. `after`: what the pods need.
 
     Clients and plugins also wait for `rolled`, the nodes' upgrade. By then the leader knows how to start
-    them, and the policy that keeps a client from preempting its predecessor is in force.
+    them, and the policy that keeps a client from preempting its predecessor is in force. The filter waits for
+    the `plan`, because the leader deletes it for as long as that asks for TLS.
     """
     labels = layout.cluster_labels(args.cluster_name)
     driver = storage.CSIDriver(
@@ -101,8 +102,9 @@ def declare_driver(
     rights = (*declare_turns(name, args, opts), *declare_attachment_rights(name, PLUGIN, args, opts))
     later = pulumi.ResourceOptions.merge(pods, pulumi.ResourceOptions(depends_on=[*rolled, *rights]))
     declared = (driver, _declare_holder(name, args, later), _declare_plugin(name, args, later))
-    if args.access == KUBE_NODES:
-        return (*declared, _declare_filter(name, args, pods))
+    if args.needs_filter():
+        planned = pulumi.ResourceOptions.merge(pods, pulumi.ResourceOptions(depends_on=[plan]))
+        return (*declared, _declare_filter(name, args, planned))
     return declared
 
 
@@ -174,13 +176,11 @@ def _declare_plugin(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
     folder = contract.driver_folder(args.namespace, args.kubelet_folder)
     registry = str(PurePosixPath(contract.registration_socket(args.namespace, args.kubelet_folder)).parent)
     node_name = from_field(contract.NODE_NAME_VARIABLE, "spec.nodeName")
-    # With encryption, a pod that reaches the ports is refused there.
-    knocks = args.access == KUBE_NODES and not tls_secrets.is_wanted(args)
     container = core.ContainerArgs(
         name="plugin",
         image=args.image,
         image_pull_policy=args.image_pull_policy,
-        args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if knocks else [])],
+        args=[*PLUGIN_COMMAND, *([f"{contract.KNOCK_AT}{args.server()}."] if args.needs_filter() else [])],
         env=[*environment(args.settings(), _PLUGIN_READS), node_name],
         # Runs as root, because root owns the socket folders. It mounts nothing.
         security_context=confined(se_linux=unconfined()),

@@ -20,7 +20,6 @@ from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources import tls_secrets
 from gluster_stack.values.outputs import when_known
 
 JOIN_MINUTES: Final = 20
@@ -47,7 +46,7 @@ def wait_for(jsonpath: str, value: pulumi.Input[str] | None = None) -> dict[str,
 def declare_status(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> core.ConfigMap:
     """Declares the status of the whole cluster. It has no data here, because the sidecars write all of it."""
     labels = {**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.STATUS)}
-    marks = {contract.ENCRYPTION_ANNOTATION: contract.ENCRYPTED} if tls_secrets.is_wanted(args) else None
+    marks = {contract.ENCRYPTION_ANNOTATION: contract.ENCRYPTED} if args.is_encrypted() else None
     return core.ConfigMap(
         f"{name}-status",
         metadata=meta.ObjectMetaArgs(
@@ -109,7 +108,7 @@ def plan_data(args: GlusterClusterArgs, template_mark: pulumi.Input[str]) -> Map
         str(PlanKey.TEMPLATE): template_mark,
         str(PlanKey.OPTIONS): json.dumps(args.options(), sort_keys=True),
         str(PlanKey.GRACE): str(args.grace_seconds),
-        **({str(PlanKey.ENCRYPTION): contract.ENCRYPTED} if tls_secrets.is_wanted(args) else {}),
+        **({str(PlanKey.ENCRYPTION): contract.ENCRYPTED} if args.is_encrypted() else {}),
         **({str(PlanKey.HOLD_OP_VERSION): "true"} if args.hold_op_version else {}),
     }
 

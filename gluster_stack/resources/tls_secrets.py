@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import AUTHORITY, CLIENT, CLIENT_CERTIFICATE, ENCRYPTED, ENCRYPTION_FOLDER
+from gluster_sidecar.contract import AUTHORITY, CLIENT, CLIENT_CERTIFICATE, ENCRYPTION_FOLDER, FILTER
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.rbac import v1 as rbac
@@ -16,17 +17,16 @@ from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import allow
 
 _VOLUME: Final = "keys"
-
-
-def is_wanted(args: GlusterClusterArgs) -> bool:
-    return args.encryption == ENCRYPTED
+_READ: Final = ("get", "list", "watch")
+"""With `resourceNames`, a list or a watch must select that one Secret by its name."""
 
 
 def declare_keys(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Declares the empty Secrets and the permissions to fill and read them, if encryption is on."""
-    if not is_wanted(args):
+    """Declares the empty Secrets and the permissions to fill and read them, if encryption is on. The leader
+    may then delete the filter too."""
+    if not args.is_encrypted():
         return ()
     own = [CLIENT_CERTIFICATE, *([] if args.certificate_authority else [AUTHORITY])]
     labels = layout.cluster_labels(args.cluster_name)
@@ -40,18 +40,21 @@ def declare_keys(
         )
         for secret in own
     ]
-    signs = [_may("get", args.certificate_authority or AUTHORITY, CLIENT_CERTIFICATE), _may("patch", *own)]
-    reads = [_may("get", CLIENT_CERTIFICATE)]
+    signs = [_may(_READ, args.certificate_authority or AUTHORITY, CLIENT_CERTIFICATE), _may(["patch"], *own)]
+    dismisses = rbac.PolicyRuleArgs(
+        api_groups=["apps"], resources=["daemonsets"], verbs=["delete"], resource_names=[FILTER]
+    )
+    reads = [_may(_READ, CLIENT_CERTIFICATE)]
     return (
         *declared,
-        *allow(f"{name}-keys", "gluster-keys", SIDECARS, signs, args, opts),
+        *allow(f"{name}-keys", "gluster-keys", SIDECARS, [*signs, dismisses], args, opts),
         *allow(f"{name}-client-keys", "gluster-client-keys", CLIENT, reads, args, opts),
     )
 
 
-def _may(verb: str, *secrets: str) -> rbac.PolicyRuleArgs:
+def _may(verbs: Sequence[str], *secrets: str) -> rbac.PolicyRuleArgs:
     return rbac.PolicyRuleArgs(
-        api_groups=[""], resources=["secrets"], verbs=[verb], resource_names=[*secrets]
+        api_groups=[""], resources=["secrets"], verbs=[*verbs], resource_names=[*secrets]
     )
 
 

@@ -42,7 +42,8 @@ FOUNDATION = ("ServiceAccount", "Role", "Binding", "AdmissionPolicy", "PriorityC
 
 
 def declared(kinds, image="image:1", **settings):
-    requests = record(namespace=NAMESPACE, image=image, status_page=True, **settings).requests.values()
+    settings |= {"status_page": True, "encryption": "none"}  # with the filter
+    requests = record(namespace=NAMESPACE, image=image, **settings).requests.values()
     objects = [request.object for request in requests if request.type.endswith(kinds)]
     return json.loads(json.dumps(objects), parse_float=lambda text: int(float(text)))
 

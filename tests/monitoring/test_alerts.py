@@ -98,8 +98,7 @@ CASES: Final = (
     case("GlusterHealsStuck", ("gluster_volume_unhealable_entries", always(2))),
     case(
         "GlusterRequestBlocked",
-        ('gluster_blocked_request{path="/a",machine="kn1",holder="kn2"}', always(1)),
-        path="/a",
+        ('gluster_blocked_request{machine="kn1",holder="kn2"}', always(1)),
         machine="kn1",
         holder="kn2",
     ),

@@ -18,6 +18,7 @@ ODD: dict[str, Any] = {
     "cluster_name": "files",
     "cluster_port": 2222,
     "access": "open",
+    "encryption": "none",
     "client_networks": ("10.1.0.0/16", "192.0.2.7"),
     "volume_name": "shared",
     "brick_name": "bricks",

@@ -35,7 +35,7 @@ def test_the_settings_reach_the_jobs_as_people_spell_them():
         (container,) = pod["containers"]
         assert (container["args"][-1], container["resources"]["limits"]) == (verb, {"memory": "2Gi"})
         assert pod["volumes"][1]["secret"]["secretName"] == "keys"
-    assert not recording.of(SECRET)
+    assert "keys" not in [secret.object["metadata"]["name"] for secret in recording.of(SECRET)]
 
 
 def test_switching_it_on_only_adds_and_a_destroy_ends_the_jobs_first():

@@ -167,6 +167,6 @@ def test_the_comparison_sees_a_difference() -> None:
     before, after = of_sets(1, 2), record(node_count=2, image="other:1")
     assert len(before.of(CLUSTER)) == 1
     with_the_image = {"gluster-1", "gluster-2", "gluster-plan", "gluster-settled"}
-    with_the_image |= {"gluster-client", "gluster-controller", "gluster-csi", "gluster-filter"}
+    with_the_image |= {"gluster-client", "gluster-controller", "gluster-csi"}
     with_the_image |= {"gluster-maintenance"}
     assert with_the_image == {urn.rsplit("::", 1)[-1] for urn in changed(before, after)}

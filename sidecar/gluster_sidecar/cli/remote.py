@@ -59,11 +59,15 @@ def gluster(source: Source, pod: str, words: tuple[str, ...], seconds: int) -> s
 
 
 def any_pod(view: View) -> str:
-    """Returns the pod whose glusterd is most likely to respond. Raises Unavailable."""
+    return any_copy(view).pod
+
+
+def any_copy(view: View) -> Copy:
+    """Returns the copy whose glusterd is most likely to respond. Raises Unavailable."""
     copies = [copy for one in view.sets for copy in one.copies if copy.pod]
     if not copies:
         raise Unavailable("no pod of the storage runs")
-    return min(copies, key=lambda copy: copy.state != "in-sync").pod
+    return min(copies, key=lambda copy: copy.state != "in-sync")
 
 
 def path_on_disk(copy: Copy) -> str:

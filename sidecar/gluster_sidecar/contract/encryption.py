@@ -37,6 +37,9 @@ TRUSTED: Final = "ca.crt"
 SINCE: Final = "since"
 """When the sidecars created the authority, in seconds since the epoch. Set only if they created it."""
 
+CERTIFICATE_DAYS: Final = 90
+"""How long the certificates of the cluster are valid, and those of outside clients at most."""
+
 ENCRYPTION_FOLDER: Final = "/run/gluster-encryption"
 """The folder with the keys in each container that runs GlusterFS. It also holds `stage`, which the patched
 transport reads for each connection (`patches/socket-encryption.patch`). It is in memory, never on a disk."""

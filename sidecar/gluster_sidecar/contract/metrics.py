@@ -111,7 +111,7 @@ METRICS: Final[Mapping[str, Metric]] = {
     ),
     "gluster_blocked_request": _of_cluster(
         "1 for each of a few requests that have waited for a minute for an internal lock of a brick",
-        *("path", "machine", "holder"),
+        *("machine", "holder"),
     ),
     # backups; absent without the setting
     "gluster_backup_age_seconds": _of_cluster(

@@ -14,12 +14,23 @@ class Done:
     """The reason for a failure; empty on success."""
 
 
+@dataclass(frozen=True, slots=True)
+class Issued:
+    """The answer of `ISSUE`, as PEM."""
+
+    certificate_and_key: str = ""
+    authorities: str = ""
+    error: str = ""
+
+
 TOGETHER: Final = ("sh", "-c", '"$@" 2>&1; true', "sh")
 """Turns a command's error messages into normal output. Otherwise kubectl reports only the exit status."""
 INVENTORY: Final = "tools.inventory"
 """The module that lists a brick. Its arguments are the brick's path and a question."""
 VERSIONS: Final = "tools.versions"
 STATEDUMPS: Final = "tools.statedumps"
+ISSUE: Final = "tools.certificate"
+"""The module that signs a certificate. Its arguments are the client's name and the days."""
 BLAME: Final = "daemon.blame"
 
 

@@ -22,6 +22,7 @@ from gluster_sidecar.common.system import logs, signals
 from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.common.tls.secrets import ClientKeys
 from gluster_sidecar.common.tls.stage import Encryption
+from gluster_sidecar.common.tls.watch import SecretWatch
 from gluster_sidecar.contract import (
     CLIENT_CERTIFICATE,
     CLIENT_FOLDER,
@@ -39,6 +40,7 @@ from .holder import mounts, pod_filter, succession
 from .holder.hosts_file import Names, watch_members
 from .holder.pod_events import PodEventRecorder
 from .holder.service import Holder
+from .holder.stale_tables import StaleTables
 from .holder.succession import Succession
 from .holder.upgrade_order import InCluster, Surroundings
 from .holder.zones import Zones
@@ -77,7 +79,8 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     """Runs the holder until `stop` is set."""
     changed = threading.Event()
     names, node_pods, slices = watch_members(settings, api, changed)
-    encryption = Encryption(ClientKeys(api, settings), changed.set)
+    secrets = SecretWatch(api, settings.namespace)
+    encryption = Encryption(ClientKeys(api, settings, secrets.latest), secrets, changed.set)
 
     def servers() -> Sequence[str]:
         if not encryption.follow(names.stage):
@@ -124,7 +127,10 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     keep_on("names", lambda _: _follow(names, follow_volume, encryption, changed), stop, changed.set)
     log.info("holds the mounts of %s", settings)
     around = InCluster(api, settings.namespace, os.environ.get(POD_VARIABLE, ""), node_pods.known, recorder)
+    tables = StaleTables(settings.namespace)
+    keep_on("stale tables", tables.run, stop, lambda: None)
     if hold(holder, folder, stop, around):
+        tables.end()
         leftovers.after_holder(folder)
 
 

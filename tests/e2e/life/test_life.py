@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from gluster_sidecar.common.firewall.rules import pods_table_name
+from gluster_sidecar.common.firewall.rules import table_name
 from gluster_sidecar.contract.scrub import SCRUB
 
 from lab import classes
@@ -76,6 +76,7 @@ def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -
     info = stack.gluster("volume", "info", "data")
     assert "Number of Bricks: 1 x 2 = 2" in info
     assert "Status: Started" in info
+    assert stack.status()["encryption"] == "on"
 
 
 @pytest.mark.thorough
@@ -350,8 +351,8 @@ def test_the_scheduled_scrub_finds_a_corrupted_copy(stack, cron_jobs):
 
 
 def test_the_machines_own_nft_reads_our_tables(stack: Stack) -> None:
-    for machine in stack.lab.ready():
-        wait_for("the filter has its table", partial(has_table, stack, machine, pods_table_name(NAMESPACE)))
+    for machine in map(stack.machine, stack.pods()):
+        wait_for("the storage node has its table", partial(has_table, stack, machine, table_name(NAMESPACE)))
         assert is_readable(stack, machine)
 
 

@@ -107,7 +107,7 @@ def test_a_database_a_lock_and_a_listing_go_through_every_change(cluster, team):
         cluster.up()
         check()
         cluster.pulumi("config", "rm", "--path", OPTION)
-        cluster.set(encryption="tls")
+        cluster.set(encryption="none")
         upgrade(cluster, PRODUCT)
         check()
         server.verify()

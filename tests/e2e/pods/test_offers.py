@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
+import shlex
 from urllib.request import urlopen
 
 import pytest
-from gluster_sidecar.common.firewall.rules import pods_table_name, table_name
-from gluster_sidecar.contract import GLUSTERD_PORT, HEALTH_PORT, PAGE_PORT
+from gluster_sidecar.common.firewall.rules import table_name
+from gluster_sidecar.contract import ENCRYPTION_FOLDER, GLUSTERD_PORT, HEALTH_PORT, PAGE_PORT
 
 from lab.addresses import node_address
 from lab.images import PRODUCT
@@ -84,7 +85,7 @@ def test_a_pod_reaches_the_volume_by_its_claim_alone(cluster: Stack) -> None:
     reached = cluster.app(f"python3 -c '{script}' {' '.join(machines)}").split()
     assert reached == 2 * [str(HEALTH_PORT)]
     tables = set(cluster.brick("nft list tables").splitlines())
-    assert tables >= {f"table inet {name(NAMESPACE)}" for name in (table_name, pods_table_name)}
+    assert {table for table in tables if "gluster" in table} == {f"table inet {table_name(NAMESPACE)}"}
 
 
 def test_our_containers_listen_where_the_docs_say_and_nowhere_else(cluster: Stack) -> None:
@@ -117,11 +118,14 @@ def test_a_claim_that_is_deleted_and_created_again_binds(cluster: Stack) -> None
     assert cluster.app("cat /mnt/glusterfs/rebound") == "before\n"
 
 
-def test_the_mount_command_works_on_a_machine(cluster: Stack, machine: int) -> None:
-    """The pod stands for a machine with a GlusterFS client: it has no claim, and only DNS to go by."""
+def test_a_pod_on_the_host_network_mounts_only_with_a_certificate(cluster, machine, tmp_path):
+    """It stands for a machine with a GlusterFS client too: it has no claim, and only DNS to go by."""
     cluster.app("echo by DNS > /mnt/glusterfs/outside")
     mount = cluster.pulumi("stack", "output", "mountCommand").strip()
-    script = f"mkdir /mnt/glusterfs && {mount} && cat /mnt/glusterfs/outside"
+    cluster.checked("certificate", "outside", str(tmp_path))
+    keys = "".join(f"printf %s {shlex.quote(key.read_text())} > {key.name}; " for key in tmp_path.iterdir())
+    read = f"{mount} >/dev/null 2>&1; cat /mnt/glusterfs/outside 2>/dev/null || echo refused"
+    script = f"mkdir /mnt/glusterfs {ENCRYPTION_FOLDER}; cd {ENCRYPTION_FOLDER}; {read}; {keys} {read}"
     spec = {"nodeName": f"kn{machine}", "hostNetwork": True, "dnsPolicy": "ClusterFirstWithHostNet"}
     cluster.kubectl(
         *("run", "outside", f"--image={PRODUCT}", "--privileged", "--restart=Never"),
@@ -132,4 +136,4 @@ def test_the_mount_command_works_on_a_machine(cluster: Stack, machine: int) -> N
     wait_for("the pod has ended", lambda: cluster.kubectl(*phase) in ("Succeeded", "Failed"))
     said = cluster.kubectl("logs", "outside")
     cluster.kubectl("delete", "pod", "outside")
-    assert "by DNS" in said
+    assert said.splitlines() == ["refused", "by DNS"]

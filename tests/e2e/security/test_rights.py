@@ -28,6 +28,7 @@ from lab.run import run
 from lab.settings import NAMESPACE
 from tests.e2e.clients import on_machine
 from tests.e2e.harness import Stack, wait_for
+from tests.e2e.machines import has_table
 from tests.e2e.security.probes import ALLOWED, ATTEMPTS, METRICS
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -112,6 +113,10 @@ def test_capabilities_give_neither_fuse_nor_shared_mounts(cluster: Stack) -> Non
 
 def test_a_masqueraded_pod_is_stopped_or_reported(cluster: Stack, machine: int) -> None:
     """A machine without the second table is like one with a pod network that bypasses netfilter."""
+    cluster.set(encryption="none")
+    cluster.up()
+    cluster.pulumi("config", "rm", "encryption")  # for the next `up`
+    wait_for("the filter runs", lambda: has_table(cluster, machine, pods_table_name(NAMESPACE)))
 
     def nft(command: str) -> str:
         return cluster.lab.node_exec(machine, ["nft", command])

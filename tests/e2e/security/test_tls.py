@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 import pytest
+from gluster_sidecar.common.firewall.rules import pods_table_name
 from gluster_sidecar.common.tls.secrets import TURN_SECONDS
 from gluster_sidecar.contract import AUTHORITY, CERTIFICATE, ENCRYPTION_FOLDER, KEY, SINCE
 
@@ -14,8 +15,10 @@ from chaos.journal import LEAST_PAUSE
 from chaos.lanes import Happened
 from chaos.run import Scene, under_writers
 from chaos.workload import Workload
+from lab.settings import NAMESPACE
 from tests.e2e.clients import pod_on
 from tests.e2e.harness import Stack, wait_for
+from tests.e2e.machines import has_table
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -40,13 +43,16 @@ def without_an_error(stack: Stack, name: str, change: Callable[[Workload], None]
 
 def test_a_cluster_in_use_is_moved_to_tls(cluster: Stack) -> None:
     def migrate(_: Workload) -> None:
-        cluster.set(encryption="tls")
-        cluster.up()
+        cluster.pulumi("config", "rm", "encryption")
+        assert "bricks up" not in cluster.up()
+        assert cluster.status()["encryption"] == "on"
+        table = pods_table_name(NAMESPACE)
         wait_for(
-            "plain connections are refused",
-            lambda: all(cluster.data(f"gluster-member-{n}", "encryption") == "required" for n in (1, 2)),
+            "no filter is left", lambda: not any(has_table(cluster, n, table) for n in cluster.lab.ready())
         )
 
+    cluster.set(encryption="none")
+    cluster.up()
     without_an_error(cluster, "migration", migrate)
 
 

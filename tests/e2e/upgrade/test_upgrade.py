@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from gluster_sidecar.contract import CLIENT, CONTROLLER, driver_folder
+from gluster_sidecar.contract import CLIENT, CONTROLLER, FILTER, driver_folder
 
 from lab import releases
 from lab.addresses import node_name
@@ -55,7 +55,7 @@ class Running:
             stack.up()
         assert history.disrupted() == set()
         assert history.down_together(self.nodes, self.replication) == set()
-        assert max(history.pods_per_node().values()) <= 2, "no pod is replaced twice"
+        assert max(history.pods_per_node().values()) <= 3, "one roll for the image, and one for TLS"
         images = stack.kubectl("get", "pods", "-l", "role=gluster", "-o", "jsonpath={..containers[*].image}")
         assert set(images.split()) == {image}
         assert {disk: disk.stat().st_ino for disk in stack.disks()} == disks
@@ -172,8 +172,12 @@ def test_an_upgrade_is_one_pulumi_up(run_release, nodes, replication):
     running = run_release(nodes, replication)
     stack = running.stack
     running.use(None, PRODUCT)
-    assert re.findall(r"\d+ to (?:replace|delete)", stack.pulumi("preview")) == []
+    lost = [step["urn"] for step in stack.preview()["steps"] if step["op"] in ("replace", "delete")]
+    assert [urn for urn in lost if not urn.endswith("-filter")] == []
+    assert stack.status()["encryption"] == "off"
     upgrade_with_a_claim(running)
+    assert stack.status()["encryption"] == "on"
+    assert FILTER not in stack.kubectl("get", "daemonsets", "-o", "name")
     for machine in stack.lab.ready():
         wait_for("the machine's nft reads all tables", partial(is_readable, stack, machine), 120)
     destroy(stack)

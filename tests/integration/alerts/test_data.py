@@ -81,7 +81,8 @@ def test_a_client_hangs_while_it_holds_a_lock(pool: Pool) -> None:
         wait_for("the lock is held", (pool.files(1) / "run/held").exists)
         pool.shell(1, "(echo 2 > /run/waiter/f3; touch /run/written) >&- 2>&- &")
         prometheus.fires("GlusterRequestBlocked", may=OUT_OF_SYNC)
-        assert 'gluster_blocked_request{holder="holder",machine="waiter",path="/f3"}' in metrics(pool, 1)
+        assert 'gluster_blocked_request{holder="holder",machine="waiter"}' in metrics(pool, 1)
+        assert "/f3" not in metrics(pool, 1), "anybody can read that port"
         assert said in " ".join(kubectl_gluster(pool, "status", status=2).split())
         wait_for("the Event", lambda: said in pool.kubectl("get", "events"))
         pool.shell(1, f"kill -9 {client}")

@@ -5,13 +5,17 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import subprocess
 import time
 from base64 import b64decode
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
+from cryptography import x509
+from gluster_sidecar.common.tls.certificates import is_valid_for
 from gluster_sidecar.contract import (
     AUTHORITY,
     CERTIFICATE,
@@ -23,6 +27,8 @@ from gluster_sidecar.contract import (
 )
 from gluster_sidecar.storage_node.daemon.liveness import _CALL, _LAST_FRAGMENT
 
+from lab import stock
+from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
 from tests.integration.machines import address
 from tests.integration.observations import MOUNT, all_well
@@ -45,9 +51,8 @@ place.mkdir(exist_ok=True)
 one = socket.create_connection(where, 20)
 if how != "plain":
     signer = Pair(*authority) if how != "foreign" else made.new_authority("elsewhere")
-    if how == "expired":
-        made.CERTIFICATE_DAYS = -0.5
-    (place / "own").write_text("".join(made.new_certificate(signer, "stranger")))
+    days = -0.5 if how == "expired" else 1
+    (place / "own").write_text("".join(made.new_certificate(signer, "stranger", days)))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if how != "nameless":
@@ -79,19 +84,7 @@ except OSError:
 """
 """Asks a GlusterFS process for its RPC programs, with the chosen kind of certificate."""
 
-
-RENEW = f"""
-cd /; export $(tr '\\0' '\\n' < /proc/$(cat /run/sidecar.pid)/environ | grep ^KUBERNETES)
-python3 -c '
-import os
-from pathlib import Path
-from gluster_sidecar.common.tls.secrets import NodeKeys
-from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.common.kube.client import Api
-NodeKeys(Api.in_cluster(os.environ), Settings(), "node")(Path("{ENCRYPTION_FOLDER}"))'
-cat {ENCRYPTION_FOLDER}/ca.pem
-"""
-"""Refreshes the node's keys, as a sidecar does every two minutes, and prints the trusted authorities."""
+READ = f"mkdir -p /run/m; mount -t glusterfs {host(1)}:/data /run/m >&2; cat /run/m/outside || echo refused"
 
 
 def authority(pool: Pool) -> list[str]:
@@ -156,6 +149,48 @@ def test_only_callers_with_a_cluster_certificate_are_served(encrypted: Pool, how
         assert knock(encrypted, port, how, authority(encrypted)) == answer
 
 
+def has_keys(pool, node, trusted, *, is_new):
+    """Whether the node trusts that many authorities, and has a certificate from the newest or not."""
+    bundle, own = (pool.shell(node, f"cat {ENCRYPTION_FOLDER}/{name}.pem") for name in ("ca", "own"))
+    authorities = x509.load_pem_x509_certificates(bundle.encode())
+    signer = x509.load_pem_x509_certificate(own.encode()).extensions.get_extension_for_class(
+        x509.AuthorityKeyIdentifier
+    )
+    newest = x509.SubjectKeyIdentifier.from_public_key(authorities[0].public_key())
+    return len(authorities) == trusted and (signer.value.key_identifier == newest.digest) == is_new
+
+
+def test_an_outside_client_mounts_with_an_issued_certificate(encrypted, tmp_path):
+    encrypted.shell(1, f"{MOUNT} echo shared > /run/t/outside")
+    assert "for 2 days" in kubectl_gluster(encrypted, "certificate", "laptop", str(tmp_path), "--days=2")
+    assert {file.stat().st_mode & 0o77 for file in tmp_path.iterdir()} == {0}
+    assert authority(encrypted)[1] not in "".join(file.read_text() for file in tmp_path.iterdir())
+    assert is_valid_for(tmp_path / "own.pem", 1)
+    assert not is_valid_for(tmp_path / "own.pem", 2)
+    outsider(encrypted, 3)
+    assert encrypted.shell(3, READ) == "refused\n"
+    shutil.copytree(tmp_path, encrypted.files(3) / ENCRYPTION_FOLDER[1:])
+    assert encrypted.shell(3, READ) == "shared\n"
+
+
+@pytest.mark.thorough
+def test_a_stock_client_gets_nothing(encrypted):
+    encrypted.shell(1, f"{MOUNT} echo shared > /run/t/outside")
+    ours, encrypted.rootfs = encrypted.rootfs, stock.rootfs()
+    outsider(encrypted, 4)
+    encrypted.rootfs = ours
+    assert encrypted.shell(4, READ) == "refused\n"
+    assert f"refuses {address(4)}:" in encrypted.shell(1, "cat /var/log/glusterfs/glusterd.log")
+
+
+def outsider(pool, number):
+    """Boots a machine that runs nothing, and can reach the storage nodes."""
+    pool.add(number, address(number))
+    pool.make_disk(number, pool.disk_size, pool.file_system)
+    hosts = "".join(f"{address(node)} {host(node)}\n" for node in (1, 2))
+    pool.boot(number, hosts=hosts, preparation="", command="sleep infinity")
+
+
 def test_after_a_theft_another_authority_takes_over(encrypted: Pool) -> None:
     """Uses the command from docs/security.md. The test skips the waits by backdating the Secret."""
     stolen = authority(encrypted)
@@ -164,11 +199,10 @@ def test_after_a_theft_another_authority_takes_over(encrypted: Pool) -> None:
     encrypted.kubectl("patch", "secret", AUTHORITY, "--type=json", "-p", json.dumps(gone))
     for minutes, trusted in ((0, 2), (11, 2), (21, 1)):
         since = str(int(time.time()) - 60 * minutes)  # noqa: TID251
+        if minutes:
+            encrypted.kubectl("patch", "secret", AUTHORITY, "-p", json.dumps({"stringData": {SINCE: since}}))
         for node in (1, 2):
-            if minutes:
-                change = {"stringData": {SINCE: since}}
-                encrypted.kubectl("patch", "secret", AUTHORITY, "-p", json.dumps(change))
-            assert encrypted.shell(node, RENEW).count("BEGIN") == trusted
+            wait_for("it follows the Secret", partial(has_keys, encrypted, node, trusted, is_new=minutes > 0))
         assert encrypted.shell(2, f"{MOUNT} cat /run/t/file") == "kept\n"
     assert knock(encrypted, GLUSTERD_PORT, "signed", stolen) == "refused"
     assert knock(encrypted, GLUSTERD_PORT, "signed", authority(encrypted)) == "answered"

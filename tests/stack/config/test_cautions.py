@@ -7,22 +7,24 @@ from dataclasses import replace
 import pytest
 
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.config.cautions import OUTSIDE_CLIENTS, SHARED_NAMESPACE, UNFILTERED_PODS, cautions
-from gluster_stack.config.validation import problem
+from gluster_stack.config.cautions import SHARED_NAMESPACE, UNFILTERED_PODS, cautions
+from gluster_stack.config.validation import problem, problems
 
 THREE = GlusterClusterArgs(project="p", zone="z", node_count=3, replication=3, namespace="storage")
 
 
-def test_encryption_locks_out_clients_outside_of_the_cluster() -> None:
-    args = replace(THREE, client_networks=("10.1.0.0/16",))
-    assert list(cautions(args)) == []
-    assert list(cautions(replace(args, encryption="tls"))) == [OUTSIDE_CLIENTS]
+@pytest.mark.parametrize("outside", [{"client_networks": ("10.1.0.0/16",)}, {"access": "open"}])
+def test_a_cluster_with_outside_clients_must_choose_its_encryption(outside) -> None:
+    args = replace(THREE, project="my-project", zone="us-central1-b", **outside)
+    assert [(wrong.field, wrong.mend) for wrong in problems(args)] == [("encryption", "tls")]
+    for chosen in ("tls", "none"):
+        assert problems(replace(args, encryption=chosen)) == []
 
 
 def test_only_encryption_keeps_out_the_pods_of_machines_that_cannot_run_the_image() -> None:
     args = replace(THREE, architectures=("amd64",))
-    assert list(cautions(args)) == [UNFILTERED_PODS]
-    assert list(cautions(replace(args, encryption="tls"))) == []
+    assert list(cautions(args)) == []
+    assert list(cautions(replace(args, encryption="none"))) == [UNFILTERED_PODS]
 
 
 def test_the_namespace_default_gets_a_warning() -> None:

@@ -108,24 +108,26 @@ def test_what_connects_to_a_privileged_socket_has_the_selinux_type_for_it(odd: R
         assert container["securityContext"]["seLinuxOptions"] == {"type": "spc_t"}
 
 
-@pytest.mark.parametrize("values", [{}, {"access": "open"}, {"encryption": "tls"}])
-def test_the_plugin_knocks_where_only_the_firewall_keeps_pods_out(values: dict[str, str]) -> None:
-    (plugin,) = pod_of(record(**values).one(DAEMON_SET, PLUGIN))["containers"]
-    assert plugin["args"][3:] == (
-        [] if values else ["--knock-at=glusterfs-cluster.default.svc.cluster.local."]
-    )
+@pytest.mark.parametrize(
+    ("values", "is_needed"),
+    [({}, False), ({"encryption": "none"}, True), ({"encryption": "none", "access": "open"}, False)],
+)
+def test_the_filter_and_its_test_run_where_only_the_firewall_keeps_pods_out(values, is_needed) -> None:
+    recording = record(**values)
+    (plugin,) = pod_of(recording.one(DAEMON_SET, PLUGIN))["containers"]
+    assert any(word.startswith("--knock-at=glusterfs-cluster.") for word in plugin["args"]) == is_needed
+    assert (FILTER in [item.object["metadata"]["name"] for item in recording.of(DAEMON_SET)]) == is_needed
 
 
 def test_machines_without_a_client_get_a_filter_too() -> None:
     labels = {"a": "1", "b": "2"}
-    found = record(client_node_selector=labels)
+    found = record(client_node_selector=labels, encryption="none")
     pod = pod_of(found.one(DAEMON_SET, FILTER))
     assert "nodeSelector" not in pod
     assert (
         pod["affinity"]["nodeAffinity"] == pod_of(found.one(DAEMON_SET, HOLDER))["affinity"]["nodeAffinity"]
     )
     assert pod["serviceAccountName"] != HOLDER, "that account may read the clients' key"
-    assert len(record(client_node_selector=labels, access="open").of(DAEMON_SET)) == 2
 
 
 def test_holder_and_plugin_share_one_folder(odd: Recording) -> None:

@@ -8,17 +8,25 @@ from gluster_sidecar import contract
 from gluster_stack.layout import app_label_paths
 from tests.stack.recording import MAP, ROLE, SECRET, Recording, record
 
+READ = ("get", "list", "watch")
+
 
 @pytest.fixture(scope="module")
 def encrypted() -> Recording:
-    return record(encryption="tls")
+    return record()
 
 
 def rights(recording: Recording, role: str) -> dict[str, list[str]]:
     """Returns the Secrets that the role may access, by verb."""
     rules = recording.manifest(ROLE, role)["rules"]
-    assert all(rule["resources"] == ["secrets"] for rule in rules)
-    return {verb: rule["resourceNames"] for rule in rules for verb in rule["verbs"]}
+    others = [(rule["verbs"], rule["resourceNames"]) for rule in rules if rule["resources"] != ["secrets"]]
+    assert others == ([(["delete"], [contract.FILTER])] if role == "gluster-keys" else [])
+    return {
+        verb: rule["resourceNames"]
+        for rule in rules
+        if rule["resources"] == ["secrets"]
+        for verb in rule["verbs"]
+    }
 
 
 def test_secrets_are_created_empty_and_external_changes_are_kept(encrypted: Recording) -> None:
@@ -32,23 +40,23 @@ def test_secrets_are_created_empty_and_external_changes_are_kept(encrypted: Reco
 def test_nobody_reads_another_secret_and_clients_cannot_sign(encrypted: Recording) -> None:
     both = [contract.AUTHORITY, contract.CLIENT_CERTIFICATE]
     assert {verb: sorted(names) for verb, names in rights(encrypted, "gluster-keys").items()} == {
-        "get": both,
+        **dict.fromkeys(READ, both),
         "patch": both,
     }
-    assert rights(encrypted, "gluster-client-keys") == {"get": [contract.CLIENT_CERTIFICATE]}
+    assert rights(encrypted, "gluster-client-keys") == {verb: [contract.CLIENT_CERTIFICATE] for verb in READ}
 
 
 def test_a_supplied_authority_is_read_only() -> None:
     given = record(encryption="tls", certificate_authority="mine")
     assert [secret.object["metadata"]["name"] for secret in given.of(SECRET)] == [contract.CLIENT_CERTIFICATE]
     assert rights(given, "gluster-keys") == {
-        "get": ["mine", contract.CLIENT_CERTIFICATE],
+        **{verb: ["mine", contract.CLIENT_CERTIFICATE] for verb in READ},
         "patch": [contract.CLIENT_CERTIFICATE],
     }
 
 
 def test_encryption_changes_the_plan_and_rolls_no_pod(encrypted: Recording) -> None:
-    plain = record()
+    plain = record(encryption="none")
     assert not plain.of(SECRET)
     said = [one.manifest(MAP, contract.PLAN_NAME)["data"] for one in (encrypted, plain)]
     assert [data.get("encryption") for data in said] == ["tls", None]

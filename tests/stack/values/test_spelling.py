@@ -43,7 +43,7 @@ from tests.stack.recording import DISK, arguments, record_main, settings
     ],
 )
 def test_what_has_one_meaning_is_accepted(key: str, typed: Any, usual: Any) -> None:
-    cluster = load(settings(**{key: typed})).cluster
+    cluster = load(settings(**{"encryption": "tls", key: typed})).cluster
     (name,) = (item.name for item in fields(cluster) if camel_case(item.name) == key)
     assert plain(getattr(cluster, name)) == usual
 

@@ -12,7 +12,7 @@ from gluster_sidecar.common.formats.traffic import Report
 from gluster_sidecar.common.model.disk_usage import is_full
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.storage_node.report.replicas import CopyState
-from gluster_sidecar.storage_node.status import backup, jobs, shared_disks
+from gluster_sidecar.storage_node.status import backup, encryption, jobs, shared_disks
 from gluster_sidecar.storage_node.status.render import (
     WORDS,
     forecast_words,
@@ -134,7 +134,12 @@ def _facts(view: View) -> Iterator[Element]:
         yield _fact("Leader", f"{where}: {leader.doing or 'idle'} ", follows)
     yield from (
         _fact(name, *prose(text))
-        for name, text in (*backup.facts(view.backups), *jobs.facts(view), *shared_disks.facts(view))
+        for name, text in (
+            *encryption.facts(view),
+            *backup.facts(view.backups),
+            *jobs.facts(view),
+            *shared_disks.facts(view),
+        )
     )
     if waits := unplanned(view):
         yield _fact("Pending changes", *prose(waits), class_="wide")

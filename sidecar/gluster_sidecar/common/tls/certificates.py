@@ -15,10 +15,10 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
 from cryptography.x509.oid import NameOID
 
+from gluster_sidecar.contract.encryption import CERTIFICATE_DAYS
 from gluster_sidecar.errors import ActionError
 
 AUTHORITY_DAYS: Final = 3650
-CERTIFICATE_DAYS: Final = 90
 RENEWED_DAYS: Final = 60
 """A certificate that expires sooner than this is renewed, which leaves time to fix a failing renewal."""
 LONGEST_NAME: Final = 64
@@ -44,7 +44,7 @@ def new_authority(name: str) -> Pair:
     return _signed(draft, key, by=key)
 
 
-def new_certificate(authority: Pair, name: str) -> Pair:
+def new_certificate(authority: Pair, name: str, days: int = CERTIFICATE_DAYS) -> Pair:
     """Creates a certificate signed by the authority, which may be a user's. Raises ActionError."""
     key = ec.generate_private_key(ec.SECP256R1())
     try:
@@ -52,7 +52,7 @@ def new_certificate(authority: Pair, name: str) -> Pair:
         signer = cast(Signer, serialization.load_pem_private_key(authority.key.encode(), password=None))
         if signer.public_key() != issuer.public_key():
             raise ValueError("its key belongs to another certificate")
-        draft = _draft(name, key, CERTIFICATE_DAYS, is_authority=False).issuer_name(issuer.subject)
+        draft = _draft(name, key, days, is_authority=False).issuer_name(issuer.subject)
         # An authority and its successor have the same name. OpenSSL tells them apart by this.
         with contextlib.suppress(x509.ExtensionNotFound):
             its = issuer.extensions.get_extension_for_class(x509.SubjectKeyIdentifier).value

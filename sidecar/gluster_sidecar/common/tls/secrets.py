@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import time
 from base64 import b64decode, b64encode
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -30,10 +30,13 @@ log = logging.getLogger(__name__)
 
 TURN_SECONDS: Final = 600
 """How long a new authority is trusted before it signs, and how long it signs before the old one is dropped.
-Every Kubernetes node sees it much sooner (`stage.CHECK_SECONDS`)."""
+Every Kubernetes node that reaches the API server sees it within seconds."""
 AUTHORITY_LEFT_DAYS: Final = 365
 """A generated authority that expires sooner than this is replaced."""
 ENDS: Final = "ends"
+
+Watched = Callable[[str], Object | None]
+"""As `SecretWatch.latest`. Where it has no answer, the API server is asked, which says why."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,18 +46,30 @@ class NodeKeys:
     api: Api
     settings: Settings
     name: str
+    watched: Watched = lambda name: None
 
     def __call__(self, folder: Path) -> None:
         """Renews the keys in the folder. Raises SidecarError; the existing keys then stay in place."""
-        secret = self.api.get(_path(self.settings, self.settings.authority))
+        secret = self._read(self.settings.authority)
         authority, seen = _pair(secret), folder / "authority.pem"
         if authority is not None and (not seen.exists() or seen.read_text() != authority.certificate):
             certificates.new_certificate(authority, self.name)  # checks that it can sign
             put_secret(seen, authority.certificate)
         if authority is None or (self._is_ours and not certificates.is_valid_for(seen, AUTHORITY_LEFT_DAYS)):
             self._begin(secret)
-            return self(folder)
+            return NodeKeys(self.api, self.settings, self.name)(folder)  # the watch lags behind that write
         self._renew(secret, authority, folder)
+
+    def issue(self, days: int) -> tuple[Pair, str]:
+        """Returns a certificate for an outside client, and the authorities to trust. Raises SidecarError."""
+        authority = _pair(self._read(self.settings.authority))
+        trusted = _text(self._read(CLIENT_CERTIFICATE), TRUSTED)
+        if authority is None or not trusted:
+            raise ApiError(f"Secret {self.settings.authority} has no authority in use yet")
+        return certificates.new_certificate(authority, self.name, days), trusted
+
+    def _read(self, name: str) -> Object:
+        return self.watched(name) or self.api.get(_path(self.settings, name))
 
     def _renew(self, secret: Object, authority: Pair, folder: Path) -> None:
         seen, trusted, own = (folder / name for name in ("authority.pem", "ca.pem", "own.pem"))
@@ -93,7 +108,7 @@ class NodeKeys:
             log.info("another storage node has just created the CA")
 
     def _keep_clients(self, authority: Pair, folder: Path, signers: Path, *, is_alone: bool) -> None:
-        secret = self.api.get(_path(self.settings, CLIENT_CERTIFICATE))
+        secret = self._read(CLIENT_CERTIFICATE)
         found, place, trusted = _pair(secret), folder / "clients.pem", (folder / "ca.pem").read_text()
         put_secret(place, found.certificate if found else "")
         if found is None or not _is_good(place, signers):
@@ -122,10 +137,11 @@ class ClientKeys:
 
     api: Api
     settings: Settings
+    watched: Watched = lambda name: None
 
     def __call__(self, folder: Path) -> None:
         """Raises ApiError while the Secret has no keys."""
-        secret = self.api.get(_path(self.settings, CLIENT_CERTIFICATE))
+        secret = self.watched(CLIENT_CERTIFICATE) or self.api.get(_path(self.settings, CLIENT_CERTIFICATE))
         found, trusted = _pair(secret), _text(secret, TRUSTED)
         if found is None or not trusted:
             raise ApiError(f"Secret {CLIENT_CERTIFICATE} has no certificate yet")

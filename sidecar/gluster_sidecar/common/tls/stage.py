@@ -4,30 +4,36 @@ from __future__ import annotations
 
 import logging
 import threading
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gluster_sidecar.common.gluster import connections
 from gluster_sidecar.common.system.atomic import atomic_write
 from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.errors import SidecarError
 
+if TYPE_CHECKING:  # it imports urllib3, which the daemon does not need
+    from .watch import SecretWatch
+
 log = logging.getLogger(__name__)
 
-CHECK_SECONDS: Final = 120
-"""The interval between checks for changes to the keys."""
+CHECK_SECONDS: Final = 30
+"""The interval between checks of what time alone changes, as a certificate's end. They cost no request."""
 RETRY_SECONDS: Final = 1.0
-"""The retry interval until the first keys arrive, because glusterd waits for them."""
+"""The least interval between checks. Until the first keys arrive it is the only one: glusterd waits."""
 
 
 @dataclass(slots=True)
 class Encryption:
     """Maintains the keys and the stage. Thread-safe. `renew` fetches or creates what is missing in the folder
-    and raises SidecarError. `came` is called when the keys first arrive."""
+    and raises SidecarError. It is called whenever `watch` sees a change. `came` is called when the keys first
+    arrive."""
 
     renew: Callable[[Path], None]
+    watch: SecretWatch
     came: Callable[[], None] = lambda: None
     folder: Path = Path(ENCRYPTION_FOLDER)
     _wanted: threading.Event = field(default_factory=threading.Event)
@@ -79,22 +85,23 @@ class Encryption:
         return stage_in(self.folder)
 
     def _keep(self) -> None:
-        wait = threading.Event()
         while self._wanted.wait():
+            self.watch.changed.clear()
             late = not self.has_keys
             try:
                 self.renew(self.folder)
-                seconds: float = CHECK_SECONDS
                 if late:
                     self.came()
             except SidecarError as error:
                 log.warning("cannot update the keys for encrypted connections: %s", error)
-                seconds = CHECK_SECONDS if self.has_keys else RETRY_SECONDS
             except Exception:
                 # Keep the thread alive, or the certificates would expire.
                 log.exception("the keys for encrypted connections")
-                seconds = CHECK_SECONDS
-            wait.wait(seconds)
+            time.sleep(RETRY_SECONDS)
+            if self.has_keys:
+                self.watch.changed.wait(CHECK_SECONDS)
+            if not self._wanted.is_set():
+                self.watch.stop()  # the stack deletes the Secrets, and the right to watch them
 
 
 def stage_in(folder: Path) -> Stage | None:

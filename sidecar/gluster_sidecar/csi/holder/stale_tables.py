@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import logging
+import threading
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Final
 
 from gluster_sidecar.common.firewall import rules
 from gluster_sidecar.common.firewall.nftables import FilterError, nft
 from gluster_sidecar.common.gluster import connections
 
 log = logging.getLogger(__name__)
+
+EVERY_SECONDS: Final = 30.0
 
 
 @dataclass(slots=True)
@@ -19,6 +23,10 @@ class StaleTables:
     is_serving: Callable[[], bool] = connections.is_serving
     _unused: bool = False
     """Whether the last turn found the storage's table with nothing behind it."""
+
+    def run(self, stop: threading.Event) -> None:
+        while not stop.wait(EVERY_SECONDS):
+            self.turn()
 
     def turn(self) -> None:
         """Call it every few seconds. A node loads its table just before it listens, so that one is removed

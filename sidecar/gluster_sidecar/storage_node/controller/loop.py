@@ -31,7 +31,7 @@ from gluster_sidecar.storage_node import planner, report
 from gluster_sidecar.storage_node.planner.actions import Action, Note, Wait
 from gluster_sidecar.storage_node.planner.crash_recovery import may_start, to_mark
 from gluster_sidecar.storage_node.planner.describe import sentence, words
-from gluster_sidecar.storage_node.planner.encryption import own_stage
+from gluster_sidecar.storage_node.planner.encryption import is_sealed, own_stage
 from gluster_sidecar.storage_node.planner.lost_sets import obsolete_bricks
 from gluster_sidecar.storage_node.planner.replaced import fenced, own_replaced
 from gluster_sidecar.storage_node.report import trouble
@@ -73,6 +73,8 @@ class Loop:
     """See `observed.Publisher.take`. Called while this sidecar leads."""
     encrypt: Callable[[Stage | None], bool] = lambda stage: True
     """See `Encryption.follow`."""
+    is_sealed: bool = False
+    """As `planner.encryption.is_sealed`, at the last observation. It is false after a failed cycle."""
     _memory: Memory = field(default_factory=Memory)
     _rest: resync.Rest | None = None
     _node: OwnNode = field(init=False)
@@ -127,6 +129,7 @@ class Loop:
             self._settle = SETTLE_STEP_SECONDS
         except SidecarError as error:
             log.warning("cycle failed: %s", error)
+            self.is_sealed = False
             self.health.tally["gluster_sidecar_cycles_total", "failed"] += 1
             self._observes = isinstance(error, ActionError)
             if isinstance(error, ObservationError):
@@ -185,6 +188,7 @@ class Loop:
         known = report.addresses(cluster)
         if hosts.write(report.host_addresses(cluster)):
             log.info("hosts file: %s", ", ".join(f"{n}={a}" for n, a in sorted(known.items())))
+        self.is_sealed = is_sealed(cluster)
         self._ask(REPLACED_FILE, "".join(f"{brick}\n" for brick in fenced(cluster)))
         self._ask(OBSOLETE_FILE, "\n".join(obsolete_bricks(cluster)))
         if self.encrypt(own_stage(cluster)):

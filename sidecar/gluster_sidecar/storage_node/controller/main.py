@@ -22,6 +22,7 @@ from gluster_sidecar.common.system import clock, clock_skew, logs, signals, thre
 from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.common.tls.secrets import NodeKeys
 from gluster_sidecar.common.tls.stage import Encryption
+from gluster_sidecar.common.tls.watch import SecretWatch
 from gluster_sidecar.contract import CLUSTER_LABEL, HEALTH_PORT, KIND_LABEL, NODE_LABEL
 from gluster_sidecar.contract.metrics import Samples
 from gluster_sidecar.contract.settings import KUBE_NODES, Identity, Settings
@@ -109,6 +110,8 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     outbox = EventRecorder(api, identity.pod_name, REPEATED_SECONDS)
     to_users = EventRecorder(api, identity.pod_name, USERS_SECONDS)
     lease = Lease(api, settings.namespace, identity.pod_name)
+    secrets = SecretWatch(api, settings.namespace)
+    keys = NodeKeys(api, settings, f"node-{identity.node}", secrets.latest)
 
     def measure() -> Samples:
         maps = documents.known() if lease.held(clock.now()) else None
@@ -124,7 +127,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         announcer=Announcer(Events(outbox, settings.namespace), Users(api, settings, to_users)),
         wake=wake,
         publish=Publisher(api, settings).take,
-        encrypt=Encryption(NodeKeys(api, settings, f"node-{identity.node}"), wake.set).follow,
+        encrypt=Encryption(keys, secrets, wake.set).follow,
     )
     if dry_run:
         return _dry_run(loop, settings)
@@ -139,7 +142,9 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     jobs.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
     dead_nodes = DeadNodeWatcher(api, settings.namespace, Events(outbox, settings.namespace))
     dead_nodes.start(lambda: pods.known() or [], lambda: loop.lease.held(clock.now()), loop.stop)
-    WorkloadWatcher(api, settings, to_users).start(lambda: loop.lease.held(clock.now()), loop.stop)
+    WorkloadWatcher(api, settings, to_users).start(
+        lambda: loop.lease.held(clock.now()), loop.stop, lambda: loop.is_sealed
+    )
     clocks = ClockWatcher(api, settings.namespace)
     clocks.start(documents.objects, lambda: loop.lease.held(clock.now()), loop.stop)
     ClockReporter(api, settings.namespace, identity.pod_name, clock_skew.record).start(loop.stop)

@@ -16,7 +16,7 @@ from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse import workloads as parse
 from gluster_sidecar.common.model.workloads import WorkloadPod
-from gluster_sidecar.contract import CLUSTER_LABEL
+from gluster_sidecar.contract import CLUSTER_LABEL, FILTER
 from gluster_sidecar.contract.pods import has_ended, node_name_of
 from gluster_sidecar.contract.replacements import NO_ROOM_REASON
 from gluster_sidecar.contract.settings import Settings
@@ -47,8 +47,11 @@ class WorkloadWatcher:
         self._let_in: dict[str, float] = {}
         self._first_tried: dict[str, float] = {}
 
-    def start(self, leads: Callable[[], bool], stop: threading.Event) -> None:
-        """Starts a thread that calls `check` while this sidecar `leads`. Only then does it watch the pods."""
+    def start(
+        self, leads: Callable[[], bool], stop: threading.Event, is_sealed: Callable[[], bool] = lambda: False
+    ) -> None:
+        """Starts a thread that calls `check` while this sidecar `leads`. Only then does it watch the pods.
+        `is_sealed` is as `planner.encryption.is_sealed`."""
 
         def run() -> None:
             while not stop.wait(EVERY_SECONDS):
@@ -56,7 +59,10 @@ class WorkloadWatcher:
                 while leads() and not stop.is_set():
                     began = time.monotonic()
                     if (items := informer.known()) is not None:
-                        self.check([item["pod"] for item in items if item], began)
+                        pods = [item["pod"] for item in items if item]
+                        self.check(pods, began)
+                        if is_sealed():
+                            self._dismiss_filter(pods, began)
                     stop.wait(EVERY_SECONDS + REST * (time.monotonic() - began))
                 informer.stop()
 
@@ -79,6 +85,14 @@ class WorkloadWatcher:
         for replacement in workloads.due(pods, self._retry_at, self._let_in)[:MOST_AT_ONCE]:
             with self._attempt(replacement.new, now):
                 self._replace(replacement, pending(), now)
+
+    def _dismiss_filter(self, pods: Sequence[WorkloadPod], now: float) -> None:
+        """Pulumi would delete it only at the end of `up`, which waits for pods that it keeps out."""
+        pod = next((pod for pod in pods if pod.workload == FILTER and not pod.deleted), None)
+        if pod and pod.uid not in self._retry_at:
+            with self._attempt(pod, now):
+                self._api.delete(f"/apis/apps/v1/namespaces/{self._namespace}/daemonsets/{FILTER}", {})
+                log.info("deleted DaemonSet %s: only TLS is accepted", FILTER)
 
     @contextmanager
     def _attempt(self, pod: WorkloadPod, now: float) -> Iterator[None]:

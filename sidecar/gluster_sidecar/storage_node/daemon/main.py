@@ -106,6 +106,8 @@ def main() -> int:
     marker = DirtyMarker(disk, settings.volume_name)
     # Start before glusterd, because copies that lost power together wait for each other's marks.
     keep_on("dirty marker", marker.run, stop, lambda: None)
+    tls_marker = TlsRequiredMarker(disk)
+    tls_marker.restore()  # before the sidecar lets glusterd start, so that it fetches the keys first
     await_start(state, Path(START_FILE), stop, MARKS_SECONDS if unclean else NAMES_SECONDS)
     set_aside_obsolete(state, settings.volume_name, Path(OBSOLETE_FILE))
     marker.brick_may_run = True
@@ -119,8 +121,6 @@ def main() -> int:
         keep_on("exposure listener", exposure.run, stop, lambda: None)
     else:
         firewall.open()
-    tls_marker = TlsRequiredMarker(disk)
-    tls_marker.restore()
     keep_on("TLS marker", tls_marker.run, stop, lambda: None)
     restart = Path(RESTART_FILE)
 
@@ -135,7 +135,7 @@ def main() -> int:
     watcher = liveness.Watcher(
         running.parts,
         probe,
-        exposed=lambda: firewall.wrong or exposure.wrong(),
+        exposed=lambda: firewall.wrong or ("" if tls_marker.is_required() else exposure.wrong()),
         stuck_healers=watchdog.see,
         brick_took=partial(latency.record, Path(BRICK_LATENCY_FILE)),
     )

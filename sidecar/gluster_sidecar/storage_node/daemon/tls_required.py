@@ -25,10 +25,13 @@ class TlsRequiredMarker:
             self._folder.mkdir(parents=True, exist_ok=True)
             put_secret(self._folder / "stage", str(Stage.REQUIRED))
 
+    def is_required(self) -> bool:
+        return stage_in(self._folder) is Stage.REQUIRED
+
     def run(self, stop: threading.Event) -> None:
         """Creates or removes the marker file to match the stage."""
         while not stop.wait(LOOK_SECONDS):
-            required = stage_in(self._folder) is Stage.REQUIRED
+            required = self.is_required()
             if required and not self._note.exists():
                 self._note.touch()
             elif not required and self._note.exists():

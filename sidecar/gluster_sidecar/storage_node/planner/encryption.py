@@ -36,9 +36,10 @@ def encrypt(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def _lost_note(cluster: Cluster) -> Stage | None:
-    """Recovers a lost stage note from the nodes that are present, if all of them still have a stage."""
+    """Recovers a lost stage note from the nodes that are present, if all of them still have a stage. Disks
+    that were restored into another Kubernetes cluster have no members' reports yet."""
     there = [m for n, m in cluster.members.items() if m.joined and not is_gone(cluster, n)]
-    return min((member.encryption for member in there), key=_ORDER.index, default=None)
+    return min((member.encryption for member in there), key=_ORDER.index, default=cluster.own.encryption)
 
 
 def _next(cluster: Cluster, now: Stage | None, toward: Stage | None) -> Step:
@@ -97,8 +98,16 @@ def still_plain(cluster: Cluster) -> list[str]:
 
 
 def is_changing(cluster: Cluster) -> bool:
-    """Whether a stage change is pending that needs no operator."""
-    target = Stage.REQUIRED if cluster.plan and cluster.plan.encrypted else None
-    if cluster.notes.encryption == target:
-        return False
-    return bool(target is None or _late(cluster) or renewing(cluster) or not still_plain(cluster))
+    """Whether the last stage is still to come. `pulumi up` waits for it, or it would delete the filter."""
+    return cluster.notes.encryption != (Stage.REQUIRED if cluster.plan and cluster.plan.encrypted else None)
+
+
+def is_sealed(cluster: Cluster) -> bool:
+    """Whether all storage nodes refuse plain connections, and are to go on so. Pods need no filter then."""
+    return bool(cluster.plan and cluster.plan.encrypted) and not is_changing(cluster) and not _late(cluster)
+
+
+def holdouts(cluster: Cluster) -> list[str]:
+    """Returns the addresses whose unencrypted connections alone delay the last stage."""
+    wanted = cluster.plan is not None and cluster.plan.encrypted
+    return still_plain(cluster) if wanted and not _late(cluster) and not renewing(cluster) else []

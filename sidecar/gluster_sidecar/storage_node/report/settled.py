@@ -50,7 +50,9 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
     if leaving := [node for node in sorted(cluster.unnamed) if why_stays(cluster, node)]:
         yield f"{storage_nodes(leaving, 'is', 'are')} being removed: {why_stays(cluster, leaving[0])}"
     serving = {n for n in holders if n is not None and n in held and cluster.members[n].joined}
-    if len(serving) < len(plan.nodes):
+    if volume is None and any(member.joined for member in cluster.members.values()):
+        yield "the leader is waiting for its glusterd to report on the volume"  # as while its pod restarts
+    elif len(serving) < len(plan.nodes):
         idle = sorted(plan.nodes - serving)
         why = [
             f"storage node {n} reports: {m.waits}" for n in idle if (m := cluster.members.get(n)) and m.waits

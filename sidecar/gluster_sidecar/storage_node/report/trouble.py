@@ -11,11 +11,11 @@ from typing import Final, NamedTuple
 from gluster_sidecar.common.formats.lock_waits import LockWait
 from gluster_sidecar.common.model import Brick, Cluster, Volume
 from gluster_sidecar.common.model.disk_usage import is_full
-from gluster_sidecar.contract import OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, amounts, member_name
+from gluster_sidecar.contract import OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, Stage, amounts, member_name
 from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.storage_node.planner import queries
-from gluster_sidecar.storage_node.planner.encryption import is_changing, still_plain
+from gluster_sidecar.storage_node.planner.encryption import holdouts
 from gluster_sidecar.storage_node.planner.replacement import is_overdue, lacks_room
 from gluster_sidecar.storage_node.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
 
@@ -135,7 +135,9 @@ def _unreadable(cluster: Cluster) -> Iterator[str]:
 
 def _exposed(cluster: Cluster) -> Iterator[str]:
     for node, member in sorted(cluster.members.items()):
-        if member.exposed:
+        if member.exposed and member.encryption is Stage.REQUIRED:
+            yield f"storage node {node} cannot fence a node, because its firewall is off: {member.exposed}"
+        elif member.exposed:
             yield (
                 f"everybody who reaches storage node {node} may read and change all files: {member.exposed};"
                 " see docs/security.md"
@@ -143,11 +145,11 @@ def _exposed(cluster: Cluster) -> Iterator[str]:
 
 
 def _plain(cluster: Cluster) -> Iterator[str]:
-    found = still_plain(cluster)
-    if found and not is_changing(cluster):
+    if addresses := holdouts(cluster):
         yield (
-            f"clients at {', '.join(found)} still connect without encryption, so it is not enforced yet:"
-            " drain each of these Kubernetes nodes, which upgrades its client; see docs/security.md"
+            f"clients at {', '.join(addresses)} still connect without encryption, so it is not enforced yet:"
+            " mount each again with `kubectl gluster certificate`, or drain it if it is a Kubernetes node;"
+            " see docs/security.md"
         )
 
 

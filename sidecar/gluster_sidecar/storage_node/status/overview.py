@@ -24,7 +24,7 @@ from gluster_sidecar.storage_node.planner.rebalance import spread_is_due
 from gluster_sidecar.storage_node.report.data import full_sets
 from gluster_sidecar.storage_node.report.loss import describe_loss, way_out
 
-from . import backup, copies, rollout, shared_disks
+from . import backup, copies, encryption, rollout, shared_disks
 from .clocks import clock_troubles
 from .dead_nodes import dead_node_troubles
 from .objects import Objects
@@ -104,6 +104,7 @@ def status(objects: Objects) -> View:
         backups=backup.backups(objects.maps, objects.at),
         jobs=job_troubles(objects.maps),
         lost=bool(facts.loss),
+        encryption=encryption.state(seen.cluster),
         shared_disks=tuple(shared_disks.find(seen)),
     )
 

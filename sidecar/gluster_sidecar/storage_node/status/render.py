@@ -13,7 +13,7 @@ from gluster_sidecar.contract.amounts import about, coarse, count, size
 from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.report.replicas import CopyState
 
-from . import jobs, shared_disks
+from . import encryption, jobs, shared_disks
 from .backup import facts
 from .claims import summary
 from .client_upgrades import outdated_lines
@@ -72,7 +72,12 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
             lines += _wrap(f"Moving data: {progress_words(view.volume.progress)}", width, "  ")
     for line in summary(view.provisioned) if view.provisioned else ():
         lines += _wrap(line, width, "  ")
-    for name, said in (*facts(view.backups), *jobs.facts(view), *shared_disks.facts(view)):
+    for name, said in (
+        *encryption.facts(view),
+        *facts(view.backups),
+        *jobs.facts(view),
+        *shared_disks.facts(view),
+    ):
         lines += _wrap(f"{name}: {said}", width, "  ")
     if view.clients:
         lines += _wrap(promised_words(view.promised, view.volume), width, "  ")

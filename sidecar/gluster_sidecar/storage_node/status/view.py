@@ -387,6 +387,8 @@ class View:
     """The Jobs that wait for their pod or have failed. They do not affect the level."""
     lost: bool = False
     """Whether a replica set is lost, or its recovery has not ended."""
+    encryption: str | None = None
+    """`on` if only TLS is accepted, `off`, `turning-on` or `turning-off`. None if it is not known."""
     shared_disks: tuple[SharedDisk, ...] = ()
     """They do not affect the level, because each cluster has its own thresholds for evictions."""
     busiest: tuple[BusyClaim, ...] | None = None

@@ -181,3 +181,32 @@ def test_our_authority_is_replaced_in_its_last_year(words: Words, tmp_path: Path
     node(api, 1)(folder)
     assert (folder / "ca.pem").read_text() == f"A2 by A2{END}A1 by A1{END}"
     assert own(folder) == "node-1 by A1 by A1", "until all trust the new one"
+
+
+def test_watched_secrets_cost_no_request(words: Words, tmp_path: Path) -> None:
+    api, folder, client = Secrets(), place(tmp_path, "1"), place(tmp_path, "client")
+    node(api, 1)(folder)
+    watched = {name: api.get(name) for name in api.data}
+    NodeKeys(None, Settings(), "node-1", watched.get)(folder)
+    ClientKeys(None, Settings(), watched.get)(client)
+    assert own(client) == "clients by A1 by A1"
+
+
+def test_a_lagging_watch_creates_one_authority(words: Words, tmp_path: Path) -> None:
+    api, folder = Secrets(), place(tmp_path, "1")
+    keys = NodeKeys(api, Settings(), "node-1", {name: api.get(name) for name in api.data}.get)
+    keys(folder)
+    keys(folder)
+    assert (folder / "ca.pem").read_text() == api.data["gluster-authority"]["tls.crt"] == f"A1 by A1{END}"
+
+
+def test_a_cluster_that_was_stopped_until_its_certificates_ended_renews_them(words, tmp_path):
+    """Only the Secrets outlast the pods."""
+    api, client = Secrets(), place(tmp_path, "client")
+    node(api, 1)(place(tmp_path, "before"))
+    ClientKeys(api, Settings())(client)
+    ended = (client / "own.pem").read_text()
+    words.ending = {api.data["gluster-client-certificate"]["tls.crt"]}
+    node(api, 1)(place(tmp_path, "after"))
+    ClientKeys(api, Settings())(client)
+    assert (client / "own.pem").read_text() != ended

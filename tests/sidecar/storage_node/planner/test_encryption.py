@@ -9,13 +9,15 @@ from pathlib import Path
 import pytest
 from gluster_sidecar.common.model import Notes
 from gluster_sidecar.common.tls.stage import Encryption
+from gluster_sidecar.common.tls.watch import SecretWatch
 from gluster_sidecar.contract import Stage
 from gluster_sidecar.errors import ActionError
 from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.planner import actions as do
-from gluster_sidecar.storage_node.planner.encryption import own_stage
+from gluster_sidecar.storage_node.planner.encryption import encrypt, is_sealed, own_stage
 from gluster_sidecar.storage_node.report import readiness, trouble
 from gluster_sidecar.storage_node.report.settled import settled_document
+from gluster_sidecar.storage_node.status.encryption import state
 
 from tests.sidecar.world import World
 
@@ -95,7 +97,7 @@ def test_machines_that_cannot_encrypt_are_named_and_never_refused() -> None:
     assert stages(world)[-1] is Stage.USED
     (line,) = trouble.troubles(world.cluster(world.leader))
     assert line.startswith("clients at 10.0.0.9 still connect without encryption")
-    assert is_settled(world), "`pulumi up` does not wait for what an operator decides"
+    assert not is_settled(world), "`pulumi up` would delete the filter, and let pods connect"
     world.plain.clear()
     assert world.run() == "steady"
     assert stages(world)[-1] is Stage.REQUIRED
@@ -165,6 +167,56 @@ def test_a_lost_note_does_not_disable_encryption() -> None:
     assert own_stage(world.cluster(1)) is None, "node 1 was off while the others ended it"
 
 
+def test_encrypted_disks_in_another_cluster_never_accept_plain_connections() -> None:
+    """The leader decides before any member has reported."""
+    world = running(encrypted=True)
+    world.encrypted = True
+    world.want(1, 2, 3, 4)
+    cluster = world.cluster(world.leader)
+    members = {
+        node: replace(member, joined=False, encryption=None) for node, member in cluster.members.items()
+    }
+    restored = replace(cluster, members=members, notes=replace(cluster.notes, encryption=None))
+    assert [*encrypt(restored, world.settings)] == [do.NoteEncryption(Stage.REQUIRED)]
+
+
+def test_no_brick_counts_as_down_while_the_leaders_glusterd_restarts() -> None:
+    world = running(encrypted=False)
+    cluster = replace(world.cluster(world.leader), pool=None)
+    why = settled_document(cluster, planner.plan(cluster, world.settings))["settled"]
+    assert why.startswith("the leader is waiting for its glusterd")
+    assert "bricks up" not in why
+
+
+def test_status_follows_the_switch() -> None:
+    for encrypted, states in ((False, ["turning-on", "on"]), (True, ["turning-off", "off"])):
+        world = running(encrypted=encrypted)
+        before = state(world.cluster(world.leader))
+        world.run()
+        assert [before, state(world.cluster(world.leader))] == states
+
+
+def test_the_filter_is_dismissed_only_when_every_node_refuses_plain_connections() -> None:
+    world = running(encrypted=False)
+    world.plain = {2: frozenset({"10.0.0.9"})}
+    world.run()
+    assert not is_sealed(world.cluster(1))
+    world.plain.clear()
+    world.run()
+    assert is_sealed(world.cluster(1))
+    world.stages = {3: Stage.USED}
+    assert not is_sealed(world.cluster(1))
+    assert not is_sealed(running(encrypted=True).cluster(1)), "it is being turned off"
+
+
+def test_a_failed_firewall_exposes_no_files_of_an_encrypted_cluster() -> None:
+    world = running(encrypted=True)
+    cluster = world.cluster(world.leader)
+    members = {**cluster.members, 2: replace(cluster.members[2], exposed="nft: not supported")}
+    (line,) = trouble.troubles(replace(cluster, members=members))
+    assert line == "storage node 2 cannot fence a node, because its firewall is off: nft: not supported"
+
+
 def test_a_stale_node_report_does_not_restore_the_encryption_stage() -> None:
     """Node 4 was down while encryption was disabled, and is still down when it is enabled again."""
     world = running(encrypted=False)
@@ -202,7 +254,7 @@ def test_glusterd_starts_without_keys_only_if_plain_connections_are_allowed(tmp_
     def none(folder: Path) -> None:
         raise ActionError("there are none")
 
-    encryption = Encryption(none, folder=tmp_path)
+    encryption = Encryption(none, SecretWatch(None, "default"), folder=tmp_path)
     assert encryption.follow(Stage.OFFERED)
     assert not encryption.follow(Stage.USED)
     assert not encryption.follow(Stage.REQUIRED)

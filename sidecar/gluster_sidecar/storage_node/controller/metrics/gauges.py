@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import astuple
 
 from gluster_sidecar.common.model import Brick, Cluster, Pool, TaskState, Volume
 from gluster_sidecar.common.model.disk_usage import Usage
@@ -49,7 +48,8 @@ def of(
     if planner.is_leader(cluster):
         found |= dict(_of_cluster(cluster))
         found |= {("gluster_troubles", kind): n for kind, n in kinds.items()}
-        found |= {("gluster_blocked_request", *astuple(wait)): 1 for wait in trouble.lock_waits(cluster)}
+        waits = trouble.lock_waits(cluster)  # without their paths: anybody can read this port
+        found |= {("gluster_blocked_request", wait.node_name, wait.holder): 1 for wait in waits}
     return {sample: float(value) for sample, value in found.items() if value is not None}
 
 
