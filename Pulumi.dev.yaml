@@ -1,7 +1,5 @@
 # The stack "dev": small, and nearly ready for Google Cloud. `make up` runs a copy of it on the lab.
 config:
-  gluster-stack:namespace: gluster
-  gluster-stack:createNamespace: "true"
   gluster-stack:nodeCount: 4
   gluster-stack:replication: 2
   gluster-stack:diskSizeGb: 10

@@ -10,15 +10,9 @@ options:
   # An interrupted `up` may have changed what Pulumi's state does not know: look before deciding anything.
   refresh: always
 # `pulumi new` writes these values into the first stack of a new project (docs/how-to/new-project.md).
-# They are not the defaults below, because an existing stack cannot change its namespace or its number of copies.
+# They are not the defaults below, because an existing stack cannot change its number of copies.
 template:
   config:
-    namespace:
-      description: Kubernetes namespace of the storage; cannot be changed later
-      default: gluster
-    createNamespace:
-      description: Whether `pulumi up` creates the namespace and `pulumi destroy` deletes it
-      default: "true"
     replication:
       description: Copies of every file; can later go only from 2 to 3
       default: "3"
@@ -52,12 +46,12 @@ config:
     description: Value of the label "environment" on every storage node's pod
   namespace:
     type: string
-    default: default
-    description: Kubernetes namespace of everything, one storage cluster each; it must exist unless createNamespace is set
+    default: ""
+    description: Kubernetes namespace of everything, one storage cluster each. Empty means gluster, which the stack creates. One that you name must exist unless createNamespace is set
   createNamespace:
     type: boolean
     default: false
-    description: Whether the namespace is the cluster's own - `pulumi up` creates it, and `pulumi destroy` deletes it with all that is in it. Cannot be changed later. The stack "dev" sets it
+    description: Whether a namespace that you name is the cluster's own - `pulumi up` creates it, and `pulumi destroy` deletes it with all that is in it. Cannot be changed later
   clusterName:
     type: string
     default: glusterfs-cluster

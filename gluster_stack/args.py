@@ -21,8 +21,9 @@ from gluster_stack import layout
 from gluster_stack.values import spelling
 
 MAX_NODES: Final = 1000
-EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b"}
-"""Example values for required fields."""
+OWN_NAMESPACE: Final = "gluster"
+EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b", "namespace": OWN_NAMESPACE}
+"""Example values for fields whose default is empty."""
 
 
 def _texts(**values: str) -> Any:
@@ -58,7 +59,8 @@ class GlusterClusterArgs:
     """Seconds that a node may stay away before a spare replaces it."""
     environment: str = "test"
     """Value of the pods' label `environment`."""
-    namespace: str = "default"
+    namespace: str = ""
+    """Namespace of everything. If empty, it is `gluster`, and `create_namespace` is implied."""
     create_namespace: bool = False
     """Creates the namespace, and deletes it with the storage cluster."""
     cluster_name: str = "glusterfs-cluster"
@@ -179,6 +181,9 @@ class GlusterClusterArgs:
     def __post_init__(self) -> None:
         for item in fields(self):
             object.__setattr__(self, item.name, spelling.normalize(item.name, getattr(self, item.name)))
+        if self.namespace == "":
+            object.__setattr__(self, "namespace", OWN_NAMESPACE)
+            object.__setattr__(self, "create_namespace", self.create_namespace or True)  # a bad value stays
 
     def settings(self) -> Settings:
         """The sidecar's settings. Holds nothing that changes with the number of nodes."""
@@ -264,7 +269,7 @@ class ClusterReference:
     For a cluster in the same program, use `GlusterCluster.reference`.
     """
 
-    namespace: pulumi.Input[str] = "default"
+    namespace: pulumi.Input[str] = OWN_NAMESPACE
     """Namespace of the storage cluster."""
     cluster_name: pulumi.Input[str] = "glusterfs-cluster"
     """Name of the clients' Service."""

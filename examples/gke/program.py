@@ -184,8 +184,6 @@ def declare_storage() -> None:
         GlusterClusterArgs(
             project=project,
             zone=zone,
-            namespace="gluster",
-            create_namespace=True,
             image=image.ref,  # with its digest, so that a new build rolls the nodes
             node_count=nodes,
             replication=3,

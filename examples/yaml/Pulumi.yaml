@@ -19,8 +19,6 @@ resources:
   gluster:
     type: gluster-stack:index:GlusterCluster
     properties:
-      namespace: gluster
-      createNamespace: true
       image: ${image}
       storageClass: ${storageClass}
       diskSizeGb: 10
@@ -33,8 +31,6 @@ resources:
       namespace: default
       directory: files
       makeDirectory: true
-      cluster:
-        namespace: gluster
     options:
       dependsOn:
         - ${gluster}

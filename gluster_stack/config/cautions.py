@@ -24,9 +24,8 @@ UNFILTERED_PODS: Final = (
     " change all files. `pulumi config set encryption tls` keeps them out."
 )
 SHARED_NAMESPACE: Final = (
-    "namespace is default: whoever may create pods there can read and change all files. A cluster keeps its"
-    " namespace, so before the first `pulumi up` run `pulumi config set namespace gluster` and `pulumi config"
-    " set createNamespace true`."
+    "namespace is default: whoever may read Secrets, exec into pods or run privileged pods there can read and"
+    " change all files. A cluster keeps its namespace, but a new one gets its own without this setting."
 )
 UNUSED_RETENTION: Final = (
     "backup.appendOnly is true, so backup.keepDaily and the other keep settings have no effect. Remove them,"

@@ -19,7 +19,7 @@ from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
-from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.args import OWN_NAMESPACE, GlusterClusterArgs
 from gluster_stack.values.problems import Problem, Say, refuse
 
 NAME: Final = "gluster-foundation"
@@ -75,6 +75,8 @@ def changed(before: Mapping[str, str], args: GlusterClusterArgs) -> list[Problem
     different = [name for name, text in kept(args).items() if before.get(name, text) != text]
     if is_raised(before, args):
         different = [name for name in different if name not in ("replication", "arbiter")]
+    if "namespace" in different and args.namespace == OWN_NAMESPACE:  # the default implies the other
+        different = [name for name in different if name != "create_namespace"]
     # Where the disks come from decides what the other fields mean.
     for name in ["storage_class"] if "storage_class" in different else different:
         old: Any = before[name] if isinstance(getattr(args, name), str) else json.loads(before[name])

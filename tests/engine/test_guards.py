@@ -41,6 +41,17 @@ def test_immutable_settings_cannot_be_changed(project: Project) -> None:
         assert project.everything() == before, flags
 
 
+def test_a_stack_that_has_relied_on_the_old_default_names_its_namespace_once(project):
+    project.configure(sampleApp=False)
+    project.go().ok()
+    project.run("config", "rm", "namespace").ok()
+    refused = project.run("up").failed(f"fix it with `pulumi config set namespace {project.namespace}`")
+    assert "createNamespace" not in refused.text
+    assert "namespace/gluster" not in project.plane.kubectl("get", "namespaces", "-oname").split()
+    project.configure(namespace=project.namespace)
+    project.unchanged()
+
+
 def test_a_disk_is_kept_even_if_its_creation_record_is_lost(project: Project) -> None:
     project.configure(sampleApp=False)
     project.go().ok()

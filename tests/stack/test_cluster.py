@@ -61,10 +61,9 @@ def test_the_plan_names_all_nodes_and_waits_until_they_serve(four: Recording) ->
         "template": template(four, 1)["metadata"]["annotations"][contract.TEMPLATE_ANNOTATION],
         "options": "{}",
         "graceSeconds": "1800",
+        "encryption": "tls",
     }
-    assert {*plan["data"], "encryption", "holdOpVersion", "thirdCopy", "zones"} == {
-        str(key) for key in contract.DECLARED
-    }
+    assert {*plan["data"], "holdOpVersion", "thirdCopy", "zones"} == {str(key) for key in contract.DECLARED}
     assert plan["metadata"]["annotations"] == {"pulumi.com/patchForce": "true"}, (
         "an update that waits may be forgotten"
     )
@@ -244,10 +243,11 @@ def test_invalid_component_arguments_are_refused_before_anything_is_declared(
     assert not recording.requests
 
 
-def test_a_namespace_of_its_own_takes_privileged_pods_and_goes_last(four: Recording) -> None:
-    assert not four.of(NAMESPACE)
-    found = record(namespace="storage", create_namespace=True)
+def test_a_namespace_of_its_own_takes_privileged_pods_and_goes_last() -> None:
+    assert not record(namespace="gluster").of(NAMESPACE), "one that is named is the user's"
+    found = record()
     namespace = found.one(NAMESPACE, "gluster-namespace")
+    assert namespace.object["metadata"]["name"] == "gluster"
     assert namespace.object["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] == "privileged"
     assert namespace.raw.protect
     assert set(namespace.raw.ignoreChanges) == {"metadata.name"}, "all in it would be replaced with it"

@@ -32,4 +32,4 @@ def test_a_destroy_ends_the_jobs_after_the_protection_and_before_their_pvc(stack
 
 def test_the_pvc_is_not_a_users(stack):
     volumes = [volume.object for volume in stack.of(VOLUME)]
-    assert [claim.name for claim in claims(volumes, "default")] == ["glusterfs-cluster"]
+    assert [claim.name for claim in claims(volumes, "gluster")] == ["glusterfs-cluster"]

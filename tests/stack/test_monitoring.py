@@ -48,10 +48,10 @@ def test_the_pods_are_scraped_and_the_alerts_are_of_this_cluster(
     (group,) = alerts["spec"]["groups"]
     assert [rule["alert"] for rule in group["rules"]] == [alert.name for alert in ALERTS]
     for rule in group["rules"]:
-        assert rule["expr"].count('namespace="default"') >= 1, rule["alert"]
+        assert rule["expr"].count('namespace="gluster"') >= 1, rule["alert"]
     for found in (pods, alerts):
         assert found["metadata"]["labels"].items() >= {"release": "metrics"}.items()
-        assert found["metadata"]["namespace"] == "default"
+        assert found["metadata"]["namespace"] == "gluster"
 
 
 def test_alerts_come_once_the_cluster_is_complete() -> None:

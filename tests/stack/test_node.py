@@ -116,7 +116,7 @@ def test_disks_are_as_asked_for(odd: Recording) -> None:
 @pytest.mark.parametrize("protect", [False, True])
 def test_protection_covers_entire_nodes_and_the_first_resources_of_a_destroy(protect: bool) -> None:
     """Protection covers the whole node, so Pulumi fails on whichever resource it deletes first."""
-    recording = record(node_count=4, protect_disks=protect, snapshot_hours=6)
+    recording = record(node_count=4, protect_disks=protect, snapshot_hours=6, namespace="storage")
     of_nodes = {r.urn for r in recording.requests.values() if NODE in r.urn and r.type != ATTACHMENT}
     assert len(of_nodes) > 4 * 6
     last = recording.one(MAP, "gluster-protection")
@@ -177,9 +177,18 @@ def test_everything_waits_for_the_foundation(odd: Recording) -> None:
         assert foundation.urn in odd.before(request.urn), request.urn
 
 
+def test_a_cluster_in_the_old_default_namespace_must_name_it() -> None:
+    before = kept(arguments(namespace="default"))
+    assert [(wrong.field, wrong.mend) for wrong in changed(before, arguments())] == [("namespace", "default")]
+    assert changed(before, arguments(namespace="default")) == []
+    assert changed(kept(arguments(namespace="gluster", create_namespace=True)), arguments()) == []
+
+
 @pytest.mark.parametrize("name", sorted(KEPT.keys() - {"storage_class", "replication"}))
 def test_a_changed_immutable_setting_is_reported(name: str) -> None:
-    first = arguments(**{**ODD, name: getattr(arguments(), name)} if name != "project" else ODD)
+    first = arguments(
+        **{**ODD, name: getattr(arguments(namespace="default"), name)} if name != "project" else ODD
+    )
     other = arguments(**{**ODD, "project": "another-project"} if name == "project" else ODD)
     before = {**kept(first), "zones": kept(other)["zones"]} if name != "zones" else kept(first)
     (problem,) = changed(before, other)
@@ -279,7 +288,7 @@ recorded_once = cache(record)
 @pytest.mark.slow
 def test_the_hash_covers_the_entire_template(name: str) -> None:
     """A pod with an old value must be seen to be outdated."""
-    base: dict[str, Any] = {"node_count": 2, "replication": 2}
+    base: dict[str, Any] = {"node_count": 2, "replication": 2, "encryption": "tls"}
     base |= {"namespace": "storage"} if name == "create_namespace" else {}
     before, after = recorded_once(**base), record(**{**base, name: ODD[name]})
     marks, specs = [], []

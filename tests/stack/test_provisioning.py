@@ -23,7 +23,7 @@ def test_the_settings_reach_the_class_and_the_controller():
     made = recording.manifest(STORAGE_CLASS, "files")
     assert made["parameters"] == {"owner": "1000", "mode": "0770"}
     assert made["metadata"]["annotations"]["storageclass.kubernetes.io/is-default-class"] == "true"
-    assert (made["provisioner"], made["allowVolumeExpansion"]) == ("default.gluster-stack.dev", True)
+    assert (made["provisioner"], made["allowVolumeExpansion"]) == ("gluster.gluster-stack.dev", True)
     ours, *sidecars = containers(recording)
     assert {"--storage-class=files", "--trash-days=3"} <= set(ours["args"])
     assert "--evict" not in ours["args"]

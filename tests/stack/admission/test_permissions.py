@@ -34,7 +34,7 @@ def test_the_sidecars_may_change_controllers_and_claims_of_their_cluster_alone(f
         assert rule["verbs"] == ["patch"]
         assert role.urn in four.before(four.one(MAP, f"gluster-member-{n}").urn)
         (rule,) = four.one(CLUSTER_ROLE, f"gluster-{n}-volume").object["rules"]
-        assert (rule["resources"], rule["resourceNames"]) == (["persistentvolumes"], [f"default-gluster-{n}"])
+        assert (rule["resources"], rule["resourceNames"]) == (["persistentvolumes"], [f"gluster-gluster-{n}"])
         assert rule["verbs"] == ["get", "patch"]
 
 
@@ -45,7 +45,7 @@ def test_sidecars_read_machines_only_if_access_is_limited_to_machines(
     assert (rule["resources"], rule["verbs"]) == (["nodes"], ["list", "watch"])
     bound = four.one(CLUSTER_BINDING, "gluster-machines").object
     assert bound["subjects"] == [
-        {"kind": "ServiceAccount", "name": "gluster-sidecar", "namespace": "default"}
+        {"kind": "ServiceAccount", "name": "gluster-sidecar", "namespace": "gluster"}
     ]
     assert not [role for role in odd.of(CLUSTER_ROLE) if role.name.endswith("-machines")]
 
@@ -139,5 +139,5 @@ def test_claims_and_controllers_are_guarded_for_their_entire_lifetime(
         assert rules["objectSelector"]["matchLabels"].items() <= labels
     (rule,) = rules["resourceRules"]
     assert (rule["operations"], rule["resources"]) == (["DELETE"], list(contract.GUARDED))
-    assert binding.object["spec"]["policyName"] == policy.object["metadata"]["name"] == "default-gluster"
+    assert binding.object["spec"]["policyName"] == policy.object["metadata"]["name"] == "gluster-gluster"
     assert binding.object["spec"]["validationActions"] == ["Deny"]

@@ -65,7 +65,7 @@ BAD: list[tuple[str, str, str, str]] = [
     ),
     ("provisioning", "maybe", "must be true or false", "pulumi config set provisioning true"),
     ("claimClass", "My Files", "the name of a StorageClass", "pulumi config set claimClass my-files"),
-    ("claimClass", "default-gluster", "the storage nodes' own disks", "pulumi config set claimClass ''"),
+    ("claimClass", "gluster-gluster", "the storage nodes' own disks", "pulumi config set claimClass ''"),
     ("defaultClaimClass", "maybe", "must be true or false", "pulumi config set defaultClaimClass false"),
     (
         "claimParameters",
@@ -129,7 +129,6 @@ BAD: list[tuple[str, str, str, str]] = [
     ("scrubRate", "0", "must be from 1 to 10000", "pulumi config set scrubRate 50"),
     ("statusPage", "maybe", "must be true or false", "pulumi config set statusPage false"),
     ("createNamespace", "maybe", "must be true or false", "pulumi config set createNamespace false"),
-    ("createNamespace", "true", "every cluster has default", "pulumi config set createNamespace false"),
     ("nodeSelector", "pool", "must be a map of strings", "pulumi config set --path nodeSelector.KEY VALUE"),
     (
         "nodeSelector",
@@ -260,6 +259,11 @@ def test_a_bad_value_is_refused_in_one_line(key: str, value: str, why: str, mend
     assert line.startswith(f"gluster-stack:{key} is ")
     assert why in line
     assert line.endswith(f"fix it with `{mend}`")
+
+
+def test_a_namespace_that_every_cluster_has_cannot_be_created() -> None:
+    (line,) = complaints(settings(namespace="default", createNamespace="true"))
+    assert line.endswith("every cluster has default; fix it with `pulumi config set createNamespace false`")
 
 
 def test_every_key_of_ours_has_a_bad_value_above() -> None:

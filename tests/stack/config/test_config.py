@@ -259,10 +259,10 @@ def test_the_program_exports_what_people_and_programs_use() -> None:
         "nodeNames": [f"gluster-{n}" for n in (1, 2, 3, 4)],
         "diskNames": [f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2, 3, 4)],
         "claimName": "glusterfs-cluster",
-        "claimClass": "default-shared",
-        "mountCommand": "mount -t glusterfs glusterfs-cluster.default.svc.cluster.local:/data /mnt/glusterfs",
-        "statusCommand": "kubectl gluster status --namespace default",
-        "abandonCommand": "kubectl gluster abandon --namespace default",
+        "claimClass": "gluster-shared",
+        "mountCommand": "mount -t glusterfs glusterfs-cluster.gluster.svc.cluster.local:/data /mnt/glusterfs",
+        "statusCommand": "kubectl gluster status --namespace gluster",
+        "abandonCommand": "kubectl gluster abandon --namespace gluster",
     }
     assert len(recording.of(CLUSTER)) == 1
     assert len(recording.of(CLAIM)) == 7

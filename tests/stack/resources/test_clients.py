@@ -16,7 +16,6 @@ from gluster_stack import (
     GlusterCluster,
     kubernetes_provider,
 )
-from gluster_stack.args import default
 from gluster_stack.resources.csi_driver import FILTER, HOLDER, PLUGIN, RULES
 from tests.stack.examples import ODD, app_labels, template
 from tests.stack.recording import (
@@ -192,7 +191,7 @@ def test_another_namespace_can_claim_a_folder() -> None:
     assert volume["metadata"]["name"] == "apps-team-a"
     assert volume["spec"]["mountOptions"] == ["acl"]
     assert volume["spec"]["csi"]["volumeHandle"] == "apps/team-a"
-    assert volume["spec"]["csi"]["driver"] == contract.driver_name("default")
+    assert volume["spec"]["csi"]["driver"] == contract.driver_name("gluster")
     assert volume["spec"]["csi"]["volumeAttributes"] == {
         "volume": "data",
         "directory": "/team/a",
@@ -211,15 +210,15 @@ def test_a_capacity_changes_the_volume_but_not_the_claim() -> None:
 def test_events_may_be_created_where_the_claim_is() -> None:
     bound = claim().one(BINDING, "a-events").object
     assert bound["metadata"]["namespace"] == "apps"
-    assert bound["roleRef"]["name"] == "default-gluster-events"
+    assert bound["roleRef"]["name"] == "gluster-gluster-events"
     accounts = {(subject["name"], subject["namespace"]) for subject in bound["subjects"]}
-    assert accounts == {("gluster-sidecar", "default"), ("gluster-client", "default")}
+    assert accounts == {("gluster-sidecar", "gluster"), ("gluster-client", "gluster")}
 
 
 def test_a_claim_is_for_the_cluster_with_the_defaults_unless_another_is_named() -> None:
     known = ClusterReference()
     for name in ("namespace", "cluster_name", "volume_name"):
-        assert getattr(known, name) == default(name)
+        assert getattr(known, name) == getattr(arguments(), name)
     storage = ClusterReference(namespace="storage", cluster_name="files", volume_name="shared")
     volume = claim(cluster=storage).one(VOLUME, "a").object
     assert volume["spec"]["csi"]["driver"] == contract.driver_name("storage")
@@ -249,7 +248,7 @@ def test_names_of_a_claim_may_be_known_late() -> None:
     def program() -> None:
         late = pulumi.Output.from_input
         cluster = ClusterReference(
-            namespace=late("default"), cluster_name=late("glusterfs-cluster"), volume_name=late("data")
+            namespace=late("gluster"), cluster_name=late("glusterfs-cluster"), volume_name=late("data")
         )
         args = GlusterClaimArgs(
             namespace=late("apps"), claim=late("team-a"), directory=late("a"), cluster=cluster
