@@ -23,6 +23,12 @@ def sums_by_name(files: int) -> str:
     return MOUNT + f"cd /run/t && sha256sum $(seq -f f%g {files})"
 
 
+def unseal(pool: Pool, name: str) -> None:
+    """Rewrites a file, so that for a while no checksums notice a change of it on a brick."""
+    pool.shell(1, f"{MOUNT} head -c 20000 /dev/urandom | dd of=/run/t/{name} conv=fsync status=none")
+    all_well(pool)
+
+
 def fill(pool: Pool, files: int = 80) -> None:
     """Writes `files` small files through a client on node 1, and waits until they are rebalanced.
 

@@ -97,7 +97,7 @@ class Written:
             service=self.services.get(node, Service()),
             lost=frozenset({brick(node)}) if node in world.lost else frozenset(),
         )
-        cluster = replace(world.cluster(node), own=own)
+        cluster = replace(world.cluster(node), own=replace(own, damage=world.damage.get(node)))
         if cluster.pool:
             cluster = replace(cluster, pool=replace(cluster.pool, brick_running=runs))
         return cluster, report.readiness(cluster, self.behind.get(node, 0))

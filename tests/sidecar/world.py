@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
+from gluster_sidecar.common.formats.damage import Damage
 from gluster_sidecar.common.model import (
     Blame,
     Brick,
@@ -94,6 +95,7 @@ class World:
     places: dict[int, str] = field(default_factory=dict)
     found: dict[int, tuple[str, ...]] = field(default_factory=dict)
     """By node, the files still in its brick after GlusterFS reported that all had moved."""
+    damage: dict[int, Damage] = field(default_factory=dict)
     earlier: dict[int, frozenset[str]] = field(default_factory=dict)
     used: dict[int, int] = field(default_factory=dict)
     free: dict[int, int] = field(default_factory=dict)
@@ -171,6 +173,7 @@ class World:
                 blames=self.blames.get(node, {}),
                 override=self.overrides.get(node, ""),
                 place=self.places.get(node, "/data/brick"),
+                damage=self.damage.get(node, Damage()),
                 earlier=self.earlier.get(node),
                 knows=frozenset(self.pods),
                 spare=node in self.spares,

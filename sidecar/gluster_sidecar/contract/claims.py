@@ -194,7 +194,7 @@ class Entry:
     """The progress of a copy, the end of its time in the trash, or what is wrong."""
     aside: SetAside | None = None
     created: datetime | None = None
-    """When the files were set aside; None for other entries."""
+    """When the files were set aside, or a PVC in the trash was created; None for other entries."""
     owner: str = ""
     """The ID of the PVC whose files it borrows. `size` and `used` are that PVC's."""
     is_read_only: bool = False
@@ -203,6 +203,16 @@ class Entry:
     """Whether its PVC is deleted, and it is kept for its borrowers. Another PVC may have its title now."""
     removed: Removed | None = None
     """Set while it is being removed."""
+
+    @property
+    def is_full(self) -> bool:
+        """Whether it is a PVC whose writes are refused, or are about to be.
+
+        >>> [Entry("pvc-1", State.READY, size=1000, used=used).is_full for used in (None, 900, 995)]
+        [False, False, True]
+        """
+        is_claim = self.state is State.READY and not (self.is_snapshot or self.is_released)
+        return is_claim and 100 * (self.used or 0) >= 99 * self.size > 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,6 +46,11 @@ class MemberKey(StrEnum):
     STRANDED = "stranded"
     """For a node that was replaced while it was unreachable: the number of entries on its old brick with
     writes that no other copy has, and the first few names (see `format_left`). Empty if there are none."""
+    DAMAGE = "damage"
+    """JSON about the files on the node's brick that fail their checksums: how many do (`files`), how many
+    of them have no verified copy (`stuck`, with a few `paths`), how many were repaired (`repaired`,
+    `repaired_paths`), and when the last whole verification began (`verified`). While the brick is down, its
+    last report stays."""
     PLACE = "place"
     """The path on the node's disk for its next brick; empty if unknown."""
     EARLIER = "earlier"
@@ -244,6 +249,8 @@ class StatusKey(StrEnum):
     """Problems that need an operator, one per line; empty if there are none."""
     SPLIT_BRAIN = "splitBrain"
     """The number of entries in split-brain, where no copy is known to be right; empty if unknown."""
+    SPLIT_PATHS = "splitPaths"
+    """A few of those entries, one per line."""
     PACE = "pace"
     """How fast copies heal and the volume fills (see `report.rates.text`); empty if unknown."""
     TOLD = "told"
@@ -254,7 +261,7 @@ class StatusKey(StrEnum):
 STATUS_TELEMETRY: Final = frozenset(
     {
         *(StatusKey.LEADER, StatusKey.VOLUME, StatusKey.SHAPE, StatusKey.BRICKS, StatusKey.DOING),
-        *(StatusKey.TROUBLE, StatusKey.SPLIT_BRAIN, StatusKey.PACE, StatusKey.TOLD),
+        *(StatusKey.TROUBLE, StatusKey.SPLIT_BRAIN, StatusKey.SPLIT_PATHS, StatusKey.PACE, StatusKey.TOLD),
     }
 )
 """Status keys whose changes wake no sidecar."""

@@ -99,6 +99,16 @@ METRICS: Final[Mapping[str, Metric]] = {
     "gluster_brick_oldest_heal_seconds": _of_node(
         "How long the oldest of these entries has waited, as far as the daemon has run; 0 if there are none"
     ),
+    "gluster_brick_damaged_files": _of_node("Files on the storage node's brick that fail their checksums"),
+    "gluster_brick_repaired_files": _of_node("Damaged files that have been repaired on this brick so far"),
+    "gluster_brick_verified_timestamp_seconds": _of_node(
+        "When the last complete verification of the brick's checksums began; absent if none did"
+    ),
+    "gluster_claim_affected": _of_node(
+        "1 for the PVCs of a few files that were `repaired` last, or are `damaged` or in `split_brain`;"
+        " the PVC's Events have the paths",
+        *("claim_namespace", "claim", "state"),
+    ),
     # the members
     "gluster_members_wanted": _of_cluster("Storage nodes that should hold a brick"),
     "gluster_members_joined": _of_cluster(

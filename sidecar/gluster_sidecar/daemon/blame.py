@@ -4,7 +4,7 @@ import json
 import sys
 
 from gluster_sidecar.codec import encode
-from gluster_sidecar.storage_node.daemon.blame import main
+from gluster_sidecar.storage_node.daemon.chosen_copy import main
 
 if __name__ == "__main__":
     print(json.dumps(encode(main(sys.argv[1:]))))

@@ -80,6 +80,7 @@ def test_the_token_cannot_forge_the_notes_of_the_leader(scrubbed: Stack) -> None
 def test_a_corrupted_copy_is_reported_until_it_is_repaired(scrubbed: Stack) -> None:
     wait_for("a scrub has completed", lambda: has_event(scrubbed, "ScrubCompleted"))
     wait_for("its time is exported", lambda: "\ngluster_last_clean_scrub" in metrics(scrubbed))
+    scrubbed.app("echo right > /mnt/glusterfs/scrubbed")  # or its checksums would have it repaired
     scrubbed.brick("echo wrong | tee /data/brick*/scrubbed", node=2)
     wait_for("a scrub finds it", lambda: has_event(scrubbed, "ScrubFoundDifferences"))
     wait_for("the status shows it", lambda: "scrub found 1 entry" in str(scrubbed.status()["advice"]))

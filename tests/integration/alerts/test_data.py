@@ -18,6 +18,7 @@ from tests.integration.observations import (
     replaced,
     spread_over,
     trouble,
+    unseal,
 )
 from tests.integration.pool import Pool, running
 from tests.simulation.pool import host
@@ -60,6 +61,7 @@ def test_clients_latency_and_the_last_clean_scrub_are_exported(pool: Pool) -> No
 
 
 def test_split_brain(pool: Pool) -> None:
+    unseal(pool, "f1")
     with watched(pool) as prometheus:
         for node, other in ((1, 2), (2, 1)):
             pool.shell(node, f"printf 'version {node}' > /data/brick/f1")

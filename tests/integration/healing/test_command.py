@@ -18,7 +18,7 @@ from gluster_sidecar.storage_node.status.reader import observations
 
 from tests.integration.command import kubectl_gluster
 from tests.integration.commands import wait_for
-from tests.integration.observations import MOUNT, all_well, blame, bricks, fill, trouble
+from tests.integration.observations import MOUNT, all_well, blame, bricks, fill, trouble, unseal
 from tests.integration.pool import Pool, declared, running
 
 pytestmark = [pytest.mark.lab]
@@ -37,7 +37,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
 
 
 def test_one_version_of_a_file_is_kept_and_the_other_is_put_aside(pool: Pool) -> None:
-    all_well(pool)
+    unseal(pool, "f1")
     for node, other in (NODES, NODES[::-1]):
         file = f"{bricks(pool)[node][0]}/f1"
         pool.shell(node, f"printf 'version {node}' > {file}")
@@ -56,7 +56,7 @@ def test_one_version_of_a_file_is_kept_and_the_other_is_put_aside(pool: Pool) ->
 @pytest.mark.thorough
 def test_of_two_files_with_one_name_one_is_kept_too(pool: Pool) -> None:
     """This happens when two copies serve alone, one after the other. GlusterFS lists no such file."""
-    all_well(pool)
+    unseal(pool, "f2")
     brick, made = bricks(pool)[2][0], uuid.uuid4()
     read = f"getfattr --only-values --absolute-names -n trusted.gfid {brick}/f2 | od -An -tx1 | tr -d ' \\n'"
     old, new = (handle_of(brick, str(gfid)) for gfid in (uuid.UUID(pool.shell(2, read)), made))
@@ -79,6 +79,7 @@ def test_silent_disk_corruption_is_found_and_healed(pool: Pool) -> None:
     assert "the copies are alike" in kubectl_gluster(pool, "scrub")
     brick = bricks(pool)[2][0]
     pool.shell(1, f"{MOUNT} mkdir -p /run/t/a/b && echo deep > /run/t/a/b/c")
+    unseal(pool, "f3")
     right, changed = sums(pool, "f3")[0], pool.shell(1, "stat -c %Y /run/t/a/b")
     rot = f"printf rotten | dd of={brick}/f3 bs=1 seek=5000 conv=notrunc,fsync 2>/dev/null"
     lose = f"rm {brick}/a/b/c $(find {brick}/.glusterfs -samefile {brick}/a/b/c)"

@@ -49,9 +49,8 @@ def settle(nodes: Any, what: str, node: int) -> list[str]:
     return list(split_brain.settle(nodes, VIEW, split_brain.find(nodes, VIEW, what), frozenset({node})))
 
 
-def test_each_copy_is_shown_with_its_distinguishing_details(
-    nodes: Nodes, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+@pytest.fixture
+def connected(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
     class Reader:
         source = nodes
 
@@ -59,6 +58,27 @@ def test_each_copy_is_shown_with_its_distinguishing_details(
             return states.healthy()
 
     monkeypatch.setattr("gluster_sidecar.cli.common.connect", lambda options: Reader())
+
+
+@pytest.mark.usefixtures("connected")
+def test_a_whole_folder_is_listed_once_and_settled(nodes: Nodes, capsys: pytest.CaptureFixture[str]) -> None:
+    paths = sorted(f"/many/{number}" for number in range(2 * split_brain.MOST + 1))
+    for path in paths:
+        nodes.write(3, path[1:], "three"), nodes.write(4, path[1:], "four")
+    listed = {gfid_of(path): path for path in (*paths, "/a/report", "/many-more")}
+    nodes.listed = {3: listed, 4: {gfid: f"&lt;gfid:{gfid}>" for gfid in listed}}
+    assert command.main(["split-brain", "/many", "-o", "json"]) == 1
+    assert [entry["path"] for entry in json.loads(capsys.readouterr().out)] == paths
+    (nodes.disks / "3/brick" / paths[0][1:]).unlink()
+    assert command.main(["split-brain", "/many", "--keep", "1", "--keep", "3"]) == 2
+    assert f"1 of {len(paths)} entries are not settled" in capsys.readouterr().out
+    assert [words[-1] for words in nodes.healed] == paths[1:]
+
+
+@pytest.mark.usefixtures("connected")
+def test_each_copy_is_shown_with_its_distinguishing_details(
+    nodes: Nodes, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert command.main(["split-brain"]) == 1
     said = capsys.readouterr().out
     assert said.startswith("/a/report in set 2\n  storage node 3 (gke-storage-0003): 5 B, file, changed 20")

@@ -41,6 +41,10 @@ def execute(options: argparse.Namespace) -> int:
         if not claims_called(known, what):
             raise Unavailable(f"{error}, nor is any PVC") from error
         print_lines(*who(view, known, using, what))
+        provisioned = reader.provisioned()[1]
+        for claim in claims_called(known, what):
+            if provisioned and claim.title in provisioned.full:
+                print_lines(f"PVC {claim.title} is full, so writes fail: delete files, or enlarge the PVC")
         nodes = what_if.unwell_nodes(view)
     print_lines(*what_if.explain(observations[-1], settings, view, nodes))
     return 0

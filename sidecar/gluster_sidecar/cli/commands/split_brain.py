@@ -6,6 +6,7 @@ GlusterFS overwrites the other versions, so each is first backed up on its own n
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
@@ -23,6 +24,7 @@ from gluster_sidecar.contract import DATA_CONTAINER
 from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.tools import VERSIONS
 from gluster_sidecar.storage_node.status import what_if
+from gluster_sidecar.storage_node.status.json_output import plain
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.phrases import unknown_volume
 from gluster_sidecar.storage_node.status.summary import place
@@ -35,7 +37,7 @@ LIST_SECONDS: Final = 60
 READ_SECONDS: Final = 20
 """The time limit for reading file contents on one node. Larger files are compared by size and time only."""
 MOST: Final = 20
-"""The maximum number of entries shown."""
+"""The number of entries whose versions are shown, or read at once."""
 _DONE: Final = re.compile(r"^(Healed |GFID split-brain resolved for file )", re.MULTILINE)
 """The success messages of glfsheal (heal/src/glfs-heal.c). It exits with 0 for some refusals too."""
 _XML: Final = re.compile(r"<\?xml.*</cliOutput>", re.DOTALL)
@@ -49,11 +51,15 @@ def register(commands: Subparsers) -> None:
         help="list files whose copies conflict, or keep one version",
         epilog="exit code: 0 none is left, or it is settled; 1 there are some; 2 not known, or not settled",
     )
-    parser.add_argument("what", nargs="?", default="", metavar=PATH, help="a file or folder")
+    parser.add_argument(
+        "what", nargs="?", default="", metavar=PATH, help="a file, or a PVC or folder with all that is in it"
+    )
+    parser.add_argument("-o", "--output", choices=["json"], help="list all entries as JSON, for programs")
     parser.add_argument(
         "--keep",
+        action="append",
         metavar="STORAGE-NODE",
-        help="keep this storage node's version; the others are copied aside first",
+        help="keep this storage node's version, and copy the others aside first; repeat it for each set",
     )
 
 
@@ -61,21 +67,24 @@ def execute(options: argparse.Namespace) -> int:
     reader = common.connect(options)
     view = status(reader.read())
     how = f"To keep one version: kubectl gluster split-brain -n {view.namespace} /PATH --keep STORAGE-NODE"
-    if options.what:
-        entry = find(reader.source, view, options.what)
-        if not options.keep:
-            print_lines(*format_entry(entry), how)
-            return 1
-        for line in settle(reader.source, view, entry, what_if.named(view, options.keep)):
-            print_lines(line)  # print at once: copying a large file takes long
-        return 0
-    if options.keep:
-        raise UsageError("--keep needs the path of an entry")
+    if options.keep and (options.output or not options.what):
+        raise UsageError("--keep needs a PVC or a path, and prints no JSON")
     some, silent = list_split_brain(reader.source, view)
+    if options.what:
+        some = below(reader.source, view, options.what, some)
+    if options.keep:
+        nodes = frozenset(node for kept in options.keep for node in what_if.named(view, kept))
+        code = settle_all(reader.source, view, some, nodes)
+        if silent:
+            print_lines(f"Not complete: {', '.join(map(place, silent))} did not answer")
+        return UNKNOWN if silent else code
+    if options.output:
+        print(json.dumps([_document(entry) for entry in in_batches(reader.source, some)], indent=2))
+        return 1 if some else UNKNOWN if silent else 0
     for entry in entries(reader.source, some[:MOST]):
         print_lines(*format_entry(entry))
-    if more := some[MOST:]:
-        print_lines(f"{len(more)} more not shown")
+    for one, name in some[MOST:]:
+        print_lines(f"{name} in set {one.number}")
     if silent:
         print_lines(f"Not complete: {', '.join(map(place, silent))} did not answer")
     print_lines(how if some else "No entry is known to be in split-brain")
@@ -129,12 +138,24 @@ def list_split_brain(source: Source, view: View) -> tuple[tuple[tuple[Set, str],
     bricks = split_brain_entries(root)
     named = dict[tuple[int, str], tuple[Set, str]]()
     for one in view.sets:
-        for copy in one.copies:
-            for gfid, path in (bricks.get(copy.brick) or {}).items():
-                name = path if path.startswith("/") else f"gfid:{gfid}"
-                named[one.number, name] = one, name
+        listed = [pair for copy in one.copies for pair in (bricks.get(copy.brick) or {}).items()]
+        paths = {gfid: path for gfid, path in listed if path.startswith("/")}  # some copies may know none
+        for gfid, _ in listed:
+            name = paths.get(gfid, f"gfid:{gfid}")
+            named[one.number, name] = one, name
     silent = tuple(copy for one in view.sets for copy in one.copies if bricks.get(copy.brick) is None)
     return tuple(named[key] for key in sorted(named)), silent
+
+
+def below(
+    source: Source, view: View, what: str, listed: Sequence[tuple[Set, str]]
+) -> tuple[tuple[Set, str], ...]:
+    """Returns the listed entries at or under a path, or else the entry of `find`. Raises Unavailable."""
+    top = (what if what.startswith("gfid:") else resolve(source, what)).rstrip("/")
+    if found := tuple((one, name) for one, name in listed if f"{name}/".startswith(f"{top}/")):
+        return found
+    entry = find(source, view, what)
+    return ((entry.one, entry.name),)
 
 
 def find(source: Source, view: View, what: str) -> Entry:
@@ -173,6 +194,18 @@ def entries(source: Source, some: Sequence[tuple[Set, str]]) -> list[Entry]:
     with ThreadPoolExecutor(8) as pool:
         said = dict(zip(copies, pool.map(lambda one: look(*one), copies.values()), strict=True))
     return [Entry(name, one, tuple(said[copy.brick][name] for copy in one.copies)) for one, name in some]
+
+
+def in_batches(source: Source, some: Sequence[tuple[Set, str]]) -> Iterator[Entry]:
+    for first in range(0, len(some), MOST):
+        yield from entries(source, some[first : first + MOST])
+
+
+def _document(entry: Entry) -> object:
+    copies = [
+        {"node": side.copy.node, "version": plain(side.version), "why": side.why} for side in entry.sides
+    ]
+    return {"path": entry.name, "set": entry.one.number, "copies": copies}
 
 
 def format_entry(entry: Entry) -> Iterator[str]:
@@ -235,6 +268,24 @@ def _other_names(entry: Entry) -> list[str]:
         for name, gfid in (version.names or {}).items():
             found.setdefault(name, set()).update([gfid] if gfid else [])
     return [f"{entry.name.rstrip('/')}/{name}" for name, gfids in sorted(found.items()) if len(gfids) > 1]
+
+
+def settle_all(source: Source, view: View, some: Sequence[tuple[Set, str]], nodes: frozenset[int]) -> int:
+    """Goes on past entries that cannot be settled, and returns the exit code. Raises Unavailable for a single
+    entry."""
+    left = 0
+    for entry in in_batches(source, some):
+        try:
+            for line in settle(source, view, entry, nodes):
+                print_lines(line)  # print at once: copying a large file takes long
+        except Unavailable as error:
+            if len(some) == 1:
+                raise
+            left += 1
+            print_lines(f"NOT settled: {error}")
+    if left:
+        print_lines(f"{left} of {len(some)} entries are not settled")
+    return UNKNOWN if left else 0
 
 
 def settle(source: Source, view: View, entry: Entry, nodes: frozenset[int]) -> Iterator[str]:

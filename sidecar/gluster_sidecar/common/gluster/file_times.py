@@ -7,7 +7,15 @@ import struct
 from typing import Final
 
 XATTR: Final = "trusted.glusterfs.mdata"
-_CTIME: Final = struct.Struct(">9xqq")
+_TIMES: Final = struct.Struct(">9xqqqq")
+
+
+def parse(value: bytes) -> tuple[int, int] | None:
+    """Returns the mtime and the ctime, in nanoseconds."""
+    if len(value) < _TIMES.size:
+        return None
+    c_seconds, c_nanoseconds, m_seconds, m_nanoseconds = _TIMES.unpack_from(value)
+    return m_seconds * 10**9 + m_nanoseconds, c_seconds * 10**9 + c_nanoseconds
 
 
 def volume_ctime(path: str) -> float | None:
@@ -17,7 +25,7 @@ def volume_ctime(path: str) -> float | None:
     changes with each mark and heal.
     """
     try:
-        seconds, nanoseconds = _CTIME.unpack_from(os.getxattr(path, XATTR, follow_symlinks=False))
-    except (OSError, struct.error):
+        times = parse(os.getxattr(path, XATTR, follow_symlinks=False))
+    except OSError:
         return None
-    return float(seconds + nanoseconds / 1e9)
+    return times[1] / 10**9 if times else None

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
 
+from gluster_sidecar.common.formats.damage import Damage
 from gluster_sidecar.common.formats.lock_waits import LockWait
 from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.contract import Marked, MemberState, Stage
@@ -82,6 +83,8 @@ class Member:
     """As `MemberKey.LOCK_WAITS`."""
     stranded: Mapping[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
     """As `MemberKey.STRANDED`, by brick folder."""
+    damage: Damage = field(default_factory=Damage)
+    """As `MemberKey.DAMAGE`."""
     unclean: Unclean | None = None
     """As `MemberKey.UNCLEAN`."""
     marked: Mapping[str, Marked] = field(default_factory=dict)

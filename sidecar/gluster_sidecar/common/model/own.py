@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field
 from datetime import datetime
 from enum import StrEnum
 
+from gluster_sidecar.common.formats.damage import Damage
 from gluster_sidecar.contract import Marked, Stage
 
 from .objects import Blame, Unclean
@@ -157,6 +158,8 @@ class Own:
     stranded: Mapping[str, tuple[int, tuple[str, ...]]] | None = None
     """By brick folder that does not run: how many of its entries blame another copy, and the first few. None
     until the daemon has reported it."""
+    damage: Damage | None = None
+    """None until the daemon has reported it."""
     pace: Pace = Pace()
     phase_since: datetime | None = None
     """Since when this sidecar has seen the current `Volume.third_copy_phase`."""

@@ -94,6 +94,8 @@ class Volume:
     known."""
     split_brain: int | None = None
     """Entries of which no copy is known to be right."""
+    split_paths: tuple[str, ...] = ()
+    """A few of them, from as many claims as possible."""
     clients: Mapping[str, Mapping[str, int]] | None = None
     """Per brick, the number of clients from each Kubernetes node; None if not queried or not answered."""
 

@@ -72,6 +72,9 @@ LOCK_WAITS_FILE: Final = f"{_FOLDER}/lock-waits.json"
 STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
 """From the daemon: `Own.stranded`, formatted by `format_left`."""
 
+DAMAGE_FILE: Final = f"{_FOLDER}/damage.json"
+"""From the daemon: `MemberKey.DAMAGE`."""
+
 OBSOLETE_FILE: Final = f"{_FOLDER}/obsolete"
 """Written by the sidecar before the start: this node's bricks that a recovery has replaced, one a line."""
 REPLACED_FILE: Final = f"{_FOLDER}/replaced"

@@ -53,6 +53,9 @@ RELOAD_SECONDS: Final = 600.0
 """How often all records are read again, for what an operator has repaired."""
 
 
+FULL: Final = "PVC {} is full, so writes fail with `Disk quota exceeded`: delete files, or enlarge the PVC"
+
+
 @dataclass(frozen=True, slots=True)
 class Options:
     storage_class: str
@@ -87,6 +90,7 @@ class Leader:
         self.is_ephemeral = self._cluster.is_ephemeral
         self._space = space.Space(self.provisioner, self._recount, self._announce)
         self._outbox = EventRecorder(api, pod, USERS_SECONDS)
+        self._full = set[str]()
         self._evictions = Evictions(api, self._outbox)
         self._detacher = Detacher(api, namespace, self._warn_claim)
         self._deferred = DeferredDeletions(api, namespace)
@@ -285,6 +289,10 @@ class Leader:
             fenced=self._detacher.fenced,
             marks=self._cluster.marks(),
         )
+        full = {entry.title for entry in self.report.entries if entry.is_full}
+        for title in sorted(full - self._full):
+            self._warn_claim(title, "StorageClaimFull", FULL.format(title))
+        self._full = full
         self._publisher.report(report.shortened(self.report))
 
     # -- for `kubectl gluster claims`

@@ -81,7 +81,7 @@ def _entry(sources: Sources, record: Record) -> Entry:
     title = user.title if user else record.title
     used = sources.used.get(record.id)
     entry = Entry(record.id, state, title, record.size, used, record.is_snapshot, record.source, note)
-    return replace(entry, removed=removed) if removed else entry
+    return replace(entry, removed=removed, created=record.created if state is State.TRASHED else None)
 
 
 def _removed(sources: Sources, record: Record) -> Removed:

@@ -214,7 +214,7 @@ class Loop:
             pending=pending,
             usage=seen.usage,
             troubles=troubles,
-        )
+        ) | self.announcer.tell_files(seen)
         if planner.is_leader(cluster):
             self.writer.write_cluster(cluster, seen.documents, decision, troubles, self._failed)
             self.announcer.tell_troubles(seen, troubles, self.clock())

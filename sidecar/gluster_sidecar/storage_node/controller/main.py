@@ -40,6 +40,7 @@ from .observe.observer import Observer
 from .probes import Health
 from .publish.announcer import Announcer
 from .publish.claim_events import Users
+from .publish.file_events import FileEvents
 from .publish.observations import Publisher
 from .publish.writer import Writer
 from .workload_watcher import WorkloadWatcher
@@ -117,6 +118,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         maps = documents.known() if lease.held(clock.now()) else None
         return {**scrape.of(identity.node), **scrape.of_backups(maps or ()), **scrape.of_clocks(maps or ())}
 
+    users = Users(api, settings, to_users)
     loop = Loop(
         settings=settings,
         observer=observer,
@@ -124,7 +126,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         writer=Writer(settings, api),
         lease=lease,
         health=Health(tally=api.tally, measure=measure),
-        announcer=Announcer(Events(outbox, settings.namespace), Users(api, settings, to_users)),
+        announcer=Announcer(Events(outbox, settings.namespace), users, FileEvents(users.claims, to_users)),
         wake=wake,
         publish=Publisher(api, settings).take,
         encrypt=Encryption(keys, secrets, wake.set).follow,

@@ -1,11 +1,5 @@
 """Makes this copy blame others, by setting the marks of a write that never reached them.
 
-GlusterFS heals only marked entries, so an unmarked difference stays forever. `kubectl gluster scrub`
-therefore runs this in the `glusterd` container of a node that has the good copy of an entry:
-
-    python3 -m gluster_sidecar.daemon.blame VOLUME BRICK PATH OPERATION OTHER_BRICK...
-
-OPERATION is `contents`, `attributes` or `names` (the names in a folder). It prints `Done` as JSON.
 `gluster.pending_index` describes the marks; GlusterFS's guide to resolving split-brain also sets them by
 hand.
 """
@@ -23,8 +17,7 @@ from typing import Final
 
 from gluster_sidecar.common.gluster.gfid import GFID, MARK
 from gluster_sidecar.common.gluster.pending_index import INDEX
-from gluster_sidecar.contract.tools import Done
-from gluster_sidecar.errors import ActionError, SidecarError
+from gluster_sidecar.errors import ActionError
 
 from .glusterd_files import clients
 from .own_disk import STATE
@@ -86,12 +79,3 @@ def names_of(volume: str, bricks: Sequence[str], state: Path = STATE) -> list[st
     if unknown := [brick for brick in bricks if brick not in known]:
         raise ActionError(f"{', '.join(unknown)} is not in volume {volume}")
     return [known[brick] for brick in bricks]
-
-
-def main(words: Sequence[str]) -> Done:
-    try:
-        volume, brick, path, operation, *others = words
-        blame(os.path.realpath(brick), path, LACKS[operation], names_of(volume, others))
-    except (SidecarError, OSError, KeyError, ValueError) as error:
-        return Done(str(error))
-    return Done()

@@ -46,10 +46,9 @@ def gfids_since(brick: str, since: float) -> Iterator[str]:
     start, seen = since - REQUEST_SECONDS, set[str]()
     try:
         _check(brick, start)
-        for minute in _minutes(brick):
+        for minute in minutes(brick):
             if minute >= start // 60:
-                names = os.listdir(f"{brick}/{RECORD}/{minute}")
-                gfids = {name for name in names if len(name) == GFID_LENGTH} - seen
+                gfids = set(gfids_in(brick, minute)) - seen
                 seen |= gfids
                 yield from gfids
         _check(brick, start)  # `trim` may have deleted a minute before it was listed
@@ -62,14 +61,18 @@ def _check(brick: str, start: float) -> None:
         raise IncompleteError(f"its record of changes begins {late:.0f} s too late")
 
 
-def _minutes(brick: str) -> list[int]:
+def minutes(brick: str) -> list[int]:
     return sorted(int(name) for name in os.listdir(f"{brick}/{RECORD}") if name.isdecimal())
+
+
+def gfids_in(brick: str, minute: int) -> list[str]:
+    return [name for name in os.listdir(f"{brick}/{RECORD}/{minute}") if len(name) == GFID_LENGTH]
 
 
 def trim(brick: str) -> None:
     """Deletes the oldest minutes until the record has at most `MOST_BYTES` (invariant `bounded-growth`).
     Raises OSError."""
-    folders = {minute: f"{brick}/{RECORD}/{minute}" for minute in _minutes(brick)}
+    folders = {minute: f"{brick}/{RECORD}/{minute}" for minute in minutes(brick)}
     sizes = {minute: max(os.stat(folder).st_size, BLOCK_BYTES) for minute, folder in folders.items()}
     total = sum(sizes.values())
     for minute in list(folders)[:-LEAST_MINUTES]:

@@ -24,6 +24,7 @@ from gluster_sidecar.common.firewall import rules
 from gluster_sidecar.common.firewall.exposure import ExposureListener
 from gluster_sidecar.common.firewall.nftables import PacketFilter, kube_node_rules
 from gluster_sidecar.common.system import latency, logs, signals
+from gluster_sidecar.common.system.brick_folders import bricks_at
 from gluster_sidecar.common.system.run_files import (
     BRICK_LATENCY_FILE,
     DISK_LATENCY_FILE,
@@ -43,6 +44,8 @@ from gluster_sidecar.errors import SettingsError, SidecarError
 from . import change_log, liveness, shd_watchdog
 from .blame_reporter import BlameReporter
 from .checkpoint import Checkpointer, boot_token
+from .checksums.keeper import Keeper
+from .checksums.store import Store
 from .crash_cleanup import blamed_bricks, remove_half_made
 from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
@@ -83,6 +86,8 @@ def main() -> int:
         if not checkpointer.kept_a_record():  # after a rollback, the record has a gap that it does not show
             change_log.distrust(disk)
         if unclean := checkpointer.unclean():
+            for brick in bricks_at(str(disk)):
+                Store(brick).distrust()
             latest = checkpointer.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)
@@ -153,6 +158,16 @@ def main() -> int:
     keep_on("lock wait reporter", waits.run, stop, lambda: None)
     keep_on("checkpointer", checkpointer.run, stop, lambda: None)
     keep_on("change log trimmer", partial(change_log.keep_trimmed, disk), stop, lambda: None)
+
+    def with_contents() -> list[str]:
+        bricks = [line.partition(" ")[2] for line in reporter.bricks()]
+        own = [brick for brick in bricks if client_name(state, settings.volume_name, own_host, brick)]
+        return [] if is_arbiter(state, settings.volume_name, own_host) else own
+
+    keeper = Keeper(settings.volume_name, own_host, with_contents)
+    keep_on("sealer", keeper.seal_changes, stop, lambda: None)
+    keep_on("verifier", keeper.verify, stop, lambda: None)
+    keep_on("repairer", keeper.settle, stop, lambda: None)
     keep_on("latency reporter", Profile(state / "stats", OPERATION_LATENCY_FILES).run, stop, lambda: None)
     logs.keep_bounded(stop)
     supervise(

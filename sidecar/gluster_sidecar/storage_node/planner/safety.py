@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import permutations
 from typing import Final
 
+from gluster_sidecar.common.formats.damage import Damage
 from gluster_sidecar.common.model import Brick, Cluster, TaskState, Volume
 from gluster_sidecar.contract.amounts import count
 
@@ -48,11 +50,27 @@ def why_unhealthy(cluster: Cluster, volume: Volume, *, heals_matter: bool = True
         )
     if busy := _busy(volume):
         return busy
+    if heals_matter and (damage := why_damaged(cluster, volume.bricks)):
+        return damage
     if heals_matter and volume.heals != 0:
         known = sum(filter(None, volume.pending.values()))
         unknown = "the bricks have yet to report their pending heals"
         return f"{count(known, 'entry is', 'entries are')} waiting to be healed" if known else unknown
     return ""
+
+
+def damaged(cluster: Cluster, bricks: Iterable[Brick]) -> dict[Brick, Damage]:
+    """Returns the reports of those bricks that have files which fail their checksums."""
+    holders = ((brick, cluster.holder(brick)) for brick in bricks)
+    return {brick: member.damage for brick, member in holders if member and member.damage.files}
+
+
+def why_damaged(cluster: Cluster, bricks: Iterable[Brick]) -> str:
+    """Empty if none of these bricks has damaged files."""
+    if not (found := damaged(cluster, bricks)):
+        return ""
+    files = count(sum(damage.files for damage in found.values()), "file is", "files are")
+    return f"{files} damaged on {the_nodes(brick.host for brick in found)}"
 
 
 def why_unsafe_to_replace(

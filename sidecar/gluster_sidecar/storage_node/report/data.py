@@ -22,6 +22,8 @@ def data_state(cluster: Cluster) -> DataState | None:
         return DataState.UNAVAILABLE
     if full_sets(cluster, volume):
         return DataState.FULL
+    if volume.split_brain:  # not all files can be read, and the affected claims get their own Events
+        return None
     sets = [[state[brick] for brick in one] for one in volume.contents]
     enough = min(2, len(sets[0]))
     if any(one.count(CopyState.IN_SYNC) + one.count(CopyState.UNKNOWN) < enough for one in sets):

@@ -78,6 +78,8 @@ def own_member(
         said[MemberKey.PROCESS] = cluster.own.processes.get(brick.path, "")
         if cluster.own.blames is not None:
             said[MemberKey.BLAMES] = format_blames(cluster.own.blames)
+    if cluster.own.damage is not None:
+        said[MemberKey.DAMAGE] = cluster.own.damage.text()
     if cluster.own.unclean and cluster.own.asks_to_start:
         said[MemberKey.PROCESS] = ""  # it died in the power cut
     if pending is not None:

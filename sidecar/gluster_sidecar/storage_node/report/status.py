@@ -14,6 +14,7 @@ from gluster_sidecar.storage_node.planner import Decision
 from gluster_sidecar.storage_node.planner.queries import remember_a_volume
 
 from . import rates
+from .member import printable
 from .trouble import Trouble
 
 MOST_DOING: Final = 4_000
@@ -46,6 +47,7 @@ def status_document(
         str(StatusKey.DOING): clipped(doing, MOST_DOING),
         str(StatusKey.TROUBLE): clipped("\n".join(trouble.words for trouble in troubles), MOST_TROUBLE),
         str(StatusKey.SPLIT_BRAIN): _split_brain(volume),
+        str(StatusKey.SPLIT_PATHS): "\n".join(map(printable, volume.split_paths if volume else ())),
         str(StatusKey.PACE): rates.text(cluster.own.pace),
         **({str(StatusKey.WATCH): cluster.own.watch} if cluster.own.watch else {}),
         **_peers(cluster),

@@ -17,7 +17,12 @@ from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.storage_node.planner import queries
 from gluster_sidecar.storage_node.planner.encryption import holdouts
 from gluster_sidecar.storage_node.planner.replacement import is_overdue, lacks_room
-from gluster_sidecar.storage_node.planner.safety import copy_in_doubt, is_taken_as_right, is_unrecoverable
+from gluster_sidecar.storage_node.planner.safety import (
+    copy_in_doubt,
+    damaged,
+    is_taken_as_right,
+    is_unrecoverable,
+)
 
 from .loss import describe_loss, way_out
 from .member import printable
@@ -34,6 +39,7 @@ class Kind(StrEnum):
 
     REJECTED_PEER = "rejected_peer"
     SPLIT_BRAIN = "split_brain"
+    DAMAGED = "damaged_files"
     DIFFERENCES = "copies_differ"
     UNREADABLE = "unreadable_object"
     UNHEALED = "unhealed"
@@ -66,6 +72,7 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
     for kind, found in (
         (Kind.REJECTED_PEER, _rejected(cluster)),
         (Kind.SPLIT_BRAIN, _split_brain(cluster, volume)),
+        (Kind.DAMAGED, _damaged(cluster, volume)),
         (Kind.DIFFERENCES, _differences(cluster)),
         (Kind.UNREADABLE, _unreadable(cluster)),
         (Kind.UNHEALED, _unhealed(cluster, volume)),
@@ -117,6 +124,18 @@ def _split_brain(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
             f"{amounts.count(volume.split_brain, 'entry is', 'entries are')} in split-brain. Compare the"
             f" copies and keep one: kubectl gluster split-brain -n {cluster.namespace}"
         )
+
+
+def _damaged(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
+    for brick, damage in damaged(cluster, volume.bricks if volume else ()).items():
+        if damage.stuck:
+            files = amounts.count(damage.stuck, "damaged file", "damaged files")
+            yield (
+                f"storage node {brick.node} has {files} of which no other copy is verified, such as"
+                f" {clipped(printable(', '.join(damage.paths)), NAMES_BYTES)}: bring back a missing copy,"
+                " restore or delete such a file, or choose a version with"
+                f" `kubectl gluster scrub -n {cluster.namespace} PATH`"
+            )
 
 
 def _differences(cluster: Cluster) -> Iterator[str]:

@@ -56,6 +56,7 @@ def provisioned(report: Report, now: datetime) -> Provisioned:
         set_aside=None if "setAside" in partial else report.set_aside_bytes,
         set_aside_entries=len(report.set_aside) + report.set_aside_omitted,
         marked=tuple(sorted(report.marks)),
+        full=tuple(sorted(one.title or one.id for one in report.entries if one.is_full)),
         shared=shares(report.entries),
         unknown=f"the controller last reported {duration(age.total_seconds())} ago; {_LOOK}"
         if age > STALE
@@ -113,6 +114,8 @@ def summary(found: Provisioned) -> Iterator[str]:
         if found.allowed is not None:
             said.append(f"{size(max(0, found.allowed - found.promised))} left for new PVCs")
         yield f"Provisioned: {what}, {', '.join(said)}"
+    if found.full:
+        yield f"Full, so writes fail: PVC {first_few(found.full, MOST_NAMED)}. Enlarge it, or delete files"
     if found.shared:
         yield f"Shared: {describe(found.shared)}"
     if found.set_aside_entries:

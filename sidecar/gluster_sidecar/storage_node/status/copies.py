@@ -25,6 +25,8 @@ AHEAD: Final = 12
 
 def sets(snapshot: ClusterSnapshot, volume: Volume) -> tuple[Set, ...]:
     found, rates, files = [], pace(snapshot), files_by_node(snapshot.cluster, volume)
+    if snapshot.value(STATUS_NAME, StatusKey.SPLIT_BRAIN) not in ("", "0"):  # those entries never heal
+        rates = replace(rates, healed={})
     for number, one in enumerate(volume.sets, start=1):
         copies = tuple(
             _with_pace(
@@ -73,6 +75,7 @@ def _copy(
         arbiter=arbiter,
         node_answers=host.answers,
         pod=host.pod,
+        damaged=member.damage.files if member else 0,
         room=_disk(member),
         pending=member.heals if member else None,
     )

@@ -105,6 +105,10 @@ def status(objects: Objects) -> View:
         jobs=job_troubles(objects.maps),
         lost=bool(facts.loss),
         encryption=encryption.state(seen.cluster),
+        affected_paths=(
+            *seen.value(STATUS_NAME, StatusKey.SPLIT_PATHS).splitlines(),
+            *(path for member in seen.cluster.members.values() for path in member.damage.paths),
+        ),
         shared_disks=tuple(shared_disks.find(seen)),
     )
 

@@ -70,4 +70,8 @@ def state_of(copy: Copy) -> str:
     left = f", {count(copy.entries, 'entry', 'entries')} left" if copy.entries else ""
     left += f", {about(copy.seconds_left)}" if copy.seconds_left is not None else ""
     left = f", {files}" if (files := files_words(copy)) else left
-    return copy.state.replace("-", " ") + left + (f" ({copy.why})" if copy.why else "")
+    return copy.state.replace("-", " ") + left + damage_words(copy) + (f" ({copy.why})" if copy.why else "")
+
+
+def damage_words(copy: Copy) -> str:
+    return f", with {count(copy.damaged, 'damaged file', 'damaged files')}" if copy.damaged else ""

@@ -41,7 +41,7 @@ from .clients import by_node, promised_to
 from .objects import Objects
 from .phrases import parse_time
 from .traffic import busiest, parse_traffic
-from .users import User, users
+from .users import User, users, with_affected
 from .view import Clients, Promised, Provisioned, View
 
 RENEWED: Final = timedelta(seconds=20)
@@ -174,6 +174,9 @@ class Reader:
         if view.lost:
             with suppress(SidecarError):
                 view = with_affected_claims(view, self.users(0)[0])
+        elif view.affected_paths:
+            with suppress(SidecarError):
+                view = with_affected(view, self.users(0)[0])
         if view.volume is None:
             return view
         if self._clients is None or abs(self.clock() - self._clients[0]) >= CLIENTS_AGE:

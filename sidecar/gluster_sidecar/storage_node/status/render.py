@@ -18,7 +18,7 @@ from .backup import facts
 from .claims import summary
 from .client_upgrades import outdated_lines
 from .clients import client_words, promised_words
-from .phrases import duration, files_words
+from .phrases import damage_words, duration, files_words
 from .traffic import busiest_words
 from .view import Copy, Forecast, Idle, Level, Progress, Room, Set, View, Volume
 
@@ -152,8 +152,8 @@ def room_words(room: Room) -> str:
 
 def _sets(sets: Sequence[Set], width: int) -> Iterator[tuple[str, CopyState | None]]:
     """Yields the lines of the table of sets, each with the copy state that it shows."""
-    in_sync = [one for one in sets if one.is_in_sync]
-    others = [one for one in sets if not one.is_in_sync]
+    in_sync = [one for one in sets if one.is_in_sync and not one.damaged]
+    others = [one for one in sets if one.damaged or not one.is_in_sync]
     told = [*others[:MOST_SETS], *(in_sync if len(in_sync) <= MOST_IN_SYNC else ())]
     rows, states = [("SET", "STORAGE NODE", "NODE", "ZONE", "COPY")], list[CopyState | None]([None])
     for one in sorted(told, key=lambda one: one.number):
@@ -187,7 +187,7 @@ def copy_words(copy: Copy) -> str:
     elif copy.entries:
         said += f", {count(copy.entries, 'entry', 'entries')} left"
         said += _pace(copy) + ("" if copy.files else " (missing files unknown)")
-    return said + (f": {copy.why}" if copy.why else "")
+    return said + damage_words(copy) + (f": {copy.why}" if copy.why else "")
 
 
 def _pace(copy: Copy) -> str:

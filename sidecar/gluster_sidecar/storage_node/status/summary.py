@@ -78,6 +78,9 @@ def judge(facts: Facts) -> Verdict:
         return Verdict(Level.UNKNOWN, data, tuple(_why_unknown(facts)))
     if not all(one.is_in_sync for one in facts.sets):
         return Verdict(Level.DEGRADED, data, tuple(_heal(facts.sets)))
+    if any(one.damaged for one in facts.sets):
+        advice = "Wait for the automatic repair, and do not stop or drain the other copies before it."
+        return Verdict(Level.DEGRADED, data, (advice,))
     if work := _work(facts, facts.volume):
         return Verdict(Level.WORKING, f"{data} {work}", ("nothing. This finishes automatically.",))
     return Verdict(Level.HEALTHY, f"{data} Any one storage node can fail without an outage.")
@@ -140,7 +143,10 @@ def _data(facts: Facts) -> Iterator[str]:
             f"{count(facts.split_brain, 'file or folder', 'files or folders')} cannot be opened because of a"
             " split-brain."
         )
-    rest = "All other" if gone or unsure or facts.full or facts.split_brain else "All"
+    if damaged := [copy for one in sets for copy in one.damaged]:
+        files = count(sum(copy.damaged for copy in damaged), "file is", "files are")
+        yield f"{files} damaged on {first_few([*map(place, damaged)], 3)}."
+    rest = "All other" if gone or unsure or facts.full or facts.split_brain or damaged else "All"
     if len(gone) + len(unsure) < len(sets):
         kind = "2 copies and an arbiter" if volume and volume.arbiter else f"{len(sets[0].copies)} copies"
         yield f"{rest} files are available" + ("." if weak else f", with {kind} in sync.")

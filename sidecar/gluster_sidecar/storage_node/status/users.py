@@ -9,9 +9,9 @@ from typing import Final
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim, claims_of
-from gluster_sidecar.contract.amounts import count
-from gluster_sidecar.contract.claims import is_provisioned
+from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
+from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.report.replicas import CopyState
 
 from .phrases import state_of
@@ -19,6 +19,7 @@ from .summary import numbers, place
 from .view import Set, View
 
 MOST_COPIES: Final = 10
+MOST_AFFECTED: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +61,17 @@ def claims_called(known: Iterable[Claim], what: str) -> list[Claim]:
     return [claim for claim in known if what in ("", claim.name, claim.title)]
 
 
+def with_affected(view: View, known: Iterable[Claim]) -> View:
+    """Names the claims of the files that are damaged or in split-brain."""
+    named = [
+        f"{claim.title} (/{paths[0]})"
+        for claim in known
+        if (paths := [rest for path in view.affected_paths if (rest := claim.path_to(path)) is not None])
+    ]
+    words = f"Among the affected PVCs: {printable(first_few(named, MOST_AFFECTED))}."
+    return replace(view, summary=f"{view.summary} {words}") if named else view
+
+
 def _client(user: User) -> str:
     if user.client is None:
         return ""
@@ -72,7 +84,7 @@ def _heals(view: View, sets: list[Set]) -> Iterator[str]:
         f"set {one.number}: {place(copy)} is {state_of(copy)}"
         for one in sets
         for copy in one.copies
-        if copy.state is not CopyState.IN_SYNC
+        if copy.damaged or copy.state is not CopyState.IN_SYNC
     ]
     yield from lines[:MOST_COPIES]
     if more := lines[MOST_COPIES:]:
@@ -90,23 +102,12 @@ def of_path(
         yield f"/{path} is in {numbers(sets, view.sets)}: {', '.join(map(place, sets[0].copies))}"
     elif sets:
         yield f"/{path} is a folder: its files are spread over {numbers(sets, view.sets)}"
-    seen = [(claim, rest) for claim in known if (rest := _within(path, claim.folder)) is not None]
-    seen = [(claim, rest) for claim, rest in seen if claim.folder or not is_provisioned(path)]
+    seen = [(claim, rest) for claim in known if (rest := claim.path_to(path)) is not None]
     for claim, rest in seen:
         yield f"PVC {claim.title} contains it as {rest or 'its root'}"
         yield from _pods(user for user in using if user.claim == claim)
     yield from () if seen else ("no PVC contains it",)
     yield from _heals(view, sets or list(view.sets))
-
-
-def _within(path: str, folder: str) -> str | None:
-    """Returns the path relative to the folder; None if it is outside the folder.
-
-    >>> _within("teams/a/x", "teams/a"), _within("teams/ab", "/teams/a/"), _within("teams", "")
-    ('x', None, 'teams')
-    """
-    names, above = path.split("/") if path else [], [name for name in folder.split("/") if name]
-    return "/".join(names[len(above) :]) if names[: len(above)] == above else None
 
 
 def _pods(using: Iterable[User]) -> Iterator[str]:
@@ -152,4 +153,4 @@ def who(
             f" {count(len(view.sets), 'replica set', 'replica sets')}"
         )
         yield from _pods(user for user in using if user.claim == claim)
-    yield f"The data: {view.summary}"
+    yield f"The data: {with_affected(view, wanted).summary}"

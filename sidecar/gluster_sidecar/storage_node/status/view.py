@@ -85,6 +85,8 @@ class Copy:
     """How far a copy is that catches up; None for other copies, and if not known."""
     files_an_hour: int | None = None
     """The estimated decrease of the missing files per hour; None if it is unknown or there is no decrease."""
+    damaged: int = 0
+    """The number of files on this copy that fail their checksums."""
 
     @property
     def lacks_files(self) -> bool:
@@ -124,6 +126,10 @@ class Set:
     @property
     def is_in_sync(self) -> bool:
         return len(self.in_sync) == len(self.copies)
+
+    @property
+    def damaged(self) -> tuple[Copy, ...]:
+        return tuple(copy for copy in self.copies if copy.damaged)
 
     @property
     def critical(self) -> tuple[Copy, ...]:
@@ -257,6 +263,8 @@ class Provisioned:
     set_aside_entries: int = 0
     marked: tuple[str, ...] = ()
     """The PVCs that are half changed or damaged."""
+    full: tuple[str, ...] = ()
+    """The PVCs that have reached their size."""
     shared: tuple[Share, ...] = ()
     partial_sums: tuple[PartialSum, ...] = ()
     """For each of `used`, `trashed` and `set_aside` that is None because a part is not known."""
@@ -393,3 +401,5 @@ class View:
     """They do not affect the level, because each cluster has its own thresholds for evictions."""
     busiest: tuple[BusyClaim, ...] | None = None
     """Of the Kubernetes nodes whose traffic is known. None if there is no current report."""
+    affected_paths: tuple[str, ...] = ()
+    """A few of the files that are damaged or in split-brain."""

@@ -14,7 +14,13 @@ from gluster_sidecar.storage_node.planner import RULES, plan
 from gluster_sidecar.storage_node.planner.actions import StartRemoval, Wait
 from gluster_sidecar.storage_node.planner.describe import words
 from gluster_sidecar.storage_node.planner.engine import evaluate
-from gluster_sidecar.storage_node.planner.safety import unknown_to_memory, why_unsafe, why_unsafe_to_replace
+from gluster_sidecar.storage_node.planner.safety import (
+    damaged,
+    unknown_to_memory,
+    why_damaged,
+    why_unsafe,
+    why_unsafe_to_replace,
+)
 from gluster_sidecar.storage_node.planner.shrink import drain
 from gluster_sidecar.storage_node.report.observed import WORDING, Observation, describe_decision
 from gluster_sidecar.storage_node.report.replicas import CopyState
@@ -84,6 +90,12 @@ def may_drain(view: View, nodes: frozenset[int]) -> Answer:
         if len(others) == len(one.copies):
             continue
         serving = [copy for copy in others if copy.state is CopyState.IN_SYNC]
+        with_contents = [copy for copy in serving if not copy.arbiter]
+        takes_contents = any(copy.node in nodes and not copy.arbiter for copy in one.copies)
+        if takes_contents and with_contents and all(copy.damaged for copy in with_contents):
+            rest = "; ".join(f"{place(copy)} is {state_of(copy)}" for copy in with_contents)
+            cannot.append(f"some files of set {one.number} would have no good copy: {rest}.")
+            continue
         if len(serving) >= one.needed:
             left.append(f"set {one.number} is served by {' and '.join(map(place, serving))} meanwhile.")
             continue
@@ -151,7 +163,7 @@ def unwell_nodes(view: View) -> frozenset[int]:
         copy.node
         for one in view.sets
         for copy in one.copies
-        if copy.node and copy.state is not CopyState.IN_SYNC
+        if copy.node and (copy.damaged or copy.state is not CopyState.IN_SYNC)
     )
 
 
@@ -210,6 +222,9 @@ def _of_brick(cluster: Cluster, volume: Volume, node: int | None) -> Iterator[st
                 member = cluster.holder(other)
                 blame = member.blames.get(brick.id) if member else None
                 yield f"storage node {other.node} {_BLAME[blame.blamed if blame else None]}"
+            member = cluster.holder(brick)
+            for path in member.damage.paths if member else ():
+                yield f"its copy of {path!r} is damaged, and no other is verified"
             relied = unknown_to_memory(cluster, (brick,))
             yield (
                 f"its copy is not relied on: {relied}" if relied else "its copy is known to have every write"
@@ -220,6 +235,10 @@ def _of_brick(cluster: Cluster, volume: Volume, node: int | None) -> Iterator[st
 
 def _why_not_lost(cluster: Cluster, volume: Volume, brick: Brick) -> str:
     """Returns why the rest of the set could not replace this brick's disk; empty if it could."""
+    for copies in (copies for copies in volume.contents if brick in copies):
+        rest = [other for other in copies if other != brick]
+        if rest and len(damaged(cluster, rest)) == len(rest):
+            return f"it may have the only good copy, because {why_damaged(cluster, rest)}"
     gone = replace(brick, online=False)
     bricks = tuple(gone if other == brick else other for other in volume.bricks)
     volume = replace(volume, bricks=bricks, rebalance=None, removal=None)

@@ -5,7 +5,7 @@ can be read:
 
     python3 -m gluster_sidecar.tools.inventory BRICK QUESTION
 
-QUESTION is an `InventoryRequest` as JSON. It prints an `InventoryPage` as JSON. It changes nothing, and it
+QUESTION is an `InventoryRequest` as JSON. It prints an `InventoryPage` as JSON. It changes no file, and it
 ignores paths that lead out of the brick.
 """
 
@@ -18,11 +18,13 @@ import os
 import stat
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.gluster.gfid import ELSEWHERE, MARK, gfid_at, is_internal
+from gluster_sidecar.common.gluster.suspects import suspect
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.errors import SidecarError
 
@@ -149,6 +151,9 @@ class Inventory:
             return InventoryEntry(*place)
         entry = self._held(place) or InventoryEntry(*place)
         above = os.path.dirname(place[0])
+        if entry.contents and (gfid := gfid_at(self.brick + place[0])):
+            with suppress(OSError):
+                suspect(self.brick, gfid)  # its checksums may tell which copy is right
         return replace(entry, marked=_is_marked(self.brick + place[0]) or _is_marked(self.brick + above))
 
     def _held(self, place: Place) -> InventoryEntry | None:

@@ -30,6 +30,10 @@ class Slow:
     split: int = 0
 
     def ask(self, *words: str, seconds: int = 0) -> Any:
+        if words[-1] == "split-brain":
+            files = "".join(f'<file gfid="{name}">/{name}</file>' for name in range(self.split))
+            bricks = "".join(f"<brick><name>{brick(node)}</name>{files}</brick>" for node in (1, 2))
+            return ET.fromstring(f"<cliOutput><healInfo><bricks>{bricks}</bricks></healInfo></cliOutput>")
         assert words == ("volume", "heal", "data", "info", "summary")
         self.asked += 1
         self.answers.wait(30)
@@ -75,7 +79,8 @@ def test_split_brain_entries_are_counted_periodically_in_the_background(slow: An
     for _ in range(3):
         assert heals.added_to(*seen(1, 2)).split_brain is None
     slow.answers.set()
-    wait_for("they are counted", lambda: heals.added_to(*seen(1, 2)).split_brain == 4, 10)
+    wait_for("they are counted", lambda: heals.added_to(*seen(1, 2)).split_brain == 2, 10)
+    assert heals.added_to(*seen(1, 2)).split_paths == ("/0", "/1")
     heals._worker.join()
     assert slow.asked == 1
     now += LEAST_REST

@@ -189,7 +189,8 @@ def format_entries(entries: Iterable[Entry]) -> Iterator[str]:
             one.id,
             one.title or "?",
             "?" if one.used is None else size(one.used),
-            one.note if one.is_released else f"{one.state} {one.note}",
+            (one.note if one.is_released else f"{one.state} {one.note}")
+            + (f"; created {one.created.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC" if one.created else ""),
         )
         for one in entries
     ]

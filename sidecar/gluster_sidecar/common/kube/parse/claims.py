@@ -34,6 +34,17 @@ class Claim:
     def title(self) -> str:
         return f"{self.namespace}/{self.name}"
 
+    def path_to(self, path: str) -> str | None:
+        """Returns a path of the volume relative to this claim's folder; None if its pods cannot see it.
+
+        >>> claim = Claim("web", "a", "/teams/a/")
+        >>> claim.path_to("/teams/a/x"), claim.path_to("teams/a"), claim.path_to("teams/ab")
+        ('x', '', None)
+        """
+        names, above = ([name for name in text.split("/") if name] for text in (path, self.folder))
+        is_shown = names[: len(above)] == above and (above or not is_provisioned("/".join(names)))
+        return "/".join(names[len(above) :]) if is_shown else None
+
 
 def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ...]:
     """Returns the claims of the PersistentVolumes that use this cluster's driver. Skips malformed ones,

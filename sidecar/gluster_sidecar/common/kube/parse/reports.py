@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
+from gluster_sidecar.common.formats.damage import Damage, parse_damage
 from gluster_sidecar.common.formats.lock_waits import parse_lock_waits
 from gluster_sidecar.common.model import Blame, Member, Unclean
 from gluster_sidecar.contract import (
@@ -70,6 +71,7 @@ def member(item: Object) -> Member | None:
         unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
         lock_waits=parse_lock_waits(data.get(MemberKey.LOCK_WAITS, "")),
         stranded=parse_left(data.get(MemberKey.STRANDED, "")) or {},
+        damage=parse_damage(data.get(MemberKey.DAMAGE)) or Damage(),
         unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
         marked=parse_marked(data.get(MemberKey.MARKED, "")),
         knows=_nodes(data.get(MemberKey.KNOWS, "")),

@@ -40,6 +40,10 @@ def of(
     found |= {("gluster_node_part_up", me, part): value for part, value in _parts_up(cluster)}
     found |= {("gluster_node_part_hung", me, part): value for part, value in _parts_hung(cluster)}
     found |= of_disk(cluster.me, usage) if usage else {}
+    if damage := cluster.own.damage:
+        found["gluster_brick_damaged_files", me] = damage.files
+        found["gluster_brick_repaired_files", me] = damage.repaired
+        found["gluster_brick_verified_timestamp_seconds", me] = damage.verified
     if ends := cluster.own.certificate_ends:
         found["gluster_node_certificate_seconds_left", me] = (ends - cluster.at).total_seconds()
     if pool := cluster.pool:

@@ -14,10 +14,12 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from gluster_sidecar.common.formats.damage import NAMED, PATH_BYTES
 from gluster_sidecar.common.gluster import xml
 from gluster_sidecar.common.gluster.cli import Gluster
 from gluster_sidecar.common.model import Brick, Cluster, Volume
 from gluster_sidecar.common.system.clock import now
+from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.errors import ActionError, ObservationError
 from gluster_sidecar.storage_node.planner.encryption import renewing
 from gluster_sidecar.storage_node.planner.heal import entries_waiting
@@ -61,6 +63,7 @@ class Heals:
     _ended: float = float("-inf")
     _rest: float = LEAST_REST
     _split_brain: int | None = None
+    _split_paths: tuple[str, ...] = ()
 
     def forget(self) -> None:
         """Call this for an observation that skips `added_to`: it may have missed that a copy was behind."""
@@ -86,7 +89,8 @@ class Heals:
                 self._worker.join(self.wait)
                 confirmed = self._confirmed()
         split_brain = self._split_brain if entries or confirmed else None
-        return replace(volume, pending=waiting | confirmed, split_brain=split_brain)
+        paths = self._split_paths if split_brain else ()
+        return replace(volume, pending=waiting | confirmed, split_brain=split_brain, split_paths=paths)
 
     def _confirmed(self) -> dict[str, int | None]:
         if self._answer is None:
@@ -100,14 +104,30 @@ class Heals:
         began = self.clock()
         try:
             answer = summary(self.gluster, volume, seconds)
-            self._split_brain = xml.split_brain(answer)
             self._answer = self.clock(), xml.heals(answer)
+            if found := xml.split_brain(answer):  # which counts an entry once for each brick
+                listed = self.gluster.ask("volume", "heal", volume, "info", "split-brain", seconds=seconds)
+                bricks = xml.split_brain_entries(listed).values()
+                paths = {gfid: path for entries in bricks for gfid, path in (entries or {}).items()}
+                found, self._split_paths = len(paths) or found, _examples(paths.values())
+            self._split_brain = found
         except (ActionError, ObservationError) as error:
             log.warning("heal info: %s", error)
             self._split_brain = None
         finally:
             self._ended = self.clock()
             self._rest = min(max(LEAST_REST, REST * (self._ended - began)), LONGEST_SECONDS)
+
+
+def _examples(paths: Iterable[str]) -> tuple[str, ...]:
+    """Takes one path from each claim's folder.
+
+    >>> _examples(["/.gluster-claims/a/data/2", "/.gluster-claims/a/data/1", "/top", "<gfid:0a>"])
+    ('/.gluster-claims/a/data/1', '/top')
+    """
+    known = sorted((path for path in paths if path.startswith("/")), reverse=True)
+    first = {tuple(path.split("/")[:3]): clipped(path, PATH_BYTES) for path in known}
+    return tuple(sorted(first.values())[:NAMED])
 
 
 def summary(gluster: Gluster, volume: str, seconds: int = LEAST_SECONDS) -> ET.Element:

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from gluster_sidecar.codec import decode
+from gluster_sidecar.common.formats.damage import parse_damage
 from gluster_sidecar.common.gluster import pending_index, xml
 from gluster_sidecar.common.gluster.cli import Gluster
 from gluster_sidecar.common.kube import Object, parse
@@ -21,6 +22,7 @@ from gluster_sidecar.common.system import brick_folders, disk, fingerprints, mou
 from gluster_sidecar.common.system.run_files import (
     BLAMES_FILE,
     BRICKS_FILE,
+    DAMAGE_FILE,
     END_FILE,
     LOCK_WAITS_FILE,
     MARKED_FILE,
@@ -121,6 +123,7 @@ class Observer:
             UNMOVED_FILE,
             LOCK_WAITS_FILE,
             STRANDED_FILE,
+            DAMAGE_FILE,
         )
         certificate_ends = f"{ENCRYPTION_FOLDER}/{secrets.ENDS}"
         notes = [daemon_note(self.run_directory, name) for name in (*told_by_daemon, certificate_ends)]
@@ -226,6 +229,7 @@ class Observer:
             unmoved=tuple(json.loads(daemon_note(self.run_directory, UNMOVED_FILE) or "[]")),
             lock_waits=tuple(json.loads(daemon_note(self.run_directory, LOCK_WAITS_FILE) or "[]")),
             stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),
+            damage=parse_damage(daemon_note(self.run_directory, DAMAGE_FILE)),
             service=served,
             end_asked=daemon_note(self.run_directory, END_FILE) or "",
             writable=mount_table.writable(self.settings.disk, self.mountinfo.read_text()),

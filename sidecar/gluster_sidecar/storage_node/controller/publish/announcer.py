@@ -17,6 +17,7 @@ from gluster_sidecar.storage_node.controller.observe.observer import Seen
 from gluster_sidecar.storage_node.report.trouble import Trouble
 
 from .claim_events import Users
+from .file_events import FileEvents
 
 log = logging.getLogger(__name__)
 
@@ -30,6 +31,7 @@ class Announcer:
     events: Events
     users: Users | None = None
     """None if claims get no Events."""
+    files: FileEvents | None = None
     _decision: str = ""
     """What was decided last."""
     _counted: tuple[str, datetime] | None = None
@@ -41,7 +43,7 @@ class Announcer:
     @property
     def all_told(self) -> bool:
         """Whether no announcement is pending."""
-        return self._troubles.all_told and (self.users is None or self.users.all_told)
+        return all(part.all_told for part in (self._troubles, self.users, self.files) if part is not None)
 
     def tell_decision(self, seen: Seen, decision: planner.Decision) -> None:
         line = f"{decision.rule}: {decision.waits_for}" if decision.waits_for else decision.rule
@@ -79,6 +81,13 @@ class Announcer:
         """Announces the state of the data to the volume's users."""
         if self.users is not None:
             self.users.announce(seen, now)
+
+    def tell_files(self, seen: Seen) -> dict[tuple[str, ...], float]:
+        """Announces damaged files to their users. Returns the gauges that name their claims."""
+        if self.files is None:
+            return {}
+        self.files.announce(seen.cluster, leads=planner.is_leader(seen.cluster))
+        return self.files.gauges(seen.cluster.me)
 
     def announce(
         self, seen: Seen, node: int | None, rule: str, message: str, *, warning: bool = False

@@ -67,7 +67,7 @@ class Users:
         self.all_told = state in (None, self._told) and self._told == (noted or DataState.WELL)
 
     def _tell(self, state: DataState) -> None:
-        known = self._claims()
+        known = self.claims()
         self._tell_holders(state)
         reason, message = WORDS[state]
         for claim in known:
@@ -76,7 +76,7 @@ class Users:
         log.info("recording an Event on %d PVCs: %s", len(known), message)
         self._told = state
 
-    def _claims(self) -> list[Claim]:
+    def claims(self) -> list[Claim]:
         pages = list_pages(self.api.get, "/api/v1/persistentvolumes", PAGE)
         return [claim for page in pages for claim in claims(page["items"], self.settings.namespace)]
 

@@ -1,0 +1,280 @@
+"""Seals the files that have come to rest, verifies all of them weekly, and reports the damage.
+
+Clocks only schedule this work. Whether a seal still describes its file depends on equal stamps alone.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+import sys
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Final
+
+from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.damage import NAMED, PATH_BYTES, Damage
+from gluster_sidecar.common.gluster.gfid import handle_of, path_of
+from gluster_sidecar.common.gluster.suspects import suspect
+from gluster_sidecar.common.system import processes
+from gluster_sidecar.common.system.run_files import DAMAGE_FILE, put
+from gluster_sidecar.contract.lists import clipped
+from gluster_sidecar.storage_node.daemon import change_log
+
+from . import files, findings
+from .findings import State
+from .store import Store
+
+log = logging.getLogger(__name__)
+
+REST_SECONDS: Final = 30
+"""How long a file must be unchanged before it is read."""
+WEEK_SECONDS: Final = 7 * 24 * 3600
+LOOK_SECONDS: Final = 2.0
+PAUSE: Final = 4
+"""Each task pauses this many times as long as it works, so it yields when the disk or the node is busy."""
+LARGE: Final = 256 << 20
+MOST_LARGE: Final = 10_000
+"""Changed files above `LARGE` wait for the verifier, so that they hold up no others. It finds the excess in
+its next pass."""
+RETRY_SECONDS: Final = (5.0, 600.0)
+"""The least and the most between two attempts at the same suspects."""
+REPAIR_SECONDS: Final = 24 * 3600
+UNDECIDED_SECONDS: Final = 600
+"""A suspect that stays undecided for so long is left to an operator."""
+
+
+@dataclass(slots=True)
+class Progress:
+    """Kept beside the checksums."""
+
+    minute: int = 0
+    """The last minute of the `change_log` that is sealed."""
+    began: int = 0
+    """When the latest pass over all files began, in seconds since the epoch."""
+    epoch: int = 0
+    """The `Store.epoch` of that pass. A new one begins a new pass, which renews the seals."""
+    position: str = ""
+    """The last folder of handles that this pass has verified, such as `0a/ff`; empty after its end."""
+    verified: int | None = None
+    repaired: int = 0
+    repaired_paths: tuple[str, ...] = ()
+
+
+class StoppedError(Exception):
+    pass
+
+
+@dataclass(slots=True)
+class Throttle:
+    stop: threading.Event
+    _since: float = field(default_factory=time.monotonic)
+
+    def __call__(self) -> None:
+        if (worked := time.monotonic() - self._since) > 0.02:
+            if self.stop.wait(min(PAUSE * worked, 10)):
+                raise StoppedError
+            self._since = time.monotonic()
+
+
+class BrickKeeper:
+    """Each public method is one round of a task that has its own thread. They raise OSError."""
+
+    def __init__(self, brick: str, repair: Callable[[], None]) -> None:
+        self.store, self._repair = Store(brick), repair
+        self._file, self._lock = self.store.folder / "progress.json", threading.Lock()
+        self._large = set[str]()
+        self._retry, self._retry_at = RETRY_SECONDS[0], 0.0
+        try:
+            self.progress = decode(Progress, json.loads(self._file.read_text()))
+        except (OSError, ValueError):
+            self.progress = Progress()
+
+    def seal_changes(self, pause: Callable[[], None]) -> None:
+        last = int(_now() - REST_SECONDS) // 60 - 1
+        self.progress.minute = min(self.progress.minute, last)  # the clock may have stepped back
+        for minute in change_log.minutes(self.store.brick):
+            if self.progress.minute < minute <= last:
+                for gfid in change_log.gfids_in(self.store.brick, minute):
+                    self._visit(gfid, pause, verifies=False)
+                self.progress.minute = minute
+                self._save()
+
+    def verify(self, pause: Callable[[], None]) -> None:
+        """Goes on with the pass over all files, or begins one that is due."""
+        progress, handles = self.progress, f"{self.store.brick}/.glusterfs"
+        self._seal_large(pause)
+        if not progress.position:
+            if abs(_now() - progress.began) < WEEK_SECONDS and progress.epoch == self.store.epoch():
+                return
+            progress.began, progress.epoch = int(_now()), self.store.epoch()
+        for first in _hex_folders(handles, progress.position[:2]):
+            for second in _hex_folders(f"{handles}/{first}"):
+                if f"{first}/{second}" > progress.position:
+                    for gfid in _names(f"{handles}/{first}/{second}"):
+                        self._visit(gfid, pause, verifies=True)
+                    progress.position = f"{first}/{second}"
+                    self._seal_large(pause)
+            self._remove_orphans(first)
+            self._save()
+        progress.position, progress.verified = "", progress.began
+        self._save()
+
+    def _seal_large(self, pause: Callable[[], None]) -> None:
+        for _ in range(len(self._large)):
+            self._visit(self._large.pop(), pause, verifies=True)
+
+    def _remove_orphans(self, first: str) -> None:
+        for name in _names(f"{self.store.folder}/{first}"):
+            if not os.path.exists(handle_of(self.store.brick, name)):
+                with suppress(FileNotFoundError):
+                    self.store.blocks(name).unlink()
+
+    def _visit(self, gfid: str, pause: Callable[[], None], *, verifies: bool) -> None:
+        """Skips a file that is in use: the `change_log` names it again."""
+        pause()
+        try:
+            with files.local_file(self.store.brick, gfid, pause) as file:
+                if file is None:
+                    self.store.blocks(gfid).unlink(missing_ok=True)
+                elif not (0 <= _now() - file.status.st_ctime < REST_SECONDS or file.is_busy()):
+                    self._check(file, verifies=verifies)
+        except (files.ChangedError, FileNotFoundError, ValueError):
+            pass
+        except OSError as error:
+            log.warning("%r has no checksums: %s", path_of(self.store.brick, gfid), error)
+
+    def _check(self, file: files.LocalFile, *, verifies: bool) -> None:
+        store, inode = self.store, file.status.st_ino
+        sealed = store.seal(inode, file.gfid)
+        if findings.place(store.brick, file.gfid).exists() or (
+            sealed and sealed.stamp == file.stamp and not verifies
+        ):
+            return
+        if file.size() > LARGE and not verifies:
+            if len(self._large) < MOST_LARGE:
+                self._large.add(file.gfid)
+        elif sealed is None or sealed.stamp.mtime != file.stamp.mtime:
+            files.seal(store, file)
+        elif files.first_fault(store, sealed, file):
+            suspect(store.brick, file.gfid)
+        elif (renewed := replace(sealed, stamp=file.stamp, epoch=store.epoch())) != sealed:
+            store.put(inode, renewed)
+
+    def settle(self, report: Callable[[Damage], None]) -> None:
+        """Reports the damage, and has the suspects examined if that is due."""
+        report(self._report())
+        states = {finding.state for _, finding in findings.read_all(self.store.brick)}
+        if State.NEW in states or (states and time.monotonic() >= self._retry_at):
+            began = time.monotonic()
+            self._repair()
+            self._retry = RETRY_SECONDS[0] if State.NEW in states else min(2 * self._retry, RETRY_SECONDS[1])
+            self._retry_at = time.monotonic() + max(self._retry, PAUSE * (time.monotonic() - began))
+            report(self._report())
+
+    def _report(self) -> Damage:
+        brick, progress = self.store.brick, self.progress
+        counts, stuck = Counter[State](), list[str]()
+        for gfid, finding in findings.read_all(brick):
+            state = finding.state
+            if state is State.UNDECIDED and _now() - findings.changed_at(brick, gfid) > UNDECIDED_SECONDS:
+                state = State.STUCK
+            counts[state] += 1
+            if state is State.STUCK and len(stuck) < NAMED:
+                stuck.append(clipped(path_of(brick, gfid), PATH_BYTES))
+            elif state is State.REPAIRED:
+                log.warning("%r is repaired", path := clipped(path_of(brick, gfid), PATH_BYTES))
+                progress.repaired += 1
+                progress.repaired_paths = (*progress.repaired_paths, path)[-NAMED:]
+                findings.place(brick, gfid).unlink()
+        if counts[State.REPAIRED]:
+            self._save()
+        return Damage(
+            counts.total() - counts[State.REPAIRED],
+            counts[State.STUCK],
+            tuple(sorted(stuck)),
+            progress.repaired,
+            progress.repaired_paths,
+            progress.verified,
+        )
+
+    def _save(self) -> None:
+        with self._lock:
+            put(self._file, json.dumps(encode(self.progress)))
+
+
+Task = Callable[[BrickKeeper, Callable[[], None]], None]
+
+
+@dataclass(slots=True)
+class Keeper:
+    """Runs the tasks of a `BrickKeeper` on the brick that serves."""
+
+    volume: str
+    host: str
+    bricks: Callable[[], Iterable[str]]
+    """Returns the paths of the running bricks that have contents."""
+    _keepers: dict[str, BrickKeeper] = field(default_factory=dict)
+    _running: tuple[BrickKeeper, ...] = ()
+
+    def seal_changes(self, stop: threading.Event) -> None:
+        self._repeat(stop, BrickKeeper.seal_changes)
+
+    def verify(self, stop: threading.Event) -> None:
+        self._repeat(stop, BrickKeeper.verify)
+
+    def settle(self, stop: threading.Event) -> None:
+        def settle(keeper: BrickKeeper, pause: Callable[[], None]) -> None:
+            keeper.settle(lambda damage: put(Path(DAMAGE_FILE), damage.text()))
+            pause()
+
+        self._repeat(stop, settle, self._follow_bricks)
+
+    def _follow_bricks(self) -> None:
+        """A brick that restarts keeps its keeper, because a pass may still run on it."""
+        known = self._keepers
+        self._running = tuple(
+            known.get(brick) or known.setdefault(brick, self._keeper(brick)) for brick in self.bricks()
+        )
+
+    def _repeat(self, stop: threading.Event, task: Task, first: Callable[[], None] = lambda: None) -> None:
+        while not stop.wait(LOOK_SECONDS):
+            try:
+                first()
+                for keeper in self._running:
+                    task(keeper, Throttle(stop))
+            except StoppedError:
+                return
+            except (OSError, processes.NoAnswer) as error:
+                log.warning("the checksums are not up to date: %s", error)
+                stop.wait(REST_SECONDS)
+
+    def _keeper(self, brick: str) -> BrickKeeper:
+        def repair() -> None:
+            command = (sys.executable, "-m", f"{__package__}.repair", self.volume, f"{self.host}:{brick}")
+            result = processes.run(command, REPAIR_SECONDS)
+            for line in result.errors.splitlines()[-NAMED:]:
+                log.warning("%s", line)
+            if result.status:
+                raise processes.NoAnswer(f"the repair has ended with status {result.status}")
+
+        return BrickKeeper(os.path.realpath(brick), repair)
+
+
+def _now() -> float:
+    return time.time()  # noqa: TID251
+
+
+def _names(folder: str) -> Iterator[str]:
+    with suppress(FileNotFoundError), os.scandir(folder) as entries:
+        yield from (entry.name for entry in entries)
+
+
+def _hex_folders(folder: str, first: str = "") -> list[str]:
+    return sorted(name for name in _names(folder) if len(name) == 2 and name >= first)

@@ -1,0 +1,145 @@
+"""Decides about a brick's suspects, and has AFR repair those that are proven bad. The `keeper` runs:
+
+    python3 -m gluster_sidecar.storage_node.daemon.checksums.repair VOLUME HOST:BRICK
+
+The proof is that this copy fails its seal while another copy passes that same seal, has every change that
+this one has, and neither has a mark. No clock takes part in it.
+
+This copy then doubts itself (patches/afr-doubts.patch). That ends its reads and makes it the sink of a heal.
+AFR heals under its locks and lets any real mark overrule a doubt, so a write that races the proof is kept.
+"""
+
+from __future__ import annotations
+
+import errno
+import logging
+import os
+import sys
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+
+from gluster_sidecar.common.gluster.gfid import MARK, handle_of, path_of
+from gluster_sidecar.common.gluster.pending_index import DIRTY
+from gluster_sidecar.common.gluster.remote_brick import RemoteBrick, replica_set
+from gluster_sidecar.errors import SidecarError
+from gluster_sidecar.storage_node.daemon.blame import as_doubt, blame, names_of
+from gluster_sidecar.storage_node.daemon.own_disk import STATE
+from gluster_sidecar.storage_node.tools.versions import keep
+
+from . import files, findings
+from .files import ChangedError, Fault, LocalFile
+from .findings import Finding, State
+from .store import Seal, Store
+
+log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True, slots=True)
+class Repairer:
+    store: Store
+    own_name: str
+    marks: Sequence[str]
+    partners: Sequence[RemoteBrick]
+
+    def run(self) -> None:
+        brick = self.store.brick
+        for gfid, before in findings.read_all(brick):
+            after: Finding | None = _undecided(before)
+            try:
+                with suppress(ChangedError), files.local_file(brick, gfid) as file:
+                    after = self._examine(file, before) if file else None
+            except OSError as error:
+                log.warning("%r cannot be checked: %s", path_of(brick, gfid), error)
+            if after is None:
+                findings.place(brick, gfid).unlink()
+            elif after != before:
+                findings.write(brick, gfid, after)
+
+    def _examine(self, file: LocalFile, before: Finding) -> Finding | None:
+        """Returns None if nothing is wrong with the file."""
+        if before.state is State.REPAIRED or (before.state is State.REPAIRING and file.is_busy()):
+            return before
+        if (sealed := self.store.seal(file.status.st_ino, file.gfid)) is None:
+            return None
+        is_written = file.stamp.mtime != sealed.stamp.mtime
+        if is_written:  # which must not make known damage pass for new contents
+            known = before.fault and files.fault_at(file, before.fault.offset, before.fault.length)
+            fault = known if known == before.fault else None
+        else:
+            fault = files.first_fault(self.store, sealed, file)
+        if fault is None:
+            if is_written:
+                self._reseal(file)
+            return replace(before, state=State.REPAIRED) if before.state is State.REPAIRING else None
+        is_certain = fault == before.fault or (file.stamp, self.store.epoch()) == (sealed.stamp, sealed.epoch)
+        stuck = replace(before, state=State.STUCK, fault=fault)
+        others, errors = list[Fault | None](), list[int | None]()
+        for partner in self.partners:
+            try:
+                others.append(self._compare(partner, file, sealed))
+            except OSError as error:
+                errors.append(error.errno)
+        file.require_unchanged()
+        if None in others and errno.EBUSY not in errors:
+            return self._repair(file, stuck)
+        if is_certain or (not errors and any(other != fault for other in others)):
+            return stuck
+        if errors:
+            return _undecided(before)
+        self._reseal(file)  # all copies have had a write that left their mtime alone
+        return None
+
+    def _reseal(self, file: LocalFile) -> None:
+        if not file.is_busy():
+            files.seal(self.store, file)
+
+    def _compare(self, partner: RemoteBrick, file: LocalFile, sealed: Seal) -> Fault | None:
+        """Returns how another copy differs from the seal. Raises OSError if that would prove nothing."""
+        with partner.open(file.gfid) as copy:
+            fault = files.first_fault(
+                self.store, sealed, copy, may_grow=file.stamp.mtime != sealed.stamp.mtime
+            )
+            if file.is_busy() or files.is_marked(copy, self.marks):
+                raise OSError(errno.EBUSY, "a write, a heal or a move is under way")
+            _, ctime = files.times_of(copy) or (0, 0)
+            if file.stamp.ctime != sealed.stamp.ctime and ctime % 2**64 < file.stamp.ctime:
+                raise OSError(errno.EBUSY, "another copy lacks its latest change")
+            return fault
+
+    def _repair(self, file: LocalFile, finding: Finding) -> Finding:
+        brick = self.store.brick
+        path = path_of(brick, file.gfid)
+        # Or the copy below and the heal would read good pages in place of the bad disk.
+        os.posix_fadvise(file.descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+        if not finding.is_set_aside:
+            folder = datetime.now(UTC).strftime("%Y-%m-%dT%H-%M-%SZ-damaged")  # noqa: TID251
+            try:
+                place = keep(brick, folder, path if path.startswith("/") else f"gfid:{file.gfid}")
+                log.warning("%r is damaged, and is set aside as %r", path, place)
+            except (SidecarError, OSError) as error:  # no reason to go on serving it
+                log.warning("%r is damaged, and cannot be set aside: %s", path, error)
+        finding = replace(finding, state=State.REPAIRING, is_set_aside=True)
+        handle = handle_of(brick, file.gfid).removeprefix(brick)
+        blame(brick, handle, as_doubt((1, 0, 0)), [self.own_name])
+        return finding
+
+
+def _undecided(finding: Finding) -> Finding:
+    return replace(finding, state=State.UNDECIDED) if finding.state is State.NEW else finding
+
+
+def main(volume: str, brick: str) -> None:
+    """Raises SidecarError or OSError."""
+    (own_name,) = names_of(volume, [brick])
+    own_set = replica_set((STATE / "vols" / volume / f"trusted-{volume}.tcp-fuse.vol").read_text(), own_name)
+    marks = [DIRTY, *(MARK + name for name in own_set.names)]
+    partners = [RemoteBrick(volfile) for volfile in own_set.partners]
+    Repairer(Store(os.path.realpath(brick.partition(":")[2])), own_name, marks, partners).run()
+
+
+if __name__ == "__main__":
+    logging.basicConfig(format="%(message)s")
+    main(*sys.argv[1:])
+    os._exit(0)  # libgfapi's threads still run

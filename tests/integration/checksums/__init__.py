@@ -1,0 +1,1 @@
+"""Checksums of resting files, and the repair of damaged copies."""
