@@ -10,6 +10,7 @@ from gluster_sidecar.codec import camel_case
 
 from gluster_stack import disks
 from gluster_stack.admission.deletion import abandon_command, declare_guard
+from gluster_stack.admission.internals import declare_internals_guard
 from gluster_stack.admission.running_clients import declare_client_guard
 from gluster_stack.admission.sidecar_limits import declare_sidecar_limits
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
@@ -104,6 +105,7 @@ class GlusterCluster(pulumi.ComponentResource):
         shared = (
             *declare_access(name, args, child),
             *declare_sidecar_limits(name, args, child),
+            *declare_internals_guard(name, args, child),
             *declare_keys(name, args, child),
             *declare_scheduling(name, args, child),
             declare_status(name, args, child),

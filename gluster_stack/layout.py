@@ -148,6 +148,10 @@ def pods_policy(namespace: str) -> str:
     return f"{namespace}-gluster-pods"
 
 
+def internals_policy(namespace: str) -> str:
+    return f"{namespace}-gluster-internals"
+
+
 def clients_policy(namespace: str) -> str:
     return f"{namespace}-gluster-clients"
 

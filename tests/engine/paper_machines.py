@@ -11,6 +11,7 @@ from gluster_sidecar.errors import ApiError
 
 from gluster_stack.layout import HOSTNAME_KEY
 from lab.addresses import API_PORT
+from tests.stack.recording import record
 from tests.standins.control_plane import HOST
 
 RUNNING = {
@@ -39,6 +40,13 @@ def api_as(plane, namespace, account):
     token = plane.folder / f"{account}.token"
     token.write_text(plane.kubectl("create", "token", "-n", namespace, account))
     return Api(f"https://{HOST}:{API_PORT}", token_file=token, context=plane.folder / "ca.crt")
+
+
+def declared(kinds, **settings):
+    """Returns the manifests of the stack's objects whose types end in one of `kinds`."""
+    requests = record(**settings).requests.values()
+    objects = [request.object for request in requests if request.type.endswith(kinds)]
+    return json.loads(json.dumps(objects), parse_float=lambda text: int(float(text)))
 
 
 def apply(plane, manifests):

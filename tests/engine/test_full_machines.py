@@ -1,7 +1,6 @@
 """An upgrade evicts nobody, with the real scheduler and the leader's own permissions. The tests build on each
 other. SPARE_MACHINES=N adds machines that have room."""
 
-import json
 import os
 import secrets
 import threading
@@ -20,8 +19,9 @@ from gluster_sidecar.storage_node.status.client_upgrades import outdated_clients
 from gluster_stack.admission import sidecar_limits
 from gluster_stack.layout import HOSTNAME_KEY
 from gluster_stack.resources import rbac
+from tests.engine import paper_machines
 from tests.engine.paper_machines import add_machine, api_as, apply, kubelets, network_of, open_machine
-from tests.stack.recording import arguments, record
+from tests.stack.recording import arguments
 from tests.standins.control_plane import ControlPlane
 from tests.waiting import wait_for
 
@@ -43,9 +43,7 @@ FOUNDATION = ("ServiceAccount", "Role", "Binding", "AdmissionPolicy", "PriorityC
 
 def declared(kinds, image="image:1", **settings):
     settings |= {"status_page": True, "encryption": "none"}  # with the filter
-    requests = record(namespace=NAMESPACE, image=image, **settings).requests.values()
-    objects = [request.object for request in requests if request.type.endswith(kinds)]
-    return json.loads(json.dumps(objects), parse_float=lambda text: int(float(text)))
+    return paper_machines.declared(kinds, namespace=NAMESPACE, image=image, **settings)
 
 
 class Cluster:

@@ -13,6 +13,7 @@ import pytest
 from gluster_sidecar.common.system.http_server import MOST_CALLERS
 from gluster_sidecar.contract import (
     BRICK_PORT_FIRST,
+    CLIENT_CERTIFICATE,
     CLUSTER_LABEL,
     GLUSTERD_PORT,
     HEALTH_PORT,
@@ -23,8 +24,10 @@ from gluster_sidecar.contract import (
     Kind,
     volume_name,
 )
+from gluster_sidecar.contract.changes import MAINTENANCE
 
 from gluster_stack.admission import sidecar_limits
+from gluster_stack.admission.internals import INTERNAL
 from lab.addresses import node_address
 from lab.errors import LabError
 from lab.settings import NAMESPACE
@@ -174,6 +177,17 @@ def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
                 cluster.kubectl(*attempt)
     finally:
         cluster.kubectl("delete", "role,rolebinding", "editor")
+
+
+def test_another_pod_of_the_namespace_cannot_mount_what_is_internal(cluster: Stack) -> None:
+    """tests/engine/test_internals.py has the other ways to ask for it."""
+    for source in (
+        {"persistentVolumeClaim": {"claimName": MAINTENANCE}},
+        {"secret": {"secretName": CLIENT_CERTIFICATE}},
+    ):
+        overrides = json.dumps({"spec": {"volumes": [{"name": "it", **source}]}})
+        with pytest.raises(LabError, match=INTERNAL):
+            cluster.kubectl("run", "other", "--image=gluster-stack:dev", f"--overrides={overrides}")
 
 
 def test_config_maps_with_copied_labels_give_no_orders(cluster: Stack) -> None:
