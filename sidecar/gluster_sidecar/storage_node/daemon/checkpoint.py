@@ -34,6 +34,8 @@ log = logging.getLogger(__name__)
 EVERY_SECONDS: Final = 30
 NOTE: Final = "gluster-durable.json"
 """A file at the root of the disk."""
+SLOW_CLOCK_NOTE: Final = "gluster-slow-clock.json"
+"""Beside it: the most seconds that the clock has been behind, and until when at the latest."""
 
 
 def boot_token(file: Path = Path(LIFE_FILE)) -> str:
@@ -42,6 +44,20 @@ def boot_token(file: Path = Path(LIFE_FILE)) -> str:
     if not file.exists():
         put(file, secrets.token_hex(4))
     return file.read_text()
+
+
+def seconds_behind(disk: Path, skew_file: Path, since: float) -> int:
+    """Returns how much too early a change after `since` may be dated, also by an earlier pod. Raises
+    OSError."""
+    behind = clock_skew.read(skew_file).behind
+    try:
+        earlier = json.loads((disk / SLOW_CLOCK_NOTE).read_text())
+        return max(behind, int(earlier["behind"])) if earlier["until"] >= since else behind
+    except FileNotFoundError:
+        return behind
+    except (ValueError, KeyError, TypeError) as error:
+        log.warning("%s cannot be read, so any change may be recent: %s", SLOW_CLOCK_NOTE, error)
+        return max(behind, int(since))
 
 
 @dataclass(slots=True)
@@ -107,9 +123,13 @@ class Checkpointer:
     def note(self, *, clean: bool = False) -> None:
         """Syncs the disk, and records the time unless the record of a power cut is still needed. `clean`
         means that all writers have stopped. Raises SidecarError or OSError."""
+        now, skew = time.time(), clock_skew.read(self.skew_file)  # noqa: TID251
         # Other Kubernetes nodes search from this time, so it must not be later than the true one.
-        until = time.time() - clock_skew.read(self.skew_file).ahead  # noqa: TID251
+        until = now - skew.ahead
         sync(self.disk)
+        if skew.behind:
+            behind = seconds_behind(self.disk, self.skew_file, since=0)
+            self._write({"behind": behind, "until": now + skew.behind}, SLOW_CLOCK_NOTE)
         if self._is_unranked():
             return
         self._write({"life": self.life, "until": until, "clean": clean, "changes_recorded": True})
@@ -124,6 +144,6 @@ class Checkpointer:
             except (SidecarError, OSError) as error:
                 log.warning("cannot record a clean shutdown; the next start runs crash recovery: %s", error)
 
-    def _write(self, record: object) -> None:
-        with atomic_write(self.disk / NOTE, fsync=True) as stream:
+    def _write(self, record: object, name: str = NOTE) -> None:
+        with atomic_write(self.disk / name, fsync=True) as stream:
             json.dump(record, stream)

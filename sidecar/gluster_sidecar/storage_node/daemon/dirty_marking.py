@@ -23,13 +23,13 @@ from typing import Final
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.gluster.gfid import gfid_at, handle_of, is_internal, leads_to_a_directory
 from gluster_sidecar.common.model import Marking, Standing
-from gluster_sidecar.common.system import clock_skew
 from gluster_sidecar.common.system.run_files import MARK_FILE, MARKED_FILE, SKEW_FILE, put
 from gluster_sidecar.contract import Marked, format_marked, parse_marked
 from gluster_sidecar.errors import SidecarError
 
 from .blame import LACKS, Counters, as_doubt, blame, names_of
 from .change_log import IncompleteError, gfids_since
+from .checkpoint import seconds_behind
 from .glusterd_files import clients, is_arbiter
 from .own_disk import STATE, sync
 
@@ -98,7 +98,8 @@ class DirtyMarker:
     def _mark_recent(self, marking: Marking) -> int:
         brick, count = os.path.realpath(marking.brick.partition(":")[2]), 0
         own, other = names_of(self.volume, [marking.brick, marking.other], self.state)
-        since = marking.since - MARGIN_SECONDS - clock_skew.read(self.skew_file).behind
+        since = marking.since - MARGIN_SECONDS
+        since -= seconds_behind(self.disk, self.skew_file, since)
         # No copy doubts its own root, or an empty brick could win it. So the winner always marks the root.
         if marking.names is not Standing.BEHIND:
             blame(brick, "", as_doubt(FOLDER), [other])

@@ -1,0 +1,58 @@
+"""A storage node remembers through a power cut that its clock was wrong."""
+
+import json
+import time
+
+import pytest
+from gluster_sidecar.common.system.run_files import SKEW_FILE
+from gluster_sidecar.storage_node.daemon.checkpoint import NOTE
+from gluster_sidecar.storage_node.daemon.dirty_marking import MARGIN_SECONDS
+
+from tests.integration.bare import mount
+from tests.integration.commands import wait_for
+from tests.integration.observations import all_well, await_no_marks, come_back, starts
+from tests.integration.pool import unstarted
+from tests.integration.writer import copy_of
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+COPIES = RIGHT, SLOW = 1, 2
+CLIENT = 3
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    with unstarted(tmp_path_factory.mktemp("checkpoints")) as pool:
+        pool.start()
+        pool.clocks = {SLOW: 0}
+        for node in (*COPIES, CLIENT):
+            pool.power_on(node)
+            pool.announce(node)
+        pool.want(*COPIES, spares=(CLIENT,), grace=36000)
+        pool.settled(*COPIES)
+        yield pool
+
+
+def synced_until(pool, node):
+    return json.loads((pool.files(node) / "data" / NOTE).read_text())["until"]
+
+
+def test_the_changes_of_a_slow_clock_are_found_after_a_reboot(pool):
+    all_well(pool)
+    mount(pool, CLIENT, bricks=2)
+    pool.shell(CLIENT, "mkdir /m/folder; touch /m/folder/file")
+    old = time.time() + MARGIN_SECONDS + 10  # noqa: TID251
+    wait_for("no search finds the creation", lambda: all(synced_until(pool, n) > old for n in COPIES))
+    before = starts(pool, *COPIES)
+    pool.stop_syncs(RIGHT)
+    pool.set_clock(SLOW, -3600)
+    wait_for("it knows of its error", (pool.files(SLOW) / SKEW_FILE[1:]).exists)
+    pool.shell(CLIENT, "chmod 600 /m/folder/file; umount /m")
+    await_no_marks(pool, *COPIES)
+    pool.set_clock(SLOW, 0)
+    corrected = time.time()  # noqa: TID251
+    wait_for("it has synced by the right time", lambda: synced_until(pool, SLOW) > corrected)
+    pool.cut_power(*COPIES)
+    come_back(pool, before, *COPIES)
+    await_no_marks(pool, *COPIES)
+    assert copy_of(pool, RIGHT, "brick/folder") == copy_of(pool, SLOW, "brick/folder")
