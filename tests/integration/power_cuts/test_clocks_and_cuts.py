@@ -49,7 +49,7 @@ def test_the_fuller_copy_wins_against_a_faster_clock(pool, cut):
     await_no_marks(pool, *COPIES)
     if SLOW not in cut:  # to the cut copy the folder is now old, so only the other can mark it
         pool.set_clock(FAST, 900)
-        for _ in range(2):  # the first may precede the sidecar's check of the clock
+        for _ in range(3):  # the first two may precede the sidecar's check of the clock
             await_checkpoint(pool, FAST)
     before = starts(pool, *COPIES)
     mount(pool, CLIENT, bricks=2)

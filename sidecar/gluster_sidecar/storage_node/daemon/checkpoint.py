@@ -31,7 +31,8 @@ from .own_disk import sync
 
 log = logging.getLogger(__name__)
 
-EVERY_SECONDS: Final = 30
+EVERY_SECONDS: Final = 5
+"""Linux tells a FUSE client of no `syncfs`, so only this gets such a caller's files onto the disks."""
 NOTE: Final = "gluster-durable.json"
 """A file at the root of the disk."""
 SLOW_CLOCK_NOTE: Final = "gluster-slow-clock.json"
