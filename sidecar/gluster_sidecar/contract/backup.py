@@ -23,6 +23,7 @@ jobs from clients of earlier releases, which do not know it, and may hide the fi
 """
 SECRET_FOLDER: Final = "/etc/gluster-backup"
 REPORT_KEY: Final = "report"
+NO_INSTANT: Final = "may not show one instant"
 FAILED: Final = "FAILED: "
 """Begins the last line of a job that has failed."""
 
@@ -63,3 +64,5 @@ class Report:
     """The last pods that are known to have ended. Their locks in the repository are stale."""
     claims: Mapping[str, datetime] = field(default_factory=dict)
     """When the last complete backup of each claim began."""
+    changing: tuple[str, ...] = ()
+    """Those claims of which that backup may not show one instant."""

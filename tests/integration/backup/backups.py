@@ -19,7 +19,7 @@ from gluster_sidecar.operations.backup import catalog
 from gluster_sidecar.operations.backup.cluster import LiveClaim
 from gluster_sidecar.operations.backup.rehearsal import Rehearsal
 from gluster_sidecar.operations.backup.repository import Repository
-from gluster_sidecar.operations.backup.restic import Restic
+from gluster_sidecar.operations.backup.restic import Failed, Restic
 from gluster_sidecar.operations.backup.restore import Item, Restore
 from gluster_sidecar.operations.backup.run import Request, Run
 
@@ -62,6 +62,9 @@ class Listed:
 
     def remove_leftovers(self):
         """There are no VolumeSnapshots."""
+
+    def of(self, claim, **_):
+        raise Failed("no snapshot can be made")
 
 
 @dataclass
@@ -127,6 +130,7 @@ class Backups:
         )
         run.back_up(had_repository=had_repository)
         run.tidy()
+        return run
 
     def of(self, claim):
         return [one for one in self.repository.backups() if one.claim.title == claim.title]

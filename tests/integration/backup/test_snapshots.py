@@ -162,3 +162,29 @@ def test_a_claim_without_a_snapshot_holds_up_neither_the_backup_nor_the_retentio
         with pytest.raises(restic.Failed, match="no complete backup of team/hopeless,"):
             backups.run()
     assert len(backups.of(other)) == 1
+
+
+@pytest.mark.thorough
+def test_files_that_change_meanwhile_are_read_from_a_snapshot_or_else_named(site, monkeypatch):
+    backups, save, folders = site.backups(), Repository.save, []
+    claim, files = backups.claim("busy")
+    fill(files)
+    assert (backups.run().changing, backups.of(claim)[-1].is_instant) == (set(), True)
+
+    def save_and_write(repository, folder, *more):
+        saved = save(repository, folder, *more)
+        folders.append(folder.parent.name)
+        (files / "--delete").write_text(str(len(folders)))
+        return saved
+
+    monkeypatch.setattr(Repository, "save", save_and_write)
+    assert backups.run().changing == {claim.title}
+    backups.said.clear()
+    backups.restore(backups.of(claim)[-1], backups.claim("restored", wish="false")[0])
+    assert "may not show one instant" in backups.said[0]
+
+    snapshot = site.claims.new(256 << 20, is_snapshot=True, source=claim.uid)
+    backups.cluster.of = lambda _, is_optional: nullcontext(directory(snapshot.id))
+    for _ in range(2):
+        assert (backups.run().changing, backups.of(claim)[-1].is_instant) == (set(), True)
+    assert folders == [claim.uid, claim.uid, snapshot.id, snapshot.id]

@@ -25,6 +25,10 @@ OURS: Final = "gluster-stack"
 COMPLETE: Final = "complete"
 INCOMPLETE: Final = "incomplete"
 """A snapshot is made with this tag, so a job that is killed leaves none that passes for complete."""
+INSTANT: Final = "instant"
+"""On a complete snapshot that is known to show one instant."""
+FROZEN: Final = "frozen"
+"""On one that was read from a VolumeSnapshot."""
 RUNS: Final = "runs"
 """The host of the snapshot that ends a complete run. It has the time at which that began."""
 BORROWER_BYTES: Final = 16 << 10
@@ -67,6 +71,8 @@ class Backup:
     bytes: int = 0
     original: str = ""
     """The ID that it had first, if restic has tagged or copied it since."""
+    is_instant: bool = True
+    is_frozen: bool = False
 
     @property
     def short(self) -> str:
@@ -155,6 +161,8 @@ def backup_of(snapshot: Mapping[str, Any]) -> Backup:
         folders=sum(summary.get(f"dirs_{how}", 0) for how in ("new", "changed", "unmodified")),
         bytes=summary.get("total_bytes_processed", 0),
         original=snapshot.get("original") or "",
+        is_instant=INSTANT in last,
+        is_frozen=FROZEN in last,
     )
 
 

@@ -9,7 +9,7 @@ import argparse
 import json
 import os
 import random
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -54,6 +54,7 @@ class Attempt:
     """When it began, once it is known to be complete."""
     failure: str = ""
     claims: Mapping[str, datetime] | None = None
+    changing: Collection[str] = ()
 
 
 def _now() -> datetime:
@@ -79,7 +80,7 @@ class Job:
             one = run.Run(
                 self._repository(attempt.report.ended), VOLUME, self._cluster, snapshots, _now, request
             )
-            attempt.claims = one.confirmed
+            attempt.claims, attempt.changing = one.confirmed, one.changing
             one.back_up(had_repository=attempt.report.backup.good is not None)
             if request.claim:
                 attempt.failure = attempt.report.backup.failure  # of the other claims
@@ -177,7 +178,7 @@ class Job:
             raise
         finally:
             about, outbox = (
-                self._turn.end(verb, attempt.good, attempt.failure, attempt.claims),
+                self._turn.end(verb, attempt.good, attempt.failure, attempt.claims, attempt.changing),
                 EventRecorder(self._api, BACKUP),
             )
             if attempt.failure and attempt.failure != getattr(attempt.report, verb).failure:

@@ -49,6 +49,8 @@ class Saved:
     added: int = 0
     errors: dict[str, str] = field(default_factory=dict)
     """What restic has said about each path that it could not read; at most `MOST_ERRORS` and one."""
+    tags: tuple[str, ...] = ()
+    """What is known of it beyond being complete."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,10 +136,11 @@ class Repository:
         elif isinstance(message, str) and (unread := _NO_XATTR.fullmatch(message)):
             saved.errors[unread[1]] = "an extended attribute cannot be read"
 
-    def confirm(self, identity: str, title: str = "") -> str:
+    def confirm(self, identity: str, title: str = "", tags: Sequence[str] = ()) -> str:
         """Marks a snapshot as complete. Returns its new ID. The PVC's title shortens the search for that."""
         try:
-            said = self._change("tag", f"--remove={INCOMPLETE}", f"--add={COMPLETE}", identity)
+            added = (f"--add={tag}" for tag in (COMPLETE, *tags))
+            said = self._change("tag", f"--remove={INCOMPLETE}", *added, identity)
         except DeletionRefused as refusal:
             said = [str(refusal)]
         for message in said:

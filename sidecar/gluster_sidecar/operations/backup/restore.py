@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gluster_sidecar.contract.amounts import count, first_few
+from gluster_sidecar.contract.backup import NO_INSTANT
 from gluster_sidecar.contract.changes import SetAside, overlap
 from gluster_sidecar.contract.claims import FOLDER
 from gluster_sidecar.csi.claims.volume import Volume
@@ -139,6 +140,8 @@ class Restore:
                 raise Refused(
                     f"/{above.path} in {claim.title} is no folder any more: rename it, or restore with --as"
                 )
+        if not item.backup.is_instant:
+            say(f"{claim.title}: backup {item.backup.short} {NO_INSTANT}: check a database before use")
         source = BackupSource(
             self.repository, item.backup, claim.title, site.target, self.path, site.room().free // 4
         )

@@ -15,6 +15,7 @@ from typing import Final
 
 from gluster_sidecar.contract import BACKUP_ANNOTATION
 from gluster_sidecar.contract.amounts import count, first_few, size
+from gluster_sidecar.contract.backup import NO_INSTANT
 from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.contract.claims import DATA
 from gluster_sidecar.csi.claims import folder_notes, records
@@ -22,15 +23,15 @@ from gluster_sidecar.csi.claims.provisioner import NOT_PROMISED
 from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.errors import ApiError
 
-from . import catalog, marks, order, save, shares
-from .catalog import Backup, Description
+from . import catalog, instant, marks, order, save, shares
+from .catalog import FROZEN, INSTANT, Backup, Description
 from .cluster import Cluster, LiveClaim
 from .repository import Repository, Saved
 from .restic import Failed, NoRepository, Unusable
 from .snapshots import Snapshots, require_intact
 
 SNAPSHOT: Final = "snapshot"
-_YES: Final = ("", "true", "yes", "on", "enabled", "live")
+_YES: Final = ("", "true", "yes", "on", "enabled", instant.LIVE)
 _NO: Final = ("false", "no", "off", "disabled", "none", "skip")
 MOST_NAMED: Final = 3
 TAKE_OVER: Final = "`kubectl gluster backup now --take-over`"
@@ -56,6 +57,8 @@ class Run:
     request: Request = Request()
     confirmed: dict[str, datetime] = field(default_factory=dict)
     """When each claim's last complete backup began. The run keeps it up to date."""
+    changing: set[str] = field(default_factory=set)
+    """The claims of which that backup may not show one instant."""
     _before: dict[str, list[LiveClaim]] = field(default_factory=dict, init=False)
     """By title: the overlapping PVCs, as they were before any file was read or a snapshot was asked for."""
 
@@ -70,7 +73,7 @@ class Run:
             catalog.newest(backup for backup in backups if backup.is_complete),
         )
         for backup in sorted(complete.values(), key=lambda backup: backup.at):
-            self._note_confirmed(backup.claim, backup.at)
+            self._note_confirmed(backup.claim, backup.at, is_instant=backup.is_instant)
         self.snapshots.remove_leftovers()
         try:
             failures = self._back_up_each(claims, storage, parents)
@@ -186,20 +189,31 @@ class Run:
         if snapshot is None:
             self._begin(claim)
         doubt, placement, now = self.cluster.doubt(), self.cluster.placement(), self.clock()
-        days = self.repository.restic.settings.reread_days
+        was_frozen, days = bool(parent and parent.is_frozen), self.repository.restic.settings.reread_days
         parent = None if self.request.reread else save.usable_parent(parent, now, days)
-        saved = None
-        try:
-            with self._folder(claim, snapshot.result() if snapshot else claim.folder) as folder:
+
+        def read(folder: str) -> Saved:
+            with self._folder(claim, folder) as path:
                 source = save.Source(
                     self._described(claim),
-                    folder,
+                    path,
                     without=[] if claim.folder else [self.volume.hidden],
                     may_have_moved=lambda: placement is None or self.cluster.placement() != placement,
                 )
                 saved = save.save(self.repository, source, storage, now, parent)
-                if claim.is_view or _needs_snapshot(claim):
-                    require_intact(folder, is_view=claim.is_view)
+                if claim.is_view or snapshot or folder != claim.folder:
+                    require_intact(path, is_view=claim.is_view)
+                    return replace(saved, tags=(INSTANT, FROZEN))
+                return instant.checked(self.repository, source, saved, now)
+
+        saved = None
+        try:
+            if snapshot:
+                saved = read(snapshot.result())
+            else:
+                saved = instant.read_best(
+                    claim, read, self.snapshots, self.repository.say, was_frozen=was_frozen
+                )
             marks.require_unchanged(claim, self._before[claim.title], self.cluster.overlapping(claim))
         except Unusable:
             raise
@@ -220,10 +234,12 @@ class Run:
             raise Failed("; ".join(troubles))
         elif saved:
             self._confirm(claim, saved)
-            self._note_confirmed(claim.description, now)
+            self._note_confirmed(claim.description, now, is_instant=INSTANT in saved.tags)
 
-    def _note_confirmed(self, claim: Description, at: datetime) -> None:
-        self.confirmed.update({each.title: at for each in (claim, *claim.borrowers)})
+    def _note_confirmed(self, claim: Description, at: datetime, *, is_instant: bool) -> None:
+        for each in (claim, *claim.borrowers):
+            self.confirmed[each.title] = at
+            (self.changing.discard if is_instant else self.changing.add)(each.title)
 
     def _described(self, claim: LiveClaim) -> Description:
         """Only the volume still knows the quota and the mark of a deleted owner."""
@@ -240,9 +256,11 @@ class Run:
         return claim.description
 
     def _confirm(self, claim: LiveClaim, saved: Saved) -> None:
-        identity = self.repository.confirm(saved.id, claim.title)
+        identity = self.repository.confirm(saved.id, claim.title, saved.tags)
         amounts = f"{count(saved.files, 'file', 'files')}, {size(saved.bytes)}, {size(saved.added)} new"
         self.repository.say(f"{claim.title}: backup {identity[:8]} has {amounts}")
+        if INSTANT not in saved.tags:
+            self.repository.say(f"{claim.title}: files changed meanwhile, so that backup {NO_INSTANT}")
         if others := [borrower.title for borrower in claim.description.borrowers]:
             self.repository.say(f"{claim.title}: that is also the backup of {first_few(others, MOST_NAMED)}")
 

@@ -70,7 +70,7 @@ def describe_missing(saved: Saved) -> str:
     if not saved.errors:
         return ""
     named = [f"{path} ({why.rpartition(': ')[2]})" for path, why in sorted(saved.errors.items())]
-    if all(map(_is_race, saved.errors.values())):
+    if has_only_races(saved):
         way = "they kept changing, so back the PVC up from a snapshot"
     elif any(map(_is_move, saved.errors.values())):
         way = "files moved between replica sets, so try again when `kubectl gluster status` shows no move"
@@ -78,6 +78,11 @@ def describe_missing(saved: Saved) -> str:
         way = "`kubectl gluster status` and `kubectl gluster split-brain` may say why"
     more = " at least" if len(saved.errors) > MOST_ERRORS else ""
     return f"it lacks{more} {first_few(named, MOST_NAMED)}: {way}"
+
+
+def has_only_races(saved: Saved) -> bool:
+    """Whether it lacks nothing but files that kept changing."""
+    return all(map(_is_race, saved.errors.values()))
 
 
 def _lacking(folder: Path, saved: Saved) -> dict[str, str]:

@@ -17,7 +17,7 @@ from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.contract import STORAGE_LABEL
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, directory
 from gluster_sidecar.csi.claims import records, tree
-from gluster_sidecar.csi.claims.provisioner import GOES_ON
+from gluster_sidecar.csi.claims.provisioner import GOES_ON, NOT_PROMISED
 from gluster_sidecar.errors import ApiError
 
 from .cluster import LiveClaim
@@ -31,6 +31,7 @@ API_SECONDS: Final = 60.0
 COUNTS: Final = 3
 """A listing can omit a file while it moves between replica sets."""
 PREFIX: Final = records.BACKUP_PREFIX
+IGNORED: Final = "Kubernetes' snapshot controller has not taken it up"
 DELETED: Final = f"its snapshot was deleted during the backup: leave VolumeSnapshots {PREFIX}* to the job"
 
 
@@ -54,8 +55,9 @@ class Snapshots:
             self._delete(f"{_collection(meta['namespace'])}/{meta['name']}")
 
     @contextmanager
-    def of(self, claim: LiveClaim) -> Iterator[str]:
-        """Yields the folder of a new snapshot in the volume, and then deletes that. Raises Failed."""
+    def of(self, claim: LiveClaim, *, is_optional: bool = False) -> Iterator[str]:
+        """Yields the folder of a new snapshot in the volume, and then deletes that. An optional one waits
+        neither for room nor for a missing controller. Raises Failed."""
         if claim.description.static is not None:
             raise Failed("a static PVC has no snapshots: remove its annotation")
         (namespace, source), name = claim.title.split("/"), PREFIX + secrets.token_hex(4)
@@ -76,14 +78,14 @@ class Snapshots:
             raise Failed(f"no snapshot can be made: {why}") from error
         path = f"{_collection(namespace)}/{name}"
         try:
-            yield directory(self._ready(claim.title, path))
+            yield directory(self._ready(claim.title, path, is_optional=is_optional))
         finally:
             self._delete(path)
 
-    def _ready(self, title: str, path: str) -> str:
+    def _ready(self, title: str, path: str, *, is_optional: bool) -> str:
         began = changed = advanced = time.monotonic()
         percent = 0.0
-        said = "Kubernetes' snapshot controller has not taken it up"
+        said = IGNORED
         while not (state := self._existing(path).get("status") or {}).get("readyToUse"):
             if (now := (state.get("error") or {}).get("message", said).rpartition("desc = ")[2]) != said:
                 said, changed = now, time.monotonic()
@@ -91,7 +93,9 @@ class Snapshots:
             if (copied := re.match(r"copied ([0-9.]+) %", said)) and float(copied[1]) > percent:
                 percent, advanced = float(copied[1]), time.monotonic()
             since = changed if said.endswith(GOES_ON) else advanced
-            if time.monotonic() > min(since + STUCK_SECONDS, began + MOST_SECONDS):
+            is_stuck = time.monotonic() > min(since + STUCK_SECONDS, began + MOST_SECONDS)
+            is_ignored = said == IGNORED and time.monotonic() > began + API_SECONDS
+            if is_stuck or (is_optional and (is_ignored or NOT_PROMISED in said)):
                 raise Failed(f"its snapshot is not ready: {said}")
             time.sleep(1)
         content = f"{SNAPSHOTS_API}/volumesnapshotcontents/{state['boundVolumeSnapshotContentName']}"

@@ -49,22 +49,7 @@ class BackupSource:
     """There is no room to load a larger file only to compare it."""
 
     def entries(self) -> Iterator[Entry]:
-        below = names_of(self.path)
-        only = ("--recursive", f"/{self.backup.top}/{self.path}") if below else ()
-        # JSON replaces the bytes of a name that are not UTF-8. The plain listing has them, in the same order.
-        plain, unread = self.repository.restic.raw_lines("ls", "--no-lock", self.backup.id, *only), 0
-        for node in self.repository.entries(self.backup, *only):
-            lines = (path := node["path"]).count("\n") + 1
-            if "\ufffd" in path:
-                path, unread = "".join(islice(plain, unread, unread + lines))[:-1], 0
-                if _as_unicode(path) != node["path"]:
-                    raise Failed(
-                        f"restic does not tell the name of {node['path']!r}: restore it with restic itself"
-                    )
-            else:
-                unread += lines
-            if len(names := names_of(path)[1:]) >= len(below) and node["type"] in _KINDS:
-                yield _entry(names, node)
+        return entries_of(self.repository, self.backup, self.path)
 
     def equals(self, entry: Entry, present: Entry) -> bool | None:
         """A file that is too large to compare is judged as a backup judges it."""
@@ -124,6 +109,26 @@ class BackupSource:
         if action == Action.CHECK and are_equal((loaded, names), (self.target, names)):
             comparison.settle(names, action := Action.SAME)
         return action not in LOADED
+
+
+def entries_of(repository: Repository, backup: Backup, top: str = "") -> Iterator[Entry]:
+    """Yields the entries at and below a path of the claim."""
+    below = names_of(top)
+    only = ("--recursive", f"/{backup.top}/{top}") if below else ()
+    # JSON replaces the bytes of a name that are not UTF-8. The plain listing has them, in the same order.
+    plain, unread = repository.restic.raw_lines("ls", "--no-lock", backup.id, *only), 0
+    for node in repository.entries(backup, *only):
+        lines = (path := node["path"]).count("\n") + 1
+        if "\ufffd" in path:
+            path, unread = "".join(islice(plain, unread, unread + lines))[:-1], 0
+            if _as_unicode(path) != node["path"]:
+                raise Failed(
+                    f"restic does not tell the name of {node['path']!r}: restore it with restic itself"
+                )
+        else:
+            unread += lines
+        if len(names := names_of(path)[1:]) >= len(below) and node["type"] in _KINDS:
+            yield _entry(names, node)
 
 
 def _as_unicode(path: str) -> str:

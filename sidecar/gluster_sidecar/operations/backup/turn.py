@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
@@ -69,22 +69,34 @@ class BackupLock:
                 continue
 
     def end(
-        self, verb: Verb, good: datetime | None, failure: str, claims: Mapping[str, datetime] | None = None
+        self,
+        verb: Verb,
+        good: datetime | None,
+        failure: str,
+        claims: Mapping[str, datetime] | None = None,
+        changing: Collection[str] = (),
     ) -> Object:
         """Releases the lock, and returns the ConfigMap. `good` is when a complete run began."""
         for _ in range(REPORT_ATTEMPTS - 1):
             try:
-                return self._end(verb, good, failure, claims)
+                return self._end(verb, good, failure, claims, changing)
             except ApiError:
                 time.sleep(PAUSE_SECONDS)
-        return self._end(verb, good, failure, claims)
+        return self._end(verb, good, failure, claims, changing)
 
     def _end(
-        self, verb: Verb, good: datetime | None, failure: str, claims: Mapping[str, datetime] | None
+        self,
+        verb: Verb,
+        good: datetime | None,
+        failure: str,
+        claims: Mapping[str, datetime] | None,
+        changing: Collection[str],
     ) -> Object:
         item, state = self.read()
         newest = sorted((claims or state.report.claims).items(), key=lambda pair: pair[1])[-MOST_CLAIMS:]
         report = replace(_with(state.report, verb, good, failure), claims=dict(newest))
+        if claims:
+            report = replace(report, changing=tuple(sorted(report.claims.keys() & changing)))
         if report.running and report.running.pod == self.pod:
             report = replace(report, running=None, ended=(*report.ended, self.pod)[-MOST_ENDED:])
         self._write(item, report)

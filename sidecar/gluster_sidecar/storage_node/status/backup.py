@@ -14,7 +14,7 @@ from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.common.kube.parse.jobs import job_troubles
 from gluster_sidecar.contract import BACKUP, REHEARSAL, schedule
 from gluster_sidecar.contract.amounts import first_few
-from gluster_sidecar.contract.backup import Outcome, Verb
+from gluster_sidecar.contract.backup import NO_INSTANT, Outcome, Verb
 from gluster_sidecar.contract.backup_settings import APPEND_ONLY_GUIDE
 from gluster_sidecar.contract.jobs import JobTrouble
 from gluster_sidecar.contract.metrics import Samples
@@ -99,6 +99,7 @@ def _of(state: BackupState, jobs: Iterable[JobTrouble], now: datetime) -> Backup
         runs(Verb.REHEARSAL, report.rehearsal, settings.rehearsal_schedule, needs),
         tuple(ClaimBackup(title, age(at)) for title, at in sorted(report.claims.items())),
         settings.append_only,
+        report.changing,
     )
 
 
@@ -122,6 +123,9 @@ def words(runs: Runs) -> str:
 def facts(found: Backups | None) -> Iterator[tuple[str, str]]:
     if found:
         yield "Backup", words(found.backup)
+        if found.changing:
+            named = first_few(found.changing, MOST_AFFECTED)
+            yield f"Last backup {NO_INSTANT}", f"PVC {named}, whose files changed and had no snapshot"
         yield "Restore rehearsal", words(found.rehearsal)
         if found.append_only:
             yield "Backup retention", f"append-only, so this cluster removes no backup ({APPEND_ONLY_GUIDE})"

@@ -300,6 +300,8 @@ class Backups:
     rehearsal: Runs
     claims: tuple[ClaimBackup, ...] = ()
     append_only: bool = False
+    changing: tuple[str, ...] = ()
+    """The PVCs whose last backup may not show one instant."""
 
 
 @dataclass(frozen=True, slots=True)

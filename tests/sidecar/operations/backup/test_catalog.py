@@ -53,7 +53,9 @@ def test_a_backup_of_0_2_0_is_read():
         ("acl",),
     )
     at, read_at = START + timedelta(seconds=7.123456), datetime(2026, 2, 27, 2, 0, 5, tzinfo=UTC)
-    assert catalog.backup_of(STORED) == Backup("5f3a" * 16, at, claim, True, "0b1c", read_at, "www", 3, 2, 70)
+    assert catalog.backup_of(STORED) == Backup(
+        "5f3a" * 16, at, claim, True, "0b1c", read_at, "www", 3, 2, 70, is_instant=False
+    )
     assert catalog.tags(claim, "0b1c", read_at) == STORED["tags"][:-2]
 
 

@@ -1,7 +1,7 @@
 """A run beside commands that change PVCs. tests/integration/backup/test_marks.py has the real restic."""
 
 from contextlib import contextmanager
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import pytest
 from gluster_sidecar import contract
@@ -10,7 +10,8 @@ from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.errors import ApiError
-from gluster_sidecar.operations.backup import run
+from gluster_sidecar.operations.backup import instant, run
+from gluster_sidecar.operations.backup.catalog import INSTANT
 from gluster_sidecar.operations.backup.cluster import Cluster
 from gluster_sidecar.operations.backup.repository import Saved
 from gluster_sidecar.operations.backup.restic import Failed
@@ -79,6 +80,9 @@ class Site:
                 action()
             return Saved(title.removeprefix("a/"))
 
+        def unchanged(_repository, _source, saved, _now):
+            return Saved(saved.id, tags=(INSTANT,))
+
         @contextmanager
         def snapshot_of(claim):
             if moment == "snapshot":
@@ -90,9 +94,10 @@ class Site:
         )
         repository.confirm.return_value, repository.expire.return_value = "id", 0
         try:
-            run.Run(repository, Volume(self.root), self.cluster, Mock(of=snapshot_of), now).back_up(
-                had_repository=True
-            )
+            with patch.object(instant, "checked", unchanged):
+                run.Run(repository, Volume(self.root), self.cluster, Mock(of=snapshot_of), now).back_up(
+                    had_repository=True
+                )
         except Failed as error:
             self.lines.append(str(error))
         missing = {*FOLDERS} - {call.args[0] for call in repository.confirm.call_args_list}

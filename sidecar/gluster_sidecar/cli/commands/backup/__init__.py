@@ -20,7 +20,7 @@ from gluster_sidecar.cli.commands.lookup import new_title, table
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.amounts import count, first_few, size
-from gluster_sidecar.contract.backup import Verb
+from gluster_sidecar.contract.backup import NO_INSTANT, Verb
 from gluster_sidecar.operations.backup.catalog import Backup, Listed
 from gluster_sidecar.storage_node.status.json_output import plain
 
@@ -222,7 +222,7 @@ def _table(found: Sequence[Listed], *, of_one: bool) -> Iterator[str]:
     rows = [("PVC", "BACKUP" if of_one else "NEWEST", "TIME (UTC)", "FILES", "SIZE", "NOTE")]
     for one in found:
         backup = one.backup
-        notes = [] if backup.is_complete else ["INCOMPLETE"]
+        notes = ["INCOMPLETE"] if not backup.is_complete else [] if backup.is_instant else [NO_INSTANT]
         if not of_one:
             notes.append(count(one.backups, "backup", "backups"))
             if not one.is_current:
