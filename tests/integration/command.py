@@ -7,7 +7,7 @@ import shlex
 import subprocess
 import sys
 
-from tests.integration.machines import ROOT
+from tests.integration.machines import HUB, ROOT
 from tests.integration.pool import Pool
 
 
@@ -41,6 +41,7 @@ def _kubectl(pool: Pool) -> str:
     )
     return f"""#!/bin/sh
 if [ "$1" = exec ]; then
+  export KUBERNETES_SERVICE_HOST={HUB} KUBERNETES_SERVICE_PORT=6443
   pod=$3
   if [ "$5" = --stdin ]; then shift 6; else exec </dev/null; shift 5; fi
   case "$pod" in
