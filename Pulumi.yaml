@@ -23,7 +23,7 @@ config:
   nodeCount:
     type: integer
     default: 2
-    description: Number of storage nodes, a multiple of replication; each needs a Kubernetes node of its own. Raise it to grow, lower it to shrink
+    description: Number of storage nodes with data, a multiple of replication; each needs a Kubernetes node of its own. Raise it to grow, lower it to shrink
   spareCount:
     type: integer
     default: 0
@@ -31,7 +31,7 @@ config:
   replication:
     type: integer
     default: 2
-    description: Copies of every file, 2 or more; storage nodes are added and removed in replica sets of this size. With 2, a network partition can cause a split-brain; 3 is safe. Can later go only from 2 to 3
+    description: Copies of every file, 2 or more; storage nodes are added and removed in replica sets of this size. With 2, each set also gets a witness, which stores only names and attributes. Can later go only from 2 to 3
   arbiter:
     type: boolean
     default: false
@@ -107,6 +107,10 @@ config:
     type: integer
     default: 1000
     description: Size of each storage node's disk in GB; it can be raised later, never lowered
+  witnessSizeGb:
+    type: integer
+    default: 0
+    description: Size of each witness's disk in GB, if it needs more than an eighth of diskSizeGb; with ext4, a GB holds 65,000 files. It can be raised later, never lowered
   storageClass:
     type: string
     default: ""

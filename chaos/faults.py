@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 
+from gluster_sidecar.contract import NODE_LABEL
+
 from chaos import degradations
 from chaos.loss_windows import End
 from chaos.storage import Copy, Storage, holds
@@ -104,20 +106,12 @@ def reboots(*, graceful: bool) -> MachineDeed:
 
 
 @contextmanager
-def without_network(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None]:
-    """Disconnects a copy whose machine has no client. Such a client would write to the isolated copy while
-    others write to the rest, which causes split-brain with two copies (docs/failures.md)."""
-    machine = _without_client(storage, copies, hit)
-    storage.lab.cut(machine)
+def without_network(lab: Lab, machine: int) -> Iterator[None]:
+    lab.cut(machine)
     try:
         yield
     finally:
-        storage.lab.mend(machine)
-
-
-def _without_client(storage: Storage, copies: Sequence[Copy], hit: int) -> int:
-    order = [*copies[hit:], *copies[:hit]]
-    return next(copy.machine for copy in order if not storage.has_client(copy.machine))
+        lab.mend(machine)
 
 
 @contextmanager
@@ -156,7 +150,7 @@ def drained(storage: Storage, copies: Sequence[Copy], hit: int) -> Iterator[None
     machine = f"kn{copies[hit].machine}"
     try:
         storage.lab.kubectl(
-            *("drain", machine, "--pod-selector=role=gluster", "--ignore-daemonsets", "--force"),
+            *("drain", machine, f"--pod-selector={NODE_LABEL}", "--ignore-daemonsets", "--force"),
             *("--delete-emptydir-data", "--timeout=120s"),
         )
         yield
@@ -192,10 +186,8 @@ OF_SET: dict[str, Deed] = {
     "power of a copy": _on_machine(lambda lab, machine: without_power(lab, [machine])),
     "power of a copy, soft": _on_machine(lambda lab, machine: without_power(lab, [machine], soft=True)),
     "power of the set": lambda storage, copies, _: without_power(storage.lab, [c.machine for c in copies]),
-    "network of a copy": without_network,
-    "network of a copy, one way": lambda storage, copies, hit: degradations.dropping(
-        storage.lab, _without_client(storage, copies, hit)
-    ),
+    "network of a copy": _on_machine(without_network),
+    "network of a copy, one way": _on_machine(degradations.dropping),
     "packets lost": _on_machine(
         lambda lab, machine: degradations.dropping(lab, machine, *degradations.ONE_IN_TEN)
     ),

@@ -12,6 +12,8 @@ from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
+from gluster_sidecar.contract.witnesses import is_witness
+
 from chaos import history, journal, lanes, locker, schedule, whole_cluster, workload
 from chaos.check import check
 from chaos.faults import ENDS, ENDS_PODS, OF_MACHINE, OF_SET, end_all
@@ -99,6 +101,7 @@ def under_writers(
     if resting_files:
         say(f"writing {resting_files:,} resting files")
     with workload.at_work(lab, machines, folder, resting_files) as clients, ExitStack() as sampling:
+        storage.move_witnesses_off(machines)
         say(f"writers on machines {machines}; {len(sets)} replica sets")
         began = time.monotonic()
         samples = sampling.enter_context(storage.sampled())
@@ -192,12 +195,16 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int], only: Collection
             name, islice(schedule.planned(lane, f"{seed} {name}", only), most.get(lane)), deed, well
         )
 
-    def of_set(watched: WatchedSet) -> Runner:
+    def of_sets(group: Sequence[WatchedSet]) -> Runner:
         def deed(plan: Planned) -> AbstractContextManager[None]:
             # Not looked up again: another lane may have silenced the API server by now.
-            return OF_SET[plan.kind](storage, watched.copies, plan.victim % len(watched.copies))
+            which, hit = divmod(plan.victim, len(group[0].copies))
+            return OF_SET[plan.kind](storage, group[which % len(group)].copies, hit)
 
-        return runner(f"set {watched.index + 1}", Lane.SET, deed, watched.in_sync_after)
+        def well(since: float) -> bool:
+            return False not in [watched.in_sync_after(since) for watched in group]
+
+        return runner(f"set {'+'.join(str(one.index + 1) for one in group)}", Lane.SET, deed, well)
 
     @contextmanager
     def on(machine: int, plan: Planned) -> Iterator[None]:
@@ -210,7 +217,9 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int], only: Collection
         machines = [copy.machine for one in sets for copy in one.copies]  # a drain moves a copy
         return on(machines[plan.victim % len(machines)], plan)
 
-    yield from map(of_set, sets)
+    # A witness shares its machine with another set, so a fault in each set could take two bricks of one.
+    has_witnesses = is_witness(sets[0].copies[-1].node)
+    yield from map(of_sets, [sets] if has_witnesses else [[one] for one in sets])
     for writer in clients.writers:
         writes = lambda last, writer=writer: writer.answered() > last  # noqa: E731
         yield runner(writer.name, Lane.CLIENT, partial(on, writer.machine), writes)

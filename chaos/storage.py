@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from threading import Event, Thread
 from typing import Any
 
+from gluster_sidecar.contract.witnesses import is_witness
+
 from chaos.loss_windows import Durability
 from chaos.states import Sample
 from lab.cluster import Lab
@@ -116,6 +118,17 @@ class Storage:
             return status["exitCode"] == 0 and self.in_sync([copy for one in copies(status) for copy in one])
 
         wait_for("the cluster is healthy", lambda: holds(healthy), HEALTHY_SECONDS, self.why_not, MOST_REST)
+
+    def move_witnesses_off(self, machines: Collection[int]) -> None:
+        """The machines must be cordoned. Raises LabError."""
+
+        def there() -> list[str]:
+            return [copy.pod for one in self.sets() for copy in one if copy.machine in machines]
+
+        if pods := there():
+            self.lab.kubectl("delete", "pod", *pods)
+            wait_for("the witnesses have moved", lambda: not there(), HEALTHY_SECONDS)
+            self.wait_until_healthy()
 
     def why_not(self) -> str:
         """Returns the verdict and the advice of the status, and the first lines of `heal info`."""
@@ -236,6 +249,6 @@ def holds(condition: Callable[[], bool]) -> bool:
 
 
 def free_machines(lab: Lab, sets: Sequence[Sequence[Copy]]) -> list[int]:
-    """Returns the ready machines that have no brick."""
-    taken = {copy.machine for one in sets for copy in one}
+    """Returns the ready machines that have no brick, or only a witness, which can move."""
+    taken = {copy.machine for one in sets for copy in one if not is_witness(copy.node)}
     return [number for number in lab.ready() if number not in taken]

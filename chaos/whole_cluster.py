@@ -7,6 +7,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from threading import Event
 
+from gluster_sidecar.contract.witnesses import is_witness
+
 from chaos.faults import BLACKOUT, IN_GROWTH, IN_SHRINK, without_power
 from chaos.lanes import CLUSTER, Happened, inject
 from chaos.storage import Storage
@@ -24,10 +26,10 @@ def killed_updates(storage: Storage, updates: Updates) -> Iterator[Fault]:
     """Kills `pulumi up` in each kind of change, and cuts the power while files move. The last change
     restores the project's settings."""
     # The shrink comes first, because the growth needs the machines that it frees.
-    if staying := storage.sets()[:-1]:
-        yield "up killed in a shrink", updates.killed(nodeCount=sum(map(len, staying)))
+    if staying := sum(not is_witness(copy.node) for one in storage.sets()[:-1] for copy in one):
+        yield "up killed in a shrink", updates.killed(nodeCount=staying)
         yield "up killed in a growth", updates.killed()
-        yield from _cut_in_a_move(storage, updates.killed(nodeCount=sum(map(len, staying))), IN_SHRINK)
+        yield from _cut_in_a_move(storage, updates.killed(nodeCount=staying), IN_SHRINK)
         yield from _cut_in_a_move(storage, updates.killed(), IN_GROWTH)
     yield "up killed in a roll", updates.killed(sleepSeconds=OTHER_SLEEP_SECONDS)
     yield "up killed in a roll", updates.killed()

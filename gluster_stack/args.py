@@ -16,14 +16,19 @@ from gluster_sidecar.contract import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.contract.settings import KUBE_NODES, Settings
 from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES, UNSUPPORTED
+from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 
 from gluster_stack import layout
 from gluster_stack.values import spelling
 
-MAX_NODES: Final = 1000
 OWN_NAMESPACE: Final = "gluster"
 EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b", "namespace": OWN_NAMESPACE}
 """Example values for fields whose default is empty."""
+MAX_NODES: Final = FIRST_WITNESS - 1
+WITNESS_SHARE: Final = 8
+"""A witness needs an inode and a block for each file. With ext4, an eighth of a disk has as many inodes as
+the whole has room for files of 128 KiB."""
+SMALLEST_WITNESS_GB: Final = 10
 
 
 def _texts(**values: str) -> Any:
@@ -52,7 +57,7 @@ class GlusterClusterArgs:
     spare_count: int = 0
     """Number of spare nodes beyond `node_count`. A spare replaces a node that stays down."""
     replication: int = 2
-    """Copies of every file."""
+    """Copies of every file. Each pair of copies gets a witness."""
     arbiter: bool = False
     """The third of three copies holds names and attributes only."""
     grace_seconds: int = 1800
@@ -87,6 +92,8 @@ class GlusterClusterArgs:
     """What survives a power cut: only what was `synced`, or also all `acknowledged` changes to names and
     attributes. docs/performance.md shows what the latter costs."""
     disk_size_gb: int = 1000
+    witness_size_gb: int = 0
+    """Size of a witness's disk, if it needs more than its share of `disk_size_gb`."""
     disk_type: str = "pd-balanced"
     """Google's type of new disks. Existing disks keep their type, IOPS, throughput and key."""
     disk_iops: int = 0
@@ -230,6 +237,20 @@ class GlusterClusterArgs:
             disk_prefix=self.disk_prefix,
             domain=self.cluster_domain,
         )
+
+    def witnesses(self) -> tuple[layout.Node, ...]:
+        return layout.witnesses(self.nodes(), self.zone_names()) if self.replication == 2 else ()
+
+    def members(self) -> tuple[layout.Node, ...]:
+        """All storage nodes, the witnesses last."""
+        return (*self.nodes(), *self.witnesses())
+
+    def size_gb(self, node: layout.Node) -> int:
+        """The size of this storage node's disk."""
+        if not node.witness:
+            return self.disk_size_gb
+        share = -(-self.disk_size_gb // WITNESS_SHARE)
+        return max(self.witness_size_gb, share, min(SMALLEST_WITNESS_GB, self.disk_size_gb))
 
     def zone_names(self) -> tuple[str, ...]:
         """Returns the zones in node order, or one empty name if a node may be in any zone."""

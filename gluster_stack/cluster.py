@@ -7,6 +7,7 @@ from typing import Any, Final
 
 import pulumi
 from gluster_sidecar.codec import camel_case
+from gluster_sidecar.contract.witnesses import pair_of
 
 from gluster_stack import disks
 from gluster_stack.admission.deletion import abandon_command, declare_guard
@@ -131,9 +132,17 @@ class GlusterCluster(pulumi.ComponentResource):
             placements=placements or {},
         )
         self.nodes = tuple(GlusterNode(common, node, whole) for node in args.nodes())
+        self.witnesses = tuple(
+            GlusterNode(common, node, whole, [self.nodes[number - 1] for number in pair_of(node.number)])
+            for node in args.witnesses()
+        )
+        everyone = (*self.nodes, *self.witnesses)
+        for node in everyone:
+            node.join(self.witnesses)
+        members = [node.member for node in everyone]
         copies = third_copy.plan_keys(args, foundation)
         guarded = pulumi.ResourceOptions.merge(child, third_copy.refuse_fewer(name, args, say))
-        self.plan = declare_plan(name, args, mark, [node.member for node in self.nodes], guarded, copies)
+        self.plan = declare_plan(name, args, mark, members, guarded, copies)
         self.settled = settled = declare_settled(name, args, mark, self.plan, child, copies)
         last: list[pulumi.Resource] = [settled, *clients]
         driver = declare_driver(
@@ -174,8 +183,8 @@ class GlusterCluster(pulumi.ComponentResource):
         known = pulumi.Output.from_input
         self.volume_name = known(args.volume_name)
         self.cluster_service = known(args.cluster_name)
-        self.node_names = known([node.controller for node in args.nodes()])
-        self.disk_names = pulumi.Output.all(*(node.disk.name for node in self.nodes))
+        self.node_names = known([node.controller for node in args.members()])
+        self.disk_names = pulumi.Output.all(*(node.disk.name for node in everyone))
         self.claim_name = known(args.cluster_name)
         self.claim_class = known(args.claim_class_name() if args.provisioning else "")
         self.mount_command = known(f"mount -t glusterfs {args.server()}:/{args.volume_name} {MOUNT_POINT}")

@@ -8,10 +8,11 @@ no existing node.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from gluster_sidecar import contract
+from gluster_sidecar.contract.witnesses import ROLE_SUFFIX, is_witness, witness_of
 
 DISK_PREFIX: Final = "gluster-persistent-storage"
 """The prefix of the disk names in the original project."""
@@ -29,6 +30,10 @@ class Node:
     spare: bool = False
     disk_prefix: str = DISK_PREFIX
     domain: str = contract.CLUSTER_DOMAIN
+
+    @property
+    def witness(self) -> bool:
+        return is_witness(self.number)
 
     @property
     def host(self) -> str:
@@ -70,6 +75,16 @@ def nodes(
     return tuple(
         Node(number, namespace, zones[(number - 1) % len(zones)], number > count, disk_prefix, domain)
         for number in range(1, count + spares + 1)
+    )
+
+
+def witnesses(nodes: Sequence[Node], zones: Sequence[str]) -> tuple[Node, ...]:
+    """Returns a witness for each pair of `nodes`, in the zone after the pair's. Of two zones that is always
+    the first, so that all sets survive the loss of the other."""
+    return tuple(
+        replace(node, number=witness_of(node.number), zone=zones[node.number % len(zones)])
+        for node in nodes[1::2]
+        if not node.spare
     )
 
 
@@ -201,7 +216,13 @@ def shared_labels(environment: str) -> Mapping[str, str]:
 
 def selector(node: Node, environment: str) -> Mapping[str, str]:
     """Returns the labels that select only this node's pod, as in the original project."""
-    return {"name": contract.pod_label_name(node.number), **shared_labels(environment)}
+    labels = {"name": contract.pod_label_name(node.number), **shared_labels(environment)}
+    return {**labels, "role": labels["role"] + ROLE_SUFFIX} if node.witness else labels
+
+
+def storage_selector(cluster_name: str, environment: str) -> dict[str, str]:
+    """Returns the labels that select the pods of all storage nodes, including the witnesses."""
+    return {**cluster_selector(cluster_name), "environment": environment}
 
 
 def app_label_paths() -> list[str]:

@@ -47,25 +47,42 @@ class Common:
 
 
 class GlusterNode(pulumi.ComponentResource):
-    """Node `node.number`. None of its resources depends on another node or on the number of nodes."""
+    """Node `node.number`. None of its resources depends on the number of nodes."""
 
     disk: Disk
     member: core.ConfigMap
     controller: core.ReplicationController
 
-    def __init__(self, common: Common, node: layout.Node, opts: pulumi.ResourceOptions) -> None:
+    def __init__(
+        self,
+        common: Common,
+        node: layout.Node,
+        opts: pulumi.ResourceOptions,
+        pair: Sequence[GlusterNode] = (),
+    ) -> None:
+        """A witness starts after its `pair`, so that the scheduler can keep it away from them."""
         own = f"{common.name}-{node.number}"
         super().__init__(TYPE, own, None, opts)
         self._common, self._args, self._node, self._name = common, common.args, node, own
         self.disk = common.disks.declare(own, node, self)
         claim = self._declare_claim([*self.disk.before, *common.guard])
         service = self._declare_service()
-        self.controller = self._declare_controller([claim, service, *common.guard, *common.shared])
+        placed = [other.controller for other in pair]
+        self.controller = self._declare_controller([claim, service, *common.guard, *common.shared, *placed])
+
+    def join(self, witnesses: Sequence[GlusterNode]) -> None:
+        """Declares the member, and ends the component.
+
+        A destroy must delete all members before any controller. Pulumi deletes level by level, and the
+        witnesses' controllers are one level above the others. So each member follows the first of them.
+        """
+        common, node = self._common, self._node
         child = pulumi.ResourceOptions(parent=self)
         rights = pulumi.ResourceOptions(parent=self, depends_on=[*common.shared])
         before = [
             self.controller,
-            *declare_node_rights(own, common.args, node, self.disk.volume, rights),
+            *(first.controller for first in witnesses[:1] if first is not self),
+            *declare_node_rights(self._name, common.args, node, self.disk.volume, rights),
             *common.shared,
             *self.disk.during,
         ]
@@ -91,7 +108,9 @@ class GlusterNode(pulumi.ComponentResource):
                 access_modes=["ReadWriteOnce"],
                 storage_class_name=disk.storage_class,
                 volume_name=disk.volume,
-                resources=core.VolumeResourceRequirementsArgs(requests={"storage": f"{args.disk_size_gb}Gi"}),
+                resources=core.VolumeResourceRequirementsArgs(
+                    requests={"storage": f"{args.size_gb(self._node)}Gi"}
+                ),
             ),
             opts=pulumi.ResourceOptions(
                 parent=self,
@@ -119,7 +138,7 @@ class GlusterNode(pulumi.ComponentResource):
 
     def _declare_controller(self, after: Sequence[pulumi.Resource]) -> core.ReplicationController:
         mark, placement = self._common.template_mark, self._common.placements.get(self._node.controller)
-        node_name = when_known(placement.node_name_for, mark) if placement else ""
+        node_name = when_known(placement.node_name_for, mark) if placement and not self._node.witness else ""
         return core.ReplicationController(
             self._name,
             # The provider's own wait for controllers ends after 600 s, whatever the timeout.

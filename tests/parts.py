@@ -108,6 +108,7 @@ PARTS = {
         [file for file in files("engine/test_*.py") if file not in STORM + REFUSALS + CHANGES], SIDE_BY_SIDE
     ),
     "life": Part(e2e("life")),
+    "witnesses": Part(e2e("witnesses")),
     "maintenance-dead-nodes": Part(e2e("dead_nodes"), ("-rP",)),
     "maintenance": Part(e2e("maintenance"), ("-rP",)),
     "maintenance-reboots": Part(REBOOTS),
@@ -130,7 +131,8 @@ PARTS = {
     "security": Part(e2e("security")),
     "install": Part([*files("package/test_*.py"), *e2e("install")]),
     "readme": Part(README, ("-s",)),
-    "upgrade-forward": Part(e2e("upgrade"), ("-k", f"not ({SETBACKS})")),
+    "upgrade-forward": Part(e2e("upgrade"), ("-k", f"not ({SETBACKS} or witnesses)")),
+    "upgrade-witnesses": Part(e2e("upgrade"), ("-rP", "-k", "witnesses")),
     "upgrade-setbacks": Part(e2e("upgrade"), ("-k", SETBACKS)),
     "guard-cases": Part(e2e("guard")),
     **{

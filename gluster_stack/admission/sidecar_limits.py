@@ -44,6 +44,7 @@ NODES: Final = (
     "the sidecars delete only the pods of storage nodes, plugins and filters, and pods that do not run"
 )
 BINDINGS: Final = "the sidecars bind only the pods of clients"
+EVICTIONS: Final = "the sidecars evict only witnesses"
 GUARDS: Final = "the sidecars change only the annotations of controllers and PVCs"
 RELEASED: Final = "the sidecars only free a released volume for the same PVC"
 JOBS: Final = "the sidecars only end the Jobs of backups and scrubs"
@@ -75,6 +76,11 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
     before, after = (_own(which, args.cluster_name) for which in ("oldObject", "object"))
     own = f"(request.operation == 'CREATE' || {before}) && (request.operation == 'DELETE' || {after})"
     binds = "request.kind.kind == 'Binding'"
+    evicts = "request.kind.kind == 'Eviction'"
+    witness = f"^{controller_name(0).removesuffix('0')}1[0-9]{{3}}-[a-z0-9]{{5}}$"
+    selects_own = (
+        f"object.spec.?selector.?matchLabels[?'{CLUSTER_LABEL}'].orValue('') == '{args.cluster_name}'"
+    )
     same_volume = unchanged(
         *METADATA,
         "spec.?claimRef.?name",
@@ -89,11 +95,12 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
             [
                 rule(["configmaps"], ["CREATE", "UPDATE", "DELETE"]),
                 rule(["pods"], ["DELETE"]),
-                rule(["pods/binding"], ["CREATE"]),
+                rule(["pods/binding", "pods/eviction"], ["CREATE"]),
                 rule([*GUARDED], ["UPDATE"]),
                 rule(["persistentvolumes"], ["UPDATE"], "Cluster"),
                 rule(["leases"], ["CREATE", "UPDATE"], group="coordination.k8s.io"),
                 rule(["jobs"], ["UPDATE"], group="batch"),
+                rule(["poddisruptionbudgets"], ["CREATE", "UPDATE", "DELETE"], group="policy"),
             ],
         ),
         match_conditions=[
@@ -102,12 +109,15 @@ def _of_sidecars(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolic
             )
         ],
         validations=[
-            require(["configmaps", "pods", "jobs"], f"{binds} || {own}", OWN),
+            require(["configmaps", "jobs", "poddisruptionbudgets"], own, OWN),
+            require(["pods"], f"{binds} || {evicts} || {own}", OWN),
+            require(["poddisruptionbudgets"], f"request.operation == 'DELETE' || {selects_own}", OWN),
             require(["jobs"], _ends_a_job(), JOBS),
             require(["configmaps"], identity.writable_map(), MAPS),
             require(["configmaps"], identity.own_report(), REPORT),
             require(["leases"], identity.own_lease(), LEASE),
-            require(["pods"], f"{binds} || {_may_be_deleted()}", NODES),
+            require(["pods"], f"{binds} || {evicts} || {_may_be_deleted()}", NODES),
+            require(["pods"], f"!({evicts}) || request.name.matches('{witness}')", EVICTIONS),
             require(["pods"], f"!({binds}) || request.name.startsWith('{CLIENT}-')", BINDINGS),
             require([*GUARDED], unchanged("spec", *METADATA), GUARDS),
             require(

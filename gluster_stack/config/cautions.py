@@ -12,11 +12,9 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.values.outputs import known_part
 from gluster_stack.values.validators import format_value
 
-TWO_COPIES: Final = (
-    "replication is 2: when the network between the two copies of a file breaks, both may take writes, and"
-    " you have to resolve the split-brain. With 3 a majority decides: `pulumi config set replication 3`"
-    " with a nodeCount that is a multiple of 3, and `pulumi config set arbiter true` if the third copy"
-    " should hold only metadata. A running cluster can change too (docs/how-to/third-copy.md)."
+TWO_ZONES: Final = (
+    "zones has two zones, so the witnesses share {zone} with one copy of each file: the volume stops while"
+    " that zone is down. With three zones, any one may fail."
 )
 UNFILTERED_PODS: Final = (
     "architectures is set: Kubernetes nodes of another architecture do not filter their pods. If you have"
@@ -34,8 +32,8 @@ UNUSED_RETENTION: Final = (
 
 
 def cautions(args: GlusterClusterArgs) -> Iterator[str]:
-    if args.replication == 2:
-        yield TWO_COPIES
+    if args.replication == 2 and len(args.zones) == 2:
+        yield TWO_ZONES.format(zone=args.zones[0])
     if args.needs_filter() and args.architectures:
         yield UNFILTERED_PODS
     if args.namespace == "default":

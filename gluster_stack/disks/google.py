@@ -89,6 +89,7 @@ CHECKS: Final[Mapping[str, Check]] = {
     ),
     "zones": _zones,
     "disk_size_gb": between(SMALLEST_GB, LARGEST_GB),
+    "witness_size_gb": between(0, LARGEST_GB),
     "disk_type": like(r"(pd|hyperdisk)-[a-z]+(-[a-z]+)*", "a type of Google's disks, such as pd-balanced"),
     "disk_iops": between(0, 350_000),
     "disk_throughput": between(0, 10_000),
@@ -159,10 +160,11 @@ class GoogleDisks:
             name=node.disk,
             project=args.project,
             zone=node.zone,
-            type=args.disk_type,
-            size=args.disk_size_gb,
-            provisioned_iops=args.disk_iops or None,
-            provisioned_throughput=args.disk_throughput or None,
+            # Other types have large minimum sizes, or are slow when they are small.
+            type=f"{args.disk_type.partition('-')[0]}-balanced" if node.witness else args.disk_type,
+            size=args.size_gb(node),
+            provisioned_iops=None if node.witness else args.disk_iops or None,
+            provisioned_throughput=None if node.witness else args.disk_throughput or None,
             disk_encryption_key=key,
             labels={**args.disk_labels, CLUSTER_LABEL: args.cluster_name, NODE_LABEL: str(node.number)},
             opts=pulumi.ResourceOptions(
@@ -187,7 +189,7 @@ class GoogleDisks:
             ),
             spec=core.PersistentVolumeSpecArgs(
                 access_modes=["ReadWriteOnce"],
-                capacity={"storage": f"{args.disk_size_gb}Gi"},
+                capacity={"storage": f"{args.size_gb(node)}Gi"},
                 persistent_volume_reclaim_policy="Retain",
                 storage_class_name=layout.storage_class(args.namespace),
                 # Reserves the volume for the node's own claim.

@@ -34,6 +34,7 @@ def _zones(value: Any) -> str | None:
 CHECKS: Final[Mapping[str, Check]] = {
     "zones": _zones,
     "disk_size_gb": between(1, LARGEST_GB),
+    "witness_size_gb": between(0, LARGEST_GB),
 }
 
 

@@ -56,7 +56,7 @@ def _of_controller(args: GlusterClusterArgs) -> list[tuple[str, str, dict[str, A
 
 def _objects(args: GlusterClusterArgs) -> tuple[tuple[str, str, dict[str, Any]], ...]:
     """Returns the API version, kind and spec of each object."""
-    pods = {"selector": {"matchLabels": dict(layout.shared_labels(args.environment))}}
+    pods = {"selector": {"matchLabels": layout.storage_selector(args.cluster_name, args.environment)}}
     alerts = {"groups": [rules.group(args.namespace, args.runbook_url)]}
     match args.monitoring:
         case "prometheus-operator":

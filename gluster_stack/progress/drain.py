@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from gluster_sidecar.contract import removal
 from gluster_sidecar.contract.amounts import size, storage_nodes
+from gluster_sidecar.contract.witnesses import is_witness
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.progress.estimate import Reported
@@ -26,7 +27,7 @@ class Moving:
             return ""
         rest = sum(filter(None, held))
         self._whole = max(self._whole, rest)
-        self._nodes |= {node for one in going for node in one if node}
+        self._nodes |= {node for one in going for node in one if node and not is_witness(node)}
         if not self._whole:
             return ""
         nodes = storage_nodes(self._nodes)

@@ -12,16 +12,19 @@ from gluster_sidecar.contract.amounts import about, coarse, size, storage_nodes
 from gluster_sidecar.contract.lists import brick_lines
 from gluster_sidecar.contract.moving import FILES_A_SECOND, MEGABYTES_A_SECOND, files_in_set, seconds_for
 from gluster_sidecar.contract.removal import Disk
+from gluster_sidecar.contract.third_copy import split_brain_first
+from gluster_sidecar.contract.witnesses import is_witness
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.connection import Object
+from gluster_stack.progress.witnesses import first_disks, new_disks
 
 
 @dataclass(frozen=True, slots=True)
 class Cost:
     text: str
-    possible: bool = True
-    """False if `up` would wait for room."""
+    is_warning: bool = False
+    """Set if `up` would wait for room or for an operator, or leave a risk."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,24 +41,29 @@ class Reported:
     """The used inodes of each member that reports them."""
     has_shared_disk: bool = False
     """Whether a member's usage includes the kubelet's files."""
+    split_brain: int = 0
+    """The number of entries in split-brain."""
+    unhealed: Sequence[str] = ()
+    """The names of some entries that no heal has mended."""
 
     def files_of(self, nodes: Sequence[int | None]) -> int:
         return files_in_set(self.inodes.get(node or 0) for node in nodes)
 
     def disks_of(self, one: Sequence[int | None]) -> list[Disk]:
-        return [self.disks.get(node or 0, Disk(None, None)) for node in one]
+        return [self.disks.get(node or 0, Disk(None, None)) for node in one if not is_witness(node)]
 
     def leaving_sets(self, args: GlusterClusterArgs) -> set[int]:
         """Returns the indices of the sets that an `up` with `args` removes."""
-        nodes = args.nodes()
+        nodes = args.members()
         leaving = self.disks.keys() - {node.number for node in nodes}
-        return removal.leaving_sets(self.sets, sum(not node.spare for node in nodes), leaving)
+        return removal.leaving_sets(self.sets, [node.number for node in nodes if not node.spare], leaving)
 
 
 def reported(maps: Sequence[Object]) -> Reported:
     """Parses the ConfigMaps. Raises one of `MALFORMED_OBJECT_ERRORS` if they are malformed."""
     sets, disks, planned = dict[int, list[int | None]](), dict[int, Disk](), None
     inodes, has_shared_disk = dict[int, int](), False
+    split_brain, unhealed = 0, list[str]()
     for item in maps:
         data = item.get("data") or {}
         match item["metadata"]["labels"][KIND_LABEL]:
@@ -64,6 +72,7 @@ def reported(maps: Sequence[Object]) -> Reported:
                     contract.parse_brick, brick_lines(data.get(StatusKey.BRICKS, ""))
                 ):
                     sets.setdefault(number, []).append(contract.node_of_host(brick.partition(":")[0]))
+                split_brain = int(data.get(StatusKey.SPLIT_BRAIN) or 0)
             case Kind.PLAN:
                 planned = contract.parse_nodes(data[PlanKey.NODES])
             case Kind.MEMBER:
@@ -72,31 +81,50 @@ def reported(maps: Sequence[Object]) -> Reported:
                 if data.get(MemberKey.INODES_USED):
                     inodes[int(data[MemberKey.NODE])] = int(data[MemberKey.INODES_USED])
                 has_shared_disk |= data.get(MemberKey.SHARED_DISK) == "true"
-    return Reported([*sets.values()], disks, planned, inodes, has_shared_disk)
+                unhealed += data.get(MemberKey.UNHEALED, "").splitlines()
+    return Reported([*sets.values()], disks, planned, inodes, has_shared_disk, split_brain, unhealed)
 
 
 def cost(now: Reported, args: GlusterClusterArgs) -> Cost | None:
-    """Returns the cost of an `up` with `args`, or None if it moves no data."""
+    """Returns the cost of an `up` with `args`, or None if it moves no data and adds no witness."""
     nodes = args.nodes()
     wanted = {node.number for node in nodes if not node.spare}
     if not now.sets:
+        if now.planned is None and (sets := len(args.witnesses())):
+            return Cost(first_disks(args, sets))
         if now.planned in (None, wanted):
             return None
         return Cost("How much data moves is not known: the sidecars do not report the volume's bricks.")
     estimate = _of_change(now, args, wanted)
+    if len(now.sets[0]) == 2 and now.split_brain:
+        first = split_brain_first(now.split_brain, now.unhealed, args.namespace)
+        return Cost(f"`up` would wait before it gives the sets a quorum: {first}", is_warning=True)
+    if len(now.sets[0]) == 2 and args.witnesses():
+        text = _of_witnesses(now, args)
+        estimate = replace(estimate, text=f"{text} {estimate.text}") if estimate else Cost(text)
     if estimate and now.has_shared_disk:
         return replace(estimate, text=f"{estimate.text} {_SHARED_DISK}")
     return estimate
 
 
 def _of_change(now: Reported, args: GlusterClusterArgs, wanted: set[int]) -> Cost | None:
-    if len(now.sets[0]) == 2 and args.replication == 3:
+    copies = len(now.disks_of(now.sets[0]))
+    if copies == 2 and args.replication == 3:
         return _of_third_copies(now, args)
-    added = -(-len(wanted) // len(now.sets[0])) - len(now.sets)
+    added = -(-len(wanted) // copies) - len(now.sets)
     if added > 0:
-        return _of_growth(now, wanted, added, args.disk_size_gb << 30)
+        growth = _of_growth(now, wanted, added, args.disk_size_gb << 30)
+        return Cost(f"{growth.text} It also adds {new_disks(args, added)}.") if args.witnesses() else growth
     going = now.leaving_sets(args)
     return _of_shrink(now, going) if going else None
+
+
+def _of_witnesses(now: Reported, args: GlusterClusterArgs) -> str:
+    files = coarse(sum(map(now.files_of, now.sets)))
+    return (
+        f"{first_disks(args, len(now.sets))} `up` waits until the names and attributes of about {files:,}"
+        " files are copied there. There is no way back to an earlier release."
+    )
 
 
 def _of_third_copies(now: Reported, args: GlusterClusterArgs) -> Cost:
@@ -132,14 +160,14 @@ def _of_growth(now: Reported, wanted: set[int], added: int, disk: int) -> Cost:
 def _of_shrink(now: Reported, going: set[int]) -> Cost:
     sets = [(i in going, now.disks_of(one)) for i, one in enumerate(now.sets)]
     found = removal.weigh([one for goes, one in sets if goes], [one for goes, one in sets if not goes])
-    nodes = storage_nodes(node for i in going for node in now.sets[i] if node)
+    nodes = storage_nodes(node for i in going for node in now.sets[i] if node and not is_witness(node))
     if found is None:
         return Cost(f"How much data moves off {nodes}, and whether there is room, {_UNKNOWN}.")
     if found.too_much:
         return Cost(
             f"There is no room for the data of {nodes}: {found.too_much}. `up` would wait for room and"
             " delete nothing. Keep nodeCount, delete files, or raise diskSizeGb (not counted here).",
-            possible=False,
+            is_warning=True,
         )
     files = sum(now.files_of(now.sets[i]) for i in going)
     return Cost(

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 import pulumi
 from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION
 from gluster_sidecar.contract.attachments import CLAIM_ANNOTATION, LEASE_LABEL
+from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.connection import Object
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
@@ -20,7 +21,7 @@ def say_multi_attached(about: pulumi.Resource, namespace: str, context: str | No
         path = f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
         try:
             return describe(Kubectl.find(context).items(path, {"labelSelector": LEASE_LABEL}))
-        except Unreadable:
+        except (Unreadable, *MALFORMED_OBJECT_ERRORS):
             return ""
 
     def say(text: str) -> None:

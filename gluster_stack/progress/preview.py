@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL
+from gluster_sidecar.contract import CLUSTER_LABEL, KIND_LABEL, NODE_LABEL
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.cluster import GlusterCluster
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
 from gluster_stack.progress.estimate import Cost, cost, reported
+from gluster_stack.progress.witnesses import shared_node
 
 
 def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | None = None) -> None:
@@ -21,11 +22,25 @@ def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | N
 
     def say(found: Cost | None) -> None:
         if found:
-            (pulumi.log.info if found.possible else pulumi.log.warn)(found.text, cluster)
+            (pulumi.log.warn if found.is_warning else pulumi.log.info)(found.text, cluster)
 
     # Pulumi waits for all outputs before it ends the program, which continues in the meantime.
-    found: pulumi.Output[Cost | None] = pulumi.Output.from_input(asyncio.to_thread(_find, args, context))
-    found.apply(say)
+    for find in (_find, _find_shared_node):
+        found: pulumi.Output[Cost | None] = pulumi.Output.from_input(asyncio.to_thread(find, args, context))
+        found.apply(say)
+
+
+def _find_shared_node(args: GlusterClusterArgs, context: str | None) -> Cost | None:
+    if len(args.witnesses()) != 1:  # more pairs have more nodes
+        return None
+    query = {"labelSelector": f"{CLUSTER_LABEL}={args.cluster_name},{NODE_LABEL}"}
+    try:
+        kubectl = Kubectl.find(context)
+        pods = kubectl.items(f"/api/v1/namespaces/{args.namespace}/pods", query)
+        warning = shared_node(kubectl.items("/api/v1/nodes", {"limit": "50"}), pods)
+    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
+        return None  # `_find` reports it
+    return Cost(warning, is_warning=True) if warning else None
 
 
 def _find(args: GlusterClusterArgs, context: str | None) -> Cost | None:

@@ -126,7 +126,7 @@ class Waiting:
             yield Message(show, progress)
         recovered = ready_owners(pods) - {trouble.subject for trouble in found}
         self._seen = Counter({key: looks for key, looks in self._seen.items() if key[0] not in recovered})
-        nodes = {node.controller for node in self.args.nodes()}
+        nodes = {node.controller for node in self.args.members()}
         for trouble in found:
             name, key = trouble.subject, (trouble.subject, trouble.cause)
             self._seen[key] += 1
@@ -207,7 +207,7 @@ class Waiting:
 
     @property
     def _controllers(self) -> Sequence[str]:
-        return [*(node.controller for node in self.args.nodes()), PLUGIN, HOLDER]
+        return [*(node.controller for node in self.args.members()), PLUGIN, HOLDER]
 
 
 def say_why(
@@ -232,7 +232,7 @@ def say_why(
     places: dict[str, pulumi.Resource] = {}
     for awaited in (cluster.plan, cluster.settled):
         awaited.id.apply(passed.add)
-    for node, component in zip(args.nodes(), cluster.nodes, strict=True):
+    for node, component in zip(args.members(), (*cluster.nodes, *cluster.witnesses), strict=True):
         places[node.controller] = component
         component.controller.id.apply(passed.add)
     waiting = Waiting(args, kubectl.items, passed)

@@ -101,10 +101,11 @@ def declare_member(
 
 def plan_data(args: GlusterClusterArgs, template_mark: pulumi.Input[str]) -> Mapping[str, pulumi.Input[str]]:
     """What the stack asks of the sidecars."""
-    nodes = args.nodes()
+    nodes, witnesses = args.nodes(), contract.format_nodes(node.number for node in args.witnesses())
     return {
         str(PlanKey.NODES): contract.format_nodes(node.number for node in nodes if not node.spare),
         str(PlanKey.SPARES): contract.format_nodes(node.number for node in nodes if node.spare),
+        **({str(PlanKey.WITNESSES): witnesses} if witnesses else {}),
         str(PlanKey.TEMPLATE): template_mark,
         str(PlanKey.OPTIONS): json.dumps(args.options(), sort_keys=True),
         str(PlanKey.GRACE): str(args.grace_seconds),
@@ -139,7 +140,7 @@ def declare_plan(
 
 def settle_minutes(args: GlusterClusterArgs) -> tuple[int, int]:
     """Returns how long the first `up`, and how long a later one, waits for the settled object."""
-    return JOIN_MINUTES, max(DRAIN_MINUTES, ROLL_MINUTES * len(args.nodes()))
+    return JOIN_MINUTES, max(DRAIN_MINUTES, ROLL_MINUTES * len(args.members()))
 
 
 def declare_settled(

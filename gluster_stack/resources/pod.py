@@ -14,6 +14,7 @@ import pulumi
 from gluster_sidecar import contract
 from gluster_sidecar.contract import jobs
 from gluster_sidecar.contract.settings import Identity, Settings
+from gluster_sidecar.contract.witnesses import pair_of
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
@@ -53,10 +54,11 @@ def pod_template(
     """`mark` is `mark_of(args)`, which the sidecars use to find outdated pods. `zone`, if given, restricts
     the pod to that zone. It prefers `node_name`."""
     labels = {**layout.selector(node, args.environment), **layout.node_labels(node, args.cluster_name)}
+    annotations = {**KEEPS_NODE, contract.TEMPLATE_ANNOTATION: mark}
+    if node.witness:  # a service mesh leaves out only pods on the host network by itself
+        labels, annotations = {**labels, **jobs.POD_LABELS}, {**annotations, **jobs.POD_ANNOTATIONS}
     return core.PodTemplateSpecArgs(
-        metadata=meta.ObjectMetaArgs(
-            labels=labels, annotations={**KEEPS_NODE, contract.TEMPLATE_ANNOTATION: mark}
-        ),
+        metadata=meta.ObjectMetaArgs(labels=labels, annotations=annotations),
         spec=_pod(args, node, _affinity(args, node, zone, node_name)),
     )
 
@@ -86,8 +88,9 @@ def _plain(value: Any) -> Any:
 def _pod(args: GlusterClusterArgs, node: layout.Node, affinity: core.AffinityArgs) -> core.PodSpecArgs:
     return core.PodSpecArgs(
         service_account_name=rbac.NAME,
-        # glusterd and bricks are reached by the addresses of the Kubernetes nodes, as in the original.
-        host_network=True,
+        # glusterd and bricks are reached by the addresses of the Kubernetes nodes, as in the original. A
+        # witness would find these ports taken.
+        host_network=None if node.witness else True,
         dns_policy="ClusterFirstWithHostNet",
         dns_config=impatient_dns(),
         # A variable for each Service would grow with the cluster.
@@ -241,9 +244,28 @@ def _affinity(
     return core.AffinityArgs(
         node_affinity=when_known(lambda name: preferring(name, fitting(args, zone)), node_name),
         pod_anti_affinity=core.PodAntiAffinityArgs(
-            required_during_scheduling_ignored_during_execution=[gluster_pods(), predecessor]
+            required_during_scheduling_ignored_during_execution=(
+                [predecessor] if node.witness else [gluster_pods(), predecessor]
+            ),
+            preferred_during_scheduling_ignored_during_execution=_apart(node) if node.witness else None,
         ),
     )
+
+
+def _apart(witness: layout.Node) -> list[core.WeightedPodAffinityTermArgs]:
+    """Keeps a witness away from its pair, and less so from the other copies, which may have replaced one of
+    them. With only two Kubernetes nodes, it joins the first of its pair."""
+    first, second = (
+        core.PodAffinityTermArgs(
+            label_selector=meta.LabelSelectorArgs(match_labels={"name": contract.pod_label_name(number)}),
+            topology_key=layout.HOSTNAME_KEY,
+        )
+        for number in pair_of(witness.number)
+    )
+    return [
+        core.WeightedPodAffinityTermArgs(weight=weight, pod_affinity_term=term)
+        for weight, term in ((90, first), (100, second), (20, gluster_pods()))
+    ]
 
 
 def gluster_pods() -> core.PodAffinityTermArgs:
@@ -261,9 +283,11 @@ def _mounts(args: GlusterClusterArgs, *, read_only: bool) -> list[core.VolumeMou
     ]
 
 
-def _port(name: str, number: int) -> core.ContainerPortArgs:
-    """Declares the port as a host port too, so that the scheduler prevents conflicts."""
-    return core.ContainerPortArgs(name=name, container_port=number, host_port=number, protocol="TCP")
+def _port(node: layout.Node, name: str, number: int) -> core.ContainerPortArgs:
+    """Declares a port of the host network as a host port too, so that the scheduler prevents conflicts."""
+    return core.ContainerPortArgs(
+        name=name, container_port=number, host_port=None if node.witness else number, protocol="TCP"
+    )
 
 
 def _glusterd(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
@@ -273,7 +297,10 @@ def _glusterd(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs
         image_pull_policy=args.image_pull_policy,
         args=list(DAEMON_COMMAND),
         env=[*environment(args.settings()), *_identity(node)],
-        ports=[_port("glusterd", contract.GLUSTERD_PORT), _port("brick", contract.BRICK_PORT_FIRST)],
+        ports=[
+            _port(node, "glusterd", contract.GLUSTERD_PORT),
+            _port(node, "brick", contract.BRICK_PORT_FIRST),
+        ],
         volume_mounts=[*_mounts(args, read_only=False), *empty_mounts(_DAEMON_WRITES)],
         # For /dev/fuse: replace-brick marks the new brick through a mount of its own and refuses with
         # "Fuse unavailable" without it (GlusterFS 11.1). All else runs with eleven capabilities.
@@ -289,7 +316,7 @@ def _sidecar(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
         image_pull_policy=args.image_pull_policy,
         args=list(SIDECAR_COMMAND),
         env=[*environment(args.settings()), *_identity(node)],
-        ports=[_port(HEALTH, contract.HEALTH_PORT)],
+        ports=[_port(node, HEALTH, contract.HEALTH_PORT)],
         volume_mounts=[
             *_mounts(args, read_only=True),  # invariant `hands-off-disks`: it never edits a disk
             *(core.VolumeMountArgs(name=_SCRATCH, mount_path=p, sub_path=s) for p, s in WRITTEN.items()),

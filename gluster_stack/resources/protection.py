@@ -7,6 +7,7 @@ from typing import Any, Final
 
 import pulumi
 from gluster_sidecar.contract.quantity import quantity
+from gluster_sidecar.contract.witnesses import is_witness
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
@@ -53,7 +54,13 @@ def refuse_smaller(name: str, say: Say) -> pulumi.ResourceHook:
         if old is not None and new is not None and new < old:
             size = int(before.removesuffix("Gi"))
             why = f"{change.name} has {size} already, and disks only grow"
-            problem = Problem("disk_size_gb", int(after.removesuffix("Gi")), why, size)
+            number = change.name.rpartition("-")[2]
+            problem = Problem(
+                "witness_size_gb" if is_witness(int(number)) else "disk_size_gb",
+                int(after.removesuffix("Gi")),
+                why,
+                size,
+            )
             refuse(f"the disk of {change.name} cannot be made smaller:", [problem], say)
 
     return pulumi.ResourceHook(

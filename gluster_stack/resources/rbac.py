@@ -35,6 +35,13 @@ RULES: Final[Rules] = (
     ),
     (
         "",
+        "pods/eviction",
+        (
+            "create",  # to move a witness away from its copies, within its set's disruption budget
+        ),
+    ),
+    (
+        "",
         "pods/binding",
         (
             "create",  # to start a new client beside the old one, without preemption
@@ -66,6 +73,16 @@ RULES: Final[Rules] = (
             "patch",  # a node's report, `settled`, the finalizer
             "create",  # a missing member, deleted by hand or by an interrupted destroy
             "delete",  # ... if it is not wanted, so that it disappears once its node is drained
+        ),
+    ),
+    (
+        "policy",
+        "poddisruptionbudgets",
+        (
+            "list",  # whether each replica set has its budget
+            "create",  # for a new set
+            "patch",  # for a set whose storage nodes have changed
+            "delete",  # for a set that has left
         ),
     ),
     (

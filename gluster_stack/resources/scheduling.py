@@ -1,4 +1,4 @@
-"""Where pods may run, and the disruption budget, priority and policy that protect the nodes' pods."""
+"""Where pods may run, and the priority and policy that protect the nodes' pods."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar.contract import CLIENT, jobs, kubelet
+from gluster_sidecar.contract.driver import ZONE_LABEL
 from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
-from pulumi_kubernetes.policy import v1 as policy
 from pulumi_kubernetes.scheduling import v1 as scheduling
 
 from gluster_stack import layout
@@ -18,7 +18,6 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
 from gluster_stack.values.outputs import when_known
 
-BUDGET_NAME: Final = "gluster"
 QUOTA_NAME: Final = "gluster-critical-pods"
 CRITICAL: Final = "system-node-critical"
 """The only class that also protects from the kernel: the kubelet gives its containers the OOM score -997.
@@ -39,7 +38,7 @@ CLIENT_NOT_PREEMPTED: Final = "a client is not preempted by its successor of ano
 
 ARCHITECTURE_KEY: Final = "kubernetes.io/arch"
 OS_KEY: Final = "kubernetes.io/os"
-ZONE_KEY: Final = "topology.kubernetes.io/zone"
+ZONE_KEY: Final = ZONE_LABEL
 NO_NODES: Final = kubelet.NO_NODES
 
 
@@ -109,24 +108,14 @@ def _only(wanted: list[core.NodeSelectorRequirementArgs]) -> core.NodeAffinityAr
 def declare_scheduling(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
-    """Declares the budget, policies, class and quota, which must exist before the pods are created."""
+    """Declares the policies, class and quota, which must exist before the pods are created."""
     labels = layout.cluster_labels(args.cluster_name)
-    budget = policy.PodDisruptionBudget(
-        f"{name}-budget",
-        metadata=meta.ObjectMetaArgs(name=BUDGET_NAME, namespace=args.namespace, labels=labels),
-        spec=policy.PodDisruptionBudgetSpecArgs(
-            # A pod is Ready when its brick is in sync. So draining Kubernetes nodes one by one waits for the
-            # heals in between and never takes a second copy down.
-            max_unavailable=1,
-            selector=meta.LabelSelectorArgs(match_labels=dict(layout.shared_labels(args.environment))),
-        ),
-        opts=opts,
+    of_nodes = _no_preemption(
+        args, layout.storage_selector(args.cluster_name, args.environment), NOT_PREEMPTED
     )
-    of_nodes = _no_preemption(args, dict(layout.shared_labels(args.environment)), NOT_PREEMPTED)
     of_clients = _no_preemption(args, {"name": CLIENT}, CLIENT_NOT_PREEMPTED)
     clients_policy = layout.client_preemption_policy(args.namespace)
     guards = (
-        budget,
         *declare_policy(
             f"{name}-preemption", layout.preemption_policy(args.namespace), labels, of_nodes, opts
         ),

@@ -8,7 +8,7 @@ from typing import Any
 
 from lab.images import PRODUCT
 from lab.settings import NAMESPACE
-from tests.e2e.harness import Stack, wait_for
+from tests.e2e.harness import WITNESSES, Stack, wait_for
 from tests.sidecar.csi.machine import ABORT_MOUNTS
 
 PLACE = "/mnt/volume"
@@ -121,9 +121,10 @@ class App:
 
 
 def free_machines(stack: Stack) -> list[int]:
-    """Returns the machines without a brick, where client failures stay separate from member failures."""
-    taken = {stack.machine(pod) for pod in stack.pods()}
-    return [number for number in stack.lab.ready() if number not in taken]
+    """Returns the machines without a brick, where client failures stay separate from member failures. If
+    witnesses have all others, it returns theirs."""
+    others = {*stack.lab.ready()} - {*map(stack.machine, stack.pods())}
+    return sorted(others - {*map(stack.machine, stack.pods(WITNESSES))} or others)
 
 
 def on_machine(stack: Stack, machine: int, script: str) -> str:

@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from gluster_sidecar.contract import KIND_LABEL, settled_mark
+from gluster_sidecar.contract import KIND_LABEL, node_of_host, settled_mark
+from gluster_sidecar.contract.witnesses import is_witness
 
 from lab import classes
 from lab.cluster import Lab
@@ -28,7 +29,8 @@ ROOT = Path(__file__).resolve().parents[2]
 STORAGE_CLASS = os.environ.get("LAB_STORAGE_CLASS", "")
 """The class of `lab.classes` that provides the disks of every stack. Empty for Google's disks."""
 SAMPLE_APP = "deployment/gluster-sample-app"
-GLUSTER_PODS = ("get", "pods", "-l", "role=gluster", "-o", "name")
+WITNESSES = "role=gluster-witness"
+GLUSTER_PODS = ("get", "pods", "-l", "role in (gluster,gluster-witness)", "-o", "name")
 CLIENT_PODS = ("get", "pods", "-l", "name=gluster-client", "-o", "name")
 CLIENT = "hostname; cat /etc/hosts; grep -h '^\\[.*] [WE] ' /var/log/glusterfs/clients/*.log | tail -n 60"
 PROJECT_FILES = (
@@ -223,8 +225,9 @@ class Stack:
         return dict(json.loads(self.command("status", "-o", "json")))
 
     def in_sync(self) -> int:
-        """How many bricks are known to have every write."""
-        return len(self.data("gluster-status", "whole").split())
+        """How many copies are known to have every write, less one for each witness that is not."""
+        bricks, known = (self.data("gluster-status", key).split() for key in ("bricks", "whole"))
+        return len(known) - sum(is_witness(node_of_host(word)) for word in bricks)
 
     def app(self, script: str) -> str:
         """Runs a shell script in the sample app."""

@@ -243,7 +243,7 @@ class Agent:
         templates = {found.template for node, found in controllers.items() if node in self.plan.named}
         holds = not self.refuses("no-settle") and (
             self.plan.named <= self.members.keys() & controllers.keys() & claims.keys()
-            and self.plan.nodes <= self.volume
+            and self.plan.with_bricks <= self.volume
             and not self.leaving & self.volume
             and not self.outdated
             and not any(map(_is_bad, self.pods))

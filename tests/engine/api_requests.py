@@ -31,6 +31,7 @@ from gluster_sidecar.common.kube.event_recorder import EventRecorder
 from gluster_sidecar.common.kube.events import Events
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.workloads import workload_pod
+from gluster_sidecar.common.model import Brick, Volume
 from gluster_sidecar.contract import Kind, MemberKey
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.csi.holder.hosts_file import watch_members
@@ -40,7 +41,13 @@ from gluster_sidecar.storage_node.controller.execute import Executor
 from gluster_sidecar.storage_node.controller.job_watcher import JobWatcher
 from gluster_sidecar.storage_node.controller.publish.writer import Writer
 from gluster_sidecar.storage_node.controller.workload_watcher import bind
-from gluster_sidecar.storage_node.planner.actions import DeletePod, LiftFinalizer, NoteBalanced, RemakeMember
+from gluster_sidecar.storage_node.planner.actions import (
+    DeletePod,
+    LiftFinalizer,
+    MoveWitness,
+    NoteBalanced,
+    RemakeMember,
+)
 
 from gluster_stack.resources import csi_driver, rbac
 from tests.sidecar.world import World
@@ -179,6 +186,20 @@ def an_outdated_pod_is_recreated(site: Site) -> None:
     site.executor().apply(DeletePod(name, uid))
 
 
+def a_witness_is_moved(site: Site) -> None:
+    name = _pod(site, {})
+    uid = site.admin.get(f"{site.core}/pods/{name}")["metadata"]["uid"]
+    site.executor().apply(MoveWitness(1001, name, uid))
+
+
+def the_budgets_follow_the_sets(site: Site) -> None:
+    writer = Writer(site.settings, site.api)
+    owner = site.admin.get(f"{site.core}/configmaps/{contract.STATUS_NAME}")
+    for nodes in ((1, 2, 3, 4), (1, 5)):
+        bricks = tuple(Brick(site.settings.host(node), "/data/brick") for node in nodes)
+        writer.write_budgets(Volume("data", True, 2, bricks), owner)
+
+
 def a_new_client_is_started(site: Site) -> None:
     pod = workload_pod(site.admin.get(f"{site.core}/pods/{_pod(site, {})}"))
     bind(site.api, site.namespace, replace(pod, machine="machine"))
@@ -302,6 +323,8 @@ DUTIES: dict[str, Sequence[Callable[[Site], None]]] = {
         an_event,
         a_job_that_cannot_start_is_ended,
         a_new_client_is_started,
+        a_witness_is_moved,
+        the_budgets_follow_the_sets,
     ),
     "holder": (where_the_members_are, who_serves_the_volume, an_event),
 }

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 
+from gluster_sidecar.contract.witnesses import witness_of
+
 from tests.engine.agent import LOST, VOLUME
 from tests.engine.project import Project
 
@@ -40,10 +42,18 @@ def volume(project: Project) -> list[int]:
     return found
 
 
+def members(count: int) -> list[int]:
+    """Returns the numbers of `count` storage nodes and of their witnesses."""
+    return [*range(1, count + 1), *map(witness_of, range(1, count + 1, 2))]
+
+
+def disks_of(count: int, prefix: str = "gluster-persistent-storage") -> set[str]:
+    return {f"{prefix}-node-{n}-disk" for n in members(count)}
+
+
 def holds(project: Project, count: int) -> None:
     """Asserts that the stack has exactly the resources of `count` nodes, and that no disk was ever lost."""
-    nodes = list(range(1, count + 1))
     assert not (project.folder / LOST).exists(), (project.folder / LOST).read_text()
     project.unchanged()
-    assert volume(project) == nodes
-    assert set(project.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in nodes}
+    assert volume(project) == members(count)
+    assert set(project.disks()) == disks_of(count)

@@ -19,6 +19,11 @@ NEEDED = {
     "sidecar: pods list": ["who_is_there", "a_job_that_cannot_start_is_ended"],
     "sidecar: pods watch": ["who_is_there"],
     "sidecar: pods delete": ["an_outdated_pod_is_recreated"],
+    "sidecar: pods/eviction create": ["a_witness_is_moved"],
+    **{
+        f"sidecar: poddisruptionbudgets {verb}": ["the_budgets_follow_the_sets"]
+        for verb in ("list", "create", "patch", "delete")
+    },
     "sidecar: pods/binding create": ["a_new_client_is_started"],
     "sidecar: replicationcontrollers list": ["which_template_a_node_has"],
     "sidecar: replicationcontrollers watch": ["which_template_a_node_has"],

@@ -81,7 +81,7 @@ def test_a_cluster_lives_on_disks_of_a_class(project: Project) -> None:
     plane.kubectl("annotate", *lost, "gluster-stack.dev/disk-lost=yes")
     plane.kubectl("delete", *lost, "--wait=false")
     plane.kubectl("delete", "pod", "-l", "name=gluster-node-2", "-n", project.namespace, "--wait=false")
-    wait_for("its claim has gone", lambda: claims(project).keys() == {"gluster-1"})
+    wait_for("its claim has gone", lambda: claims(project).keys() == {"gluster-1", "gluster-1001"})
 
     project.configure(nodeCount=4, diskSizeGb=20)
     planned = project.steps()
@@ -90,10 +90,10 @@ def test_a_cluster_lives_on_disks_of_a_class(project: Project) -> None:
     assert "gluster-2" in planned["create"]
     project.go().ok()
     sizes = {claim["spec"]["resources"]["requests"]["storage"] for claim in claims(project).values()}
-    assert (len(claims(project)), sizes) == (4, {"20Gi"})
+    assert (len(claims(project)), sizes) == (6, {"20Gi", "10Gi"})
 
     project.configure(nodeCount=2)
     project.go().ok()
-    assert claims(project).keys() == {"gluster-1", "gluster-2"}
+    assert claims(project).keys() == {"gluster-1", "gluster-2", "gluster-1001"}
     project.run("destroy", "--skip-preview").ok()
     project.has_gone()

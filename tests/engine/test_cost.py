@@ -27,8 +27,9 @@ def test_a_preview_of_a_shrink_tells_what_moves_and_whether_there_is_room(projec
     project.configure(nodeCount=4, sampleApp=False)
     project.go().ok()
     bricks = [
-        contract.format_brick((n + 1) // 2, f"{contract.host_name(n, project.namespace)}:/data/brick", True)
-        for n in range(1, 5)
+        contract.format_brick(number, f"{contract.host_name(n, project.namespace)}:/data/brick", True)
+        for number, nodes in ((1, (1, 2, 1001)), (2, (3, 4, 1002)))
+        for n in nodes
     ]
     report(project, contract.STATUS_NAME, {StatusKey.BRICKS: "\n".join(bricks)})
     project.configure(nodeCount=2)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.engine.project import Project
+from tests.engine.stack_state import disks_of
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -105,7 +106,7 @@ def test_where_disks_are_protected_nothing_is_deleted(project: Project) -> None:
     project.unchanged()
     project.configure(nodeCount=2)
     project.go().ok()
-    assert set(project.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2)}
+    assert set(project.disks()) == disks_of(2)
     project.run("destroy", "--skip-preview").ok()
     project.has_gone()
 

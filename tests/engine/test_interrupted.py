@@ -12,14 +12,13 @@ import pytest
 
 from tests.engine.agent import WAITS
 from tests.engine.project import Project
-from tests.engine.stack_state import draining, field, take_over
+from tests.engine.stack_state import disks_of, draining, field, members, take_over
 from tests.standins.control_plane import output_of
 from tests.standins.workbench import Done
 from tests.waiting import wait_for
 
 pytestmark = pytest.mark.lab
 
-ALL = {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2, 3, 4)}
 FLAGS = ("--continue-on-error",)
 Interrupt = Callable[[Project, "Popen[str]"], None]
 
@@ -47,9 +46,9 @@ def deleting(project: Project) -> bool:
 
 
 def nothing_lost(project: Project) -> None:
-    assert set(project.disks()) == ALL
+    assert set(project.disks()) == disks_of(4)
     kinds = {name for name in project.everything() if name.startswith("ReplicationController/")}
-    assert kinds == {f"ReplicationController/gluster-{n}" for n in (1, 2, 3, 4)}
+    assert kinds == {f"ReplicationController/gluster-{n}" for n in members(4)}
 
 
 def interrupted(
@@ -87,7 +86,7 @@ def test_an_interrupted_shrink_deletes_nothing_and_resumes(
         nothing_lost(four)
     four.go(*next_up).ok()
     four.unchanged()
-    assert set(four.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2)}
+    assert set(four.disks()) == disks_of(2)
     four.run("destroy", "--skip-preview").ok()
     four.has_gone()
 
@@ -117,7 +116,7 @@ def test_reverting_a_shrink_midway_keeps_the_nodes(four: Project) -> None:
         interrupted(four, press_ctrl_c, "up")
         nothing_lost(four)
     four.go().ok()
-    assert set(four.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2)}
+    assert set(four.disks()) == disks_of(2)
 
 
 @pytest.mark.thorough
@@ -180,7 +179,7 @@ def interrupted_once(project: Project, interrupt: Interrupt, known: set[str], *f
 def in_order(project: Project) -> None:
     """Asserts that each node's resources are deleted in order: member, controller, claim, disk."""
     there = project.everything()
-    for n in (1, 2, 3, 4):
+    for n in members(4):
         chain = (
             f"ConfigMap/gluster-member-{n}",
             f"ReplicationController/gluster-{n}",
@@ -189,7 +188,7 @@ def in_order(project: Project) -> None:
         )
         held = [name in there for name in chain]
         assert held == sorted(held), dict(zip(chain, held, strict=True))
-        assert n > 2 or all(held)
+        assert n not in members(2) or all(held)
 
 
 @pytest.mark.thorough
@@ -207,4 +206,4 @@ def test_a_shrink_resumes_after_an_interruption_at_any_resource(four: Project) -
             break
     assert len(known) >= 2 * 6, known
     four.unchanged("--refresh")
-    assert set(four.disks()) == {f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2)}
+    assert set(four.disks()) == disks_of(2)

@@ -35,7 +35,7 @@ def test_only_a_cluster_with_ipv4_first_gets_disks(
         if services.startswith(IPV4):
             with project.agent():
                 project.go().ok()
-            assert len(project.disks()) == 2
+            assert len(project.disks()) == 3
         else:
             assert "Traceback" not in project.go().failed(IPV4_ONLY).text
             assert project.disks() == {}

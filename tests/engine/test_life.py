@@ -8,6 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.engine.project import Project
+from tests.engine.stack_state import disks_of
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -43,7 +44,7 @@ def test_growth_only_adds_and_a_spare_becomes_a_node(project: Project) -> None:
     names = {
         name.removesuffix("-disk").removesuffix("-hold").removesuffix("-volume") for name in planned["create"]
     }
-    assert {name[-1] for name in names} == {"4", "5"}
+    assert {name.rpartition("-")[2] for name in names} == {"4", "5", "1002"}
     project.go().ok()
     project.unchanged("--refresh")
     assert before.items() <= project.everything().items()
@@ -61,8 +62,8 @@ def test_a_settings_change_touches_only_the_expected_resources(project: Project)
     settings: dict[str, tuple[object, dict[str, list[str]]]] = {
         "profile": ("small-files", {"update": ["gluster-plan", "gluster-settled"]}),
         "graceSeconds": (600, {"update": ["gluster-plan", "gluster-settled"]}),
-        "sleepSeconds": (9, {"update": ["gluster-1", "gluster-2", "gluster-plan", "gluster-settled"]}),
-        "snapshotHours": (6, {"create": [f"gluster-{of}snapshots" for of in ("1-", "2-", "")]}),
+        "sleepSeconds": (9, {"update": [f"gluster-{of}" for of in (1, 2, 1001, "plan", "settled")]}),
+        "snapshotHours": (6, {"create": [f"gluster-{of}snapshots" for of in ("1-", "2-", "1001-", "")]}),
     }
     planned: dict[str, set[str]] = {}
     for setting, (value, touched) in settings.items():
@@ -143,7 +144,7 @@ def test_two_stacks_in_two_namespaces_leave_each_other_alone(project: Project, n
     project.unchanged("--refresh")
     other.run("destroy", "--skip-preview").ok()
     after = project.everything()
-    assert {name for name in before if name not in after} == {"second-node-1-disk", "second-node-2-disk"}
+    assert {name for name in before if name not in after} == disks_of(2, "second")
     project.unchanged("--refresh")
 
 

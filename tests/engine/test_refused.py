@@ -66,7 +66,7 @@ def test_a_destroy_names_the_command_that_lets_it_end_without_sidecars(four: Pro
     with four.refused("no-release"):
         with four.start("destroy", "--skip-preview") as process:
             wait_for("the plan is deleted", lambda: "ConfigMap/gluster-plan" not in four.everything())
-            assert len(four.disks()) == 4
+            assert len(four.disks()) == 6
             words = ("abandon", "--namespace", four.namespace)
             command = four.plane.inside(sys.executable, "-m", "gluster_sidecar.cli", *words, "--yes")
             subprocess.run(command, env=four.env, check=True)
@@ -143,9 +143,9 @@ def test_an_old_checkpoint_deletes_nothing_that_is_needed(project: Project) -> N
     # The old settings drain nodes 3 and 4. They remain, because Pulumi does not know them.
     project.configure(nodeCount=2)
     project.go().ok()
-    assert volume(project) == [1, 2]
+    assert volume(project) == [1, 2, 1001]
     assert set(project.disks()) == set(before) & set(project.disks())
-    assert len(project.disks()) == 4
+    assert len(project.disks()) == 6
     project.run("stack", "import", "--file", str(new)).ok()
     project.go().ok()
     holds(project, 2)

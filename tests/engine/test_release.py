@@ -36,8 +36,9 @@ def test_the_state_of_the_first_release_is_adopted(project: Project) -> None:
     project.variables["KUBECONFIG"] = "/nowhere/kubeconfig"
     project.run("stack", "import", "--file", str(state)).ok()
     planned = project.steps("--refresh=false")
-    # The sample app was a bare pod, and is now a Deployment. The pods had a priority class of their own.
-    assert sorted(planned.pop("delete")) == ["gluster-priority", SAMPLE_APP]
+    # The sample app was a bare pod, and is now a Deployment. The pods had a priority class of their own,
+    # and one disruption budget.
+    assert sorted(planned.pop("delete")) == ["gluster-budget", "gluster-priority", SAMPLE_APP]
     planned["create"].remove(SAMPLE_APP)
     assert not planned.keys() - {"create", "update"}, planned
     existing = {resource["urn"].rpartition("::")[2] for resource in held}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
+from gluster_sidecar.contract import CLUSTER_LABEL
 
 from gluster_stack.resources import scheduling
 from tests.engine.project import Project
@@ -34,9 +35,10 @@ def test_old_pods_are_not_preempted(project: Project) -> None:
         status = {"conditions": [{"type": "DisruptionTarget", "status": "True", "reason": reason}]}
         return attempt(project, "pod", pod, "--subresource=status", "-p", json.dumps({"status": status}))
 
+    ours = f"{CLUSTER_LABEL}=glusterfs-cluster,environment=test"
     for pod, labels, priority in (
-        ("old", "role=gluster,environment=test", "system-cluster-critical"),
-        ("new", "role=gluster,environment=test", scheduling.CRITICAL),
+        ("old", ours, "system-cluster-critical"),
+        ("new", ours, scheduling.CRITICAL),
         ("other", "role=web", "system-cluster-critical"),
     ):
         overrides = f"--overrides={json.dumps({'spec': {'priorityClassName': priority}})}"

@@ -36,8 +36,8 @@ SIDECAR = "python3 -m gluster_sidecar >>/var/log/sidecar.log 2>&1 & echo $! > /r
 
 
 def address(node: int) -> str:
-    """Returns the IP address of the node's machine."""
-    return f"10.9.0.{10 + node}"
+    """Returns the IP address of the node's machine. Those of witnesses begin at .111."""
+    return f"10.9.0.{10 + node % 900}"
 
 
 @dataclass

@@ -36,6 +36,7 @@ from gluster_sidecar.contract import (
     settled_mark,
 )
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import ROLE_SUFFIX, is_witness
 
 from lab import rootfs
 from lab import tools as lab_tools
@@ -63,6 +64,11 @@ def declared(
     """Returns the manifest of a Kubernetes object."""
     meta = {"name": name, "namespace": "default", "labels": labels, "finalizers": list(finalizers)}
     return {"apiVersion": "v1", "kind": kind, "metadata": meta, **rest}
+
+
+def copies_of(nodes):
+    """Returns the plan's `nodes`, which leave out the witnesses."""
+    return format_nodes(node for node in nodes if not is_witness(node))
 
 
 def guarded(node: int) -> list[dict[str, Any]]:
@@ -178,11 +184,17 @@ class Pool(Machines):
     def announce(self, node: int, *, ready: bool = True) -> None:
         """Writes the node's pod and its status, as a kubelet would. `ready` sets the Ready condition."""
         name = self.pod_name(node)
-        labels = {"role": "gluster", "environment": "test", NODE_LABEL: str(node)}
+        role = "gluster" + ROLE_SUFFIX * is_witness(node)
+        labels = {"role": role, "environment": "test", NODE_LABEL: str(node)}
         spec = {"nodeName": f"kn{node}", "containers": [{"name": "x", "image": "x"}]}
         self.apply(declared("Pod", name, labels, spec=spec))
         condition = {"type": "Ready", "status": str(ready)}
-        status = {"phase": "Running", "hostIP": address(node), "conditions": [condition]}
+        status = {
+            "phase": "Running",
+            "hostIP": address(node),
+            "podIP": address(node),
+            "conditions": [condition],
+        }
         self.kubectl(
             "patch", "pod", name, "--subresource=status", "--type=merge", "-p", json.dumps({"status": status})
         )
@@ -203,7 +215,9 @@ class Pool(Machines):
             data = {MemberKey.NODE: str(node), **({MemberKey.SPARE: "true"} if node in spares else {})}
             labels = {KIND_LABEL: Kind.MEMBER, NODE_LABEL: str(node)}
             objects.append(declared("ConfigMap", member_name(node), labels, (DRAIN_FINALIZER,), data=data))
-        wanted = {PlanKey.NODES: format_nodes(nodes), PlanKey.SPARES: format_nodes(spares)}
+        wanted = {PlanKey.NODES: copies_of(nodes), PlanKey.SPARES: format_nodes(spares)}
+        if witnesses := format_nodes(filter(is_witness, nodes)):
+            wanted[PlanKey.WITNESSES] = witnesses
         if grace is not None:
             wanted[PlanKey.GRACE] = str(grace)
         if third_copy:
@@ -240,7 +254,7 @@ class Pool(Machines):
 
     def is_settled(self, *nodes: int) -> bool:
         plan, said = self.data(PLAN_NAME), self.data(SETTLED_NAME).get(SettledKey.SETTLED)
-        return plan.get("nodes") == format_nodes(nodes) and said == settled_mark(plan)
+        return plan.get("nodes") == copies_of(nodes) and said == settled_mark(plan)
 
 
 @contextmanager

@@ -83,10 +83,11 @@ class Answers(Cli):
 
 
 class Stored:
-    """Our ConfigMaps and the clients' EndpointSlice."""
+    """Our ConfigMaps, the disruption budgets and the clients' EndpointSlice."""
 
     def __init__(self, nodes: range) -> None:
         self.maps: dict[str, Object] = {}
+        self.budgets: list[Object] = []
         self.slice: Object = {"metadata": {}}
         everything = format_bricks(map(brick, nodes))
         notes = dict.fromkeys(("whole", "balanced", "rebalanceBricks"), everything)
@@ -109,10 +110,15 @@ class Stored:
             self._add(contract.member_name(node), Kind.MEMBER, alike | own)
 
     def _add(self, name: str, kind: Kind, data: Mapping[str, str]) -> None:
-        meta = {"name": name, "resourceVersion": "1", "labels": {contract.KIND_LABEL: kind}}
+        meta = {"name": name, "uid": name, "resourceVersion": "1", "labels": {contract.KIND_LABEL: kind}}
         self.maps[name] = {"metadata": meta | {"finalizers": [contract.DRAIN_FINALIZER]}, "data": data}
 
-    def get(self, path: str) -> Object:
+    def create(self, path: str, budget: Object) -> None:
+        self.budgets.append(budget)
+
+    def get(self, path: str, query: object = None) -> Object:
+        if path.endswith("/poddisruptionbudgets"):
+            return {"items": self.budgets}
         return self.maps.get(path.rpartition("/")[2], self.slice)
 
     def merge(self, path: str, change: Object) -> None:

@@ -28,6 +28,8 @@ from gluster_sidecar.common.model import (
 )
 from gluster_sidecar.contract import MemberState, Stage, format_nodes, host_name
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.third_copy import ARBITER
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.planner.shrink import with_found
@@ -109,6 +111,7 @@ class World:
     """By node, the addresses that connect without encryption and cannot encrypt."""
     plain_before: dict[int, frozenset[str]] = field(default_factory=dict)
     """Like `plain`, for addresses that will encrypt once the node's pod is replaced."""
+    open_zones: dict[str, str] = field(default_factory=dict)
     now: datetime = START
     done: list[do.Step] = field(default_factory=list)
     tasks: int = 0
@@ -124,6 +127,7 @@ class World:
                 ready=True,
                 terminating=False,
                 template=self.template,
+                node_name=f"kn{node}",
             )
             self.living.add(node)
             self.controllers[node] = Guarded(template=self.template)
@@ -136,8 +140,11 @@ class World:
 
     def want(self, *nodes: int) -> None:
         """As `pulumi up`: new members first, then the plan, then the deletions."""
+        witnesses = frozenset(filter(is_witness, nodes))
         self.plan = Plan(
-            frozenset(nodes),
+            frozenset(nodes) - witnesses,
+            witnesses=witnesses,
+            third_copy=ARBITER if witnesses else "",
             spares=frozenset(self.spares),
             template=self.template,
             options=self.options,
@@ -218,6 +225,7 @@ class World:
             ),
             controllers=dict(self.controllers),
             claims=dict(self.claims),
+            open_zones=self.open_zones,
         )
         if volume is not None and volume.removal is not None:
             volume = replace(volume, removal=with_found(cluster, volume.removal))

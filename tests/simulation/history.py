@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import witness_of
 
 from tests.simulation.cluster import SimulatedCluster
 from tests.simulation.node import Hung, Node, Sidecar, node_of
@@ -19,7 +20,9 @@ FAULTS: Final = (
 
 
 class History:
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, *, witnessed: bool = True) -> None:
+        self.witnessed = witnessed
+        """Whether pairs get witnesses, as they do since 0.5.0."""
         self.random = random.Random(seed)
         self.replication = self.random.choice((2, 2, 3))
         arbiter = self.replication == 3 and self.random.random() < 0.3
@@ -34,11 +37,16 @@ class History:
         self.todo: list[Callable[[], None]] = []
         self.ask()
 
+    @property
+    def with_bricks(self) -> frozenset[int]:
+        has_witnesses = self.witnessed and self.replication == 2
+        return self.wanted.union(map(witness_of, self.wanted) if has_witnesses else ())
+
     # -- the operator
 
     def ask(self) -> None:
         """Queues a `pulumi up`: new members, the plan, the deletions. It may be interrupted between them."""
-        wanted, spares, template = self.wanted, self.spares, self.template
+        wanted, spares, template = self.with_bricks, self.spares, self.template
         cluster = self.cluster
 
         def add() -> None:

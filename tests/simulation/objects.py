@@ -18,6 +18,8 @@ from gluster_sidecar.contract import (
     member_name,
 )
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.third_copy import ARBITER
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node import planner
 
 from tests.simulation.pool import GlusterPool
@@ -111,13 +113,15 @@ class Objects:
         self.guarded = {n: replace(found, template=template) for n, found in self.guarded.items()}
 
     def want(self, nodes: frozenset[int], spares: frozenset[int], template: str) -> None:
+        witnesses = frozenset(filter(is_witness, nodes))
         self.plan = Plan(
-            nodes,
+            nodes - witnesses,
             spares,
             template,
             grace_seconds=600,
             mark=f"{format_nodes(nodes)}@{template}",
-            third_copy=self.third_copy,
+            third_copy=ARBITER if witnesses else self.third_copy,
+            witnesses=witnesses,
         )
 
     def delete_member(self, number: int) -> None:
@@ -142,6 +146,6 @@ class Objects:
         if document is None or not document.terminating:
             return
         del self.documents[number]
-        if self.plan is None or number not in self.plan.nodes | self.plan.spares:
+        if self.plan is None or number not in self.plan.named:
             assert not self.guarded[number].bricks, "Pulumi would meet the guard"
             del self.gluster.nodes[number], self.pods[number], self.guarded[number]

@@ -16,10 +16,10 @@ def converged(history: History) -> str:
     if shared is None or shared.volume is None or not shared.volume.started:
         return "no started volume"
     holders = [brick for brick in shared.volume.bricks if history.gluster.up(brick)]
-    wanted = len(history.wanted)
+    wanted = len(history.with_bricks)
     if len(holders) != wanted or len(shared.volume.bricks) != wanted:
         return f"{len(holders)} of {wanted} bricks serve: {[b.id for b in shared.volume.bricks]}"
-    if set(cluster.documents) != history.wanted | history.spares:
+    if set(cluster.documents) != history.with_bricks | history.spares:
         return f"members {sorted(cluster.documents)}"
     if old := [n for n, pod in cluster.pods.items() if pod.template != history.template]:
         return f"pods {old} are of an older template"

@@ -118,6 +118,13 @@ class GlusterPool(Machines):
                 pairs = zip(volume.sets, self._make(me, bricks), strict=True)
                 now = tuple(brick for copies, third in pairs for brick in (*copies, third))
                 shared.volume = replace(volume, bricks=now, replica=3, arbiter=arbiter)
+            case do.RemoveArbiters(_, bricks):
+                _must(volume.removal is None and not spreads, "a task runs")
+                _must(bricks == tuple(one[-1].id for one in volume.sets), "not the last of each set")
+                for brick in bricks:
+                    self.end_brick(self.nodes[node_of(brick)])
+                pairs = tuple(brick for brick in volume.bricks if brick.id not in bricks)
+                shared.volume = replace(volume, bricks=pairs, replica=2, arbiter=False)
             case do.ReplaceBrick(_, old, new):
                 _must(volume.removal is None and not spreads, "a task runs")
                 (made,) = self._make(me, (new,))

@@ -13,9 +13,9 @@ from tests.simulation.outcomes import FIRST, HISTORIES, stuck
 BLOCKS = 8
 
 
-def play(seed: int) -> None:
+def play(seed: int, *, witnessed: bool = True) -> None:
     """Runs one history. Raises AssertionError with the seed and the end of the log."""
-    history = History(seed)
+    history = History(seed, witnessed=witnessed)
     try:
         history.run(80)
         history.settle()
@@ -33,4 +33,4 @@ def test_no_acknowledged_write_is_lost_and_the_cluster_converges(block: int) -> 
 
 
 def test_a_half_made_copy_that_took_writes_alone_is_left_to_an_operator() -> None:
-    play(530)
+    play(530, witnessed=False)

@@ -1,4 +1,4 @@
-"""Random histories in which two copies become three, or a set is lost and recovered."""
+"""Random histories in which two copies get a witness or become three, or a set is lost and recovered."""
 
 from dataclasses import replace
 
@@ -15,10 +15,10 @@ pytestmark = pytest.mark.slow
 BLOCKS = 4
 
 
-def in_use(block):
+def in_use(block, witnessed=True):
     """Yields settled clusters with some writes."""
     for seed in range(FIRST + block, FIRST + HISTORIES // 4, BLOCKS):
-        history = History(seed)
+        history = History(seed, witnessed=witnessed)
         history.settle()
         for index in range(6):
             history.gluster.write(index, 0)
@@ -32,23 +32,36 @@ def assert_converges(history):
     assert not (why := stuck(history)), f"{why}; they say {waits}\n{history.story()}"
 
 
+def assert_reshapes_among_faults(history):
+    history.ask()
+    history.calm, history.keeps_size = False, True
+    for _ in range(4):
+        history.run(25)
+        history.breathe()
+    assert_converges(history)
+    if not hopeless(history):
+        volume = history.gluster.main.volume
+        assert volume.counted_copies == 3, history.story()
+        assert volume.has_witnesses == (history.replication == 2)
+        history.calm = history.keeps_size = False
+        history.change_of_mind()
+        history.run(30)
+        assert_converges(history)
+
+
 @pytest.mark.parametrize("block", range(BLOCKS))
 def test_a_raise_to_three_copies_loses_no_write(block):
     for history in (history for history in in_use(block) if history.replication == 2):
         history.cluster.third_copy = history.random.choice(("full", "full", "arbiter"))
         history.replication, history.wanted = 3, frozenset(range(1, len(history.wanted) * 3 // 2 + 1))
-        history.ask()
-        history.calm, history.keeps_size = False, True
-        for _ in range(4):
-            history.run(25)
-            history.breathe()
-        assert_converges(history)
-        if not hopeless(history):
-            assert history.gluster.main.volume.counted_copies == 3, history.story()
-            history.calm = history.keeps_size = False
-            history.change_of_mind()
-            history.run(30)
-            assert_converges(history)
+        assert_reshapes_among_faults(history)
+
+
+@pytest.mark.parametrize("block", range(BLOCKS))
+def test_the_pairs_of_an_upgraded_volume_get_witnesses_and_lose_no_write(block):
+    for history in (history for history in in_use(block, witnessed=False) if history.replication == 2):
+        history.witnessed, history.template = True, "upgraded"
+        assert_reshapes_among_faults(history)
 
 
 @pytest.mark.parametrize("block", range(BLOCKS))

@@ -15,7 +15,6 @@ from gluster_stack.layout import app_label_paths
 from tests.stack.examples import NODES, app_labels, template
 from tests.stack.recording import (
     BINDING,
-    BUDGET,
     CLAIM,
     CONTROLLER,
     DEPLOYMENT,
@@ -58,6 +57,7 @@ def test_the_plan_names_all_nodes_and_waits_until_they_serve(four: Recording) ->
     assert plan["data"] == {
         "nodes": "1,2,3,4",
         "spares": "",
+        "witnesses": "1001,1002",
         "template": template(four, 1)["metadata"]["annotations"][contract.TEMPLATE_ANNOTATION],
         "options": "{}",
         "graceSeconds": "1800",
@@ -90,13 +90,6 @@ def test_a_spare_is_marked_as_a_spare(odd: Recording) -> None:
     assert (plan["nodes"], plan["spares"], plan["graceSeconds"]) == ("1,2,3", "4", "600")
     assert json.loads(plan["options"])["network.ping-timeout"] == "7"
     assert json.loads(plan["options"])["performance.nl-cache"] == "off"
-
-
-def test_a_drain_of_machines_takes_one_pod_and_waits(odd: Recording) -> None:
-    (budget,) = odd.of(BUDGET)
-    assert budget.object["spec"]["maxUnavailable"] == 1
-    labels = budget.object["spec"]["selector"]["matchLabels"].items()
-    assert all(labels <= template(odd, n)["metadata"]["labels"].items() for n in (1, 2, 3, 4))
 
 
 def test_critical_pods_have_the_quota_that_gke_asks_for(four: Recording, odd: Recording) -> None:
@@ -217,10 +210,11 @@ def test_the_component_creates_a_suitable_default_provider() -> None:
     )
 
 
-def test_two_copies_cause_one_warning() -> None:
-    (warning,) = record(node_count=4, replication=2, namespace="storage").warnings
-    assert "replication 3" in warning
-    assert record(node_count=3, replication=3, namespace="storage").warnings == ()
+def test_two_copies_cause_a_warning_only_with_two_zones() -> None:
+    zones = [f"us-central1-{letter}" for letter in "abc"]
+    assert record(node_count=4, namespace="storage", zones=zones).warnings == ()
+    (warning,) = record(node_count=4, namespace="storage", zones=zones[:2]).warnings
+    assert "the witnesses share us-central1-a" in warning
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def test_float_inputs_become_integers() -> None:
     values = {"project": "my-project", "zone": "us-east1-b", "volume_options": {"network.ping-timeout": 7.0}}
     recording = run(lambda: GlusterCluster("gluster", values, pulumi.ResourceOptions()))
     assert not recording.refusal, recording.refusal
-    assert len(recording.of(CONTROLLER)) == 2
+    assert len(recording.of(CONTROLLER)) == 3
     options = json.loads(recording.one(MAP, "gluster-plan").object["data"]["options"])
     assert options == {"network.ping-timeout": "7"}
 

@@ -82,7 +82,7 @@ def test_growth_and_bigger_disks_change_what_they_must() -> None:
     assert different == {few.one(MAP, "gluster-plan").urn, few.one(MAP, "gluster-settled").urn}
     bigger = record(**LOCAL, node_count=2, disk_size_gb=2000)
     grown = {u for u, r in few.requests.items() if r.whole != bigger.requests[u].whole}
-    assert grown == {few.one(CLAIM, f"gluster-{n}").urn for n in (1, 2)}
+    assert grown == {few.one(CLAIM, f"gluster-{n}").urn for n in (1, 2, 1001)}
 
 
 def test_zones_are_where_the_pods_run() -> None:
@@ -155,4 +155,4 @@ def test_googles_package_is_imported_for_its_disks_alone() -> None:
 def test_only_disks_are_retained(retain: bool) -> None:
     requests = record(retain_disks=retain).requests.values()
     retained = {request.name for request in requests if request.raw.retainOnDelete}
-    assert retained == ({"gluster-1-disk", "gluster-2-disk"} if retain else set())
+    assert retained == ({f"gluster-{n}-disk" for n in (1, 2, 1001)} if retain else set())

@@ -7,6 +7,7 @@ from functools import cache
 from typing import Any
 
 import pytest
+from gluster_sidecar.contract.witnesses import witness_of
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -49,6 +50,7 @@ def test_growth_only_adds_and_updates_the_plan(one: int, other: int, replication
         old, new = before.requests[urn].whole, after.requests[urn].whole
         for path in (
             ("object", "data", "nodes"),
+            ("object", "data", "witnesses"),
             ("object", "data", "plan"),
             ("object", "metadata", "annotations", "pulumi.com/waitFor"),
             ("dependencies",),
@@ -69,7 +71,8 @@ def plan_and_settled(found: Recording) -> set[str]:
 def test_what_growth_adds_belongs_to_the_new_nodes(one: int, other: int, replication: int) -> None:
     few, many = sorted((one, other))
     before, after = of_sets(few, replication), of_sets(many, replication)
-    new = range(few * replication + 1, many * replication + 1)
+    new = set(range(few * replication + 1, many * replication + 1))
+    new |= set(map(witness_of, new) if replication == 2 else ())
     added = after.requests.keys() - before.requests.keys()
     names = {
         urn.rsplit("::", 1)[-1].removesuffix("-disk").removesuffix("-hold").removesuffix("-volume")
@@ -137,7 +140,7 @@ def test_names_in_kubernetes_and_at_google_are_unique(sets: int, replication: in
     ]
     disks = [r.object["name"] for r in recording.of(DISK)]
     assert len(set(objects)) == len(objects)
-    assert len(set(disks)) == len(disks) == sets * replication
+    assert len(set(disks)) == len(disks) == sets * max(replication, 3)
 
 
 def test_protection_changes_nothing_but_who_may_be_deleted() -> None:
@@ -166,7 +169,7 @@ def test_the_comparison_sees_a_difference() -> None:
     """Else all of the above could pass on an empty comparison."""
     before, after = of_sets(1, 2), record(node_count=2, image="other:1")
     assert len(before.of(CLUSTER)) == 1
-    with_the_image = {"gluster-1", "gluster-2", "gluster-plan", "gluster-settled"}
+    with_the_image = {"gluster-1", "gluster-2", "gluster-1001", "gluster-plan", "gluster-settled"}
     with_the_image |= {"gluster-client", "gluster-controller", "gluster-csi"}
     with_the_image |= {"gluster-maintenance"}
     assert with_the_image == {urn.rsplit("::", 1)[-1] for urn in changed(before, after)}

@@ -5,10 +5,9 @@ from __future__ import annotations
 import pytest
 from gluster_sidecar.contract.volume_options import LATENCY
 
-from gluster_stack import layout
 from gluster_stack.monitoring import rules
 from gluster_stack.monitoring.alerts import ALERTS
-from tests.stack.examples import container
+from tests.stack.examples import container, template
 from tests.stack.recording import MAP, Recording, arguments, record_main, settings
 
 OPERATOR = (
@@ -41,7 +40,9 @@ def test_the_pods_are_scraped_and_the_alerts_are_of_this_cluster(
 ) -> None:
     recording = record(way)
     pods, alerts = (recording.manifest(kind, "gluster") for kind in kinds)
-    assert pods["spec"]["selector"]["matchLabels"] == layout.shared_labels("test")
+    selected = pods["spec"]["selector"]["matchLabels"].items()
+    for node in (1, 1001):
+        assert selected <= template(recording, node)["metadata"]["labels"].items()
     (endpoint,) = pods["spec"][endpoints]
     ports = [port["name"] for port in container(recording, "sidecar")["ports"]]
     assert endpoint["port"] in ports

@@ -40,18 +40,19 @@ from tests.stack.recording import (
 
 
 def test_each_node_has_one_resource_of_each_kind(four: Recording) -> None:
+    members = (*NODES, 1001, 1002)
     for kind in (NODE, DISK, CONTROLLER):
-        assert len(four.of(kind)) == 4, kind
+        assert len(four.of(kind)) == 6, kind
     for kind in (VOLUME, CLAIM):
-        assert len(four.of(kind)) == 4 + 3, "the others are for the pods, the controller and maintenance"
-    assert {r.object["metadata"]["name"] for r in four.of(CONTROLLER)} == {f"gluster-{n}" for n in NODES}
+        assert len(four.of(kind)) == 6 + 3, "the others are for the pods, the controller and maintenance"
+    assert {r.object["metadata"]["name"] for r in four.of(CONTROLLER)} == {f"gluster-{n}" for n in members}
     assert {r.object["name"] for r in four.of(DISK)} == {
-        f"gluster-persistent-storage-node-{n}-disk" for n in NODES
+        f"gluster-persistent-storage-node-{n}-disk" for n in members
     }
     services = {r.object["metadata"]["name"] for r in four.of(SERVICE)}
-    assert services == {*(f"gluster-{n}" for n in NODES), "glusterfs-cluster"}
+    assert services == {*(f"gluster-{n}" for n in members), "glusterfs-cluster"}
     assert {r.object["metadata"]["name"] for r in four.of(MAP)} == {
-        *(f"gluster-member-{n}" for n in NODES),
+        *(f"gluster-member-{n}" for n in members),
         "gluster-claims",
         "gluster-foundation",
         "gluster-observed",

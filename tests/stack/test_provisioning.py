@@ -4,7 +4,7 @@ import re
 
 from gluster_sidecar.contract import CLAIMS_NAME, CONTROLLER, KIND_LABEL, TRAFFIC_NAME
 
-from tests.stack.recording import DEPLOYMENT, MAP, ROLE, STORAGE_CLASS, record
+from tests.stack.recording import CLUSTER_ROLE, DEPLOYMENT, MAP, ROLE, STORAGE_CLASS, record
 
 
 def containers(recording):
@@ -27,7 +27,7 @@ def test_the_settings_reach_the_class_and_the_controller():
     ours, *sidecars = containers(recording)
     assert {"--storage-class=files", "--trash-days=3"} <= set(ours["args"])
     assert "--evict" not in ours["args"]
-    assert "pods/eviction" not in str([request.object for request in recording.requests.values()])
+    assert "pods/eviction" not in str([role.object for role in recording.of(CLUSTER_ROLE)])
     assert len(sidecars) == 3
     for one in sidecars:
         assert re.fullmatch(rf"mirror\.example/csi/{one['name']}:v[\d.]+@sha256:[0-9a-f]{{64}}", one["image"])

@@ -33,7 +33,13 @@ def settled_mark(data: Mapping[str, str]) -> str:
     True
     """
     # Omit an unset key that earlier releases do not know: they must compute the same digest.
-    later = (PlanKey.ENCRYPTION, PlanKey.HOLD_OP_VERSION, PlanKey.THIRD_COPY, PlanKey.ZONES)
+    later = (
+        PlanKey.ENCRYPTION,
+        PlanKey.HOLD_OP_VERSION,
+        PlanKey.THIRD_COPY,
+        PlanKey.ZONES,
+        PlanKey.WITNESSES,
+    )
     known = (key for key in DECLARED if key not in later or data.get(key))
     declared = {str(key): data.get(key, "") for key in known}
     digest = hashlib.sha256(json.dumps(declared, sort_keys=True).encode()).hexdigest()[:8]

@@ -164,6 +164,8 @@ class PlanKey(StrEnum):
     """Written by the stack: the desired nodes (see `format_nodes`)."""
     SPARES = "spares"
     """Written by the stack: nodes that stand by to replace a node that stays unreachable."""
+    WITNESSES = "witnesses"
+    """Written by the stack: a witness for each pair of `nodes` if `replication` is 2, else absent."""
     TEMPLATE = "template"
     """Written by the stack: the `template_mark` that every node's pod must have; empty for any. `settled`
     waits for it. The controllers' `TEMPLATE_ANNOTATION` decides which pods are replaced."""

@@ -211,6 +211,8 @@ OBSERVED_NAME: Final = "gluster-observed"
 CLAIMS_NAME: Final = "gluster-claims"
 TRAFFIC_NAME: Final = "gluster-traffic"
 LEASE_NAME: Final = "gluster-actor"
+BUDGET_PREFIX: Final = "gluster-set-"
+"""The name of a replica set's PodDisruptionBudget, without the set's number."""
 
 
 def endpoint_slice_name(cluster_name: str) -> str:

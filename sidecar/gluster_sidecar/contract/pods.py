@@ -22,3 +22,9 @@ def is_unreachable(node: Mapping[str, Any]) -> bool:
     """Whether the kubelet of this Node has stopped reporting."""
     conditions = (node.get("status") or {}).get("conditions") or ()
     return any(item["type"] == "Ready" and item["status"] == "Unknown" for item in conditions)
+
+
+def takes_pods(node: Mapping[str, Any]) -> bool:
+    """Whether a pod without tolerations can start on this Node. One that is down or cordoned has a taint."""
+    taints = (node.get("spec") or {}).get("taints") or ()
+    return all(taint["effect"] == "PreferNoSchedule" for taint in taints)

@@ -9,6 +9,8 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from .witnesses import is_witness
+
 RESERVE: Final = 0.02
 """Part of a disk that a removal may not fill; glusterfs itself keeps the last 1 % (storage.reserve)."""
 
@@ -40,21 +42,25 @@ class Removal:
         )
 
 
-def leaving_sets(sets: Sequence[Sequence[int | None]], wanted: int, leaving: Collection[int]) -> set[int]:
+def leaving_sets(
+    sets: Sequence[Sequence[int | None]], wanted: Collection[int], leaving: Collection[int]
+) -> set[int]:
     """Returns the indices of the surplus sets, preferring those with the most leaving nodes.
 
     A spare may have replaced a leaving node, and a leaving node may have moved to another set. So the desired
     number of sets decides what is removed, not the leaving nodes alone. Only complete sets are removed.
 
-    `sets` lists each set's nodes, with None for a foreign host. `wanted` is the number of nodes that should
-    hold a brick.
+    `sets` lists each set's nodes, with None for a foreign host. `wanted` are the nodes that should hold a
+    brick.
 
-    >>> leaving_sets([[1, 2], [3, 4], [5, 6]], 4, {5, 6}), leaving_sets([[1, 2], [3, 4]], 4, set())
-    ({2}, set())
+    >>> leaving_sets([[1, 2], [3, 4], [5, 6]], {1, 2, 3, 4}, {5, 6})
+    {2}
+    >>> leaving_sets([[1, 2], [3, 4]], {1, 2, 1001}, {3, 4})
+    {1}
     """
     if not sets:
         return set()
-    too_many = len(sets) - -(-wanted // len(sets[0]))
+    too_many = len(sets) - (sum(map(is_witness, wanted)) or -(-len(wanted) // len(sets[0])))
     gone = [sum(node in leaving for node in one) for one in sets]
     order = sorted(range(len(sets)), key=lambda i: (-gone[i], -i))
     return {i for i in order[: max(0, too_many)] if gone[i]}

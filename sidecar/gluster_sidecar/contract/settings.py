@@ -17,6 +17,7 @@ from typing import Any, Final
 from gluster_sidecar.errors import SettingsError
 
 from . import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER, host_name
+from .witnesses import ROLE_SUFFIX
 
 PREFIX: Final = "GLUSTER_SIDECAR_"
 KUBE_NODES: Final = "machines"
@@ -145,6 +146,14 @@ class Settings:
     def host(self, node: int) -> str:
         """Name of the node in the pool and in every brick."""
         return host_name(node, self.namespace, self.cluster_domain)
+
+    @property
+    def pod_selector(self) -> str:
+        """The label selector for the pods of all storage nodes, including the witnesses."""
+        return ",".join(
+            f"role in ({value},{value}{ROLE_SUFFIX})" if key == "role" else f"{key}={value}"
+            for key, value in self.pod_labels.items()
+        )
 
     @property
     def disk(self) -> str:

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final
+
+from .amounts import count
+from .lists import clipped
 
 OPTION: Final = "cluster.third-copy"
 FULL: Final = "full"
@@ -24,3 +28,14 @@ class Phase(StrEnum):
 
 CLOSED: Final = (Phase.HELD, Phase.FENCED)
 """While the third bricks serve nobody, nothing heals."""
+_NAMES_BYTES: Final = 500
+
+
+def split_brain_first(entries: int, unhealed: Iterable[str], namespace: str) -> str:
+    """Says what stops the third copies. `unhealed` are the names of entries that no heal has mended."""
+    names = clipped(", ".join(map(repr, sorted(set(unhealed)))), _NAMES_BYTES)
+    named = f" (not healed: {names})" if names else ""
+    return (
+        f"{count(entries, 'entry is', 'entries are')} in split-brain{named}."
+        f" Compare the copies and keep one: kubectl gluster split-brain -n {namespace}"
+    )

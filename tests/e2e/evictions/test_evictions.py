@@ -140,7 +140,7 @@ def bricks_up(stack: Stack) -> int:
 
 
 KINDS: dict[str, tuple[dict[str, object], str]] = {
-    "two copies": ({"nodeCount": 2}, "old"),
+    "two copies": ({"nodeCount": 2}, "error"),
     "arbiter": ({"nodeCount": 3, "replication": 3, "arbiter": True}, "error"),
     "three copies": ({"nodeCount": 3, "replication": 3}, "new"),
 }
@@ -166,10 +166,7 @@ def test_a_second_node_is_evicted_by_force_during_a_heal(stack: Stack, kind: str
             assert read.split() == [meanwhile]
             assert stack.app("cat /mnt/glusterfs/file || echo error").split() == [meanwhile]
             stack.app("echo more >> /mnt/glusterfs/written || true")
-        wait_for("all bricks are up", lambda: bricks_up(stack) == settings["nodeCount"])
+        wait_for("all bricks are up", lambda: bricks_up(stack) == 3)
         stack.gluster("volume", "heal", "data", "enable")
         wait_for("it is healed", lambda: stack.brick("cat /data/brick/file") == "new\n")
-        if meanwhile == "old":
-            wait_for("the split is reported", lambda: "/written" in stack.command("split-brain"))
-        else:
-            wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)
+        wait_for("status is healthy", lambda: stack.status()["exitCode"] == 0)

@@ -94,13 +94,15 @@ def test_a_killed_growth_with_an_invalid_option_can_be_reverted(two: Stack, file
     two.set(nodeCount=4)
     two.pulumi("config", "set", "--path", 'volumeOptions["performance.cache-size"]', "banana")
     with ended(two, signal.SIGKILL):
-        wait_for("the volume has four bricks", lambda: "2 x 2 = 4" in two.gluster("volume", "info", "data"))
+        wait_for(
+            "the volume has two sets", lambda: "2 x (2 + 1) = 6" in two.gluster("volume", "info", "data")
+        )
         wait_for("up says what is refused", lambda: waits(two, "glusterd refuses performance.cache-size"))
         files.write("first")
     two.set(nodeCount=2)
     two.pulumi("config", "rm", "--path", "volumeOptions")
     two.up()
-    assert "1 x 2 = 2" in two.gluster("volume", "info", "data")
+    assert "1 x (2 + 1) = 3" in two.gluster("volume", "info", "data")
     assert two.settled() == "1,2"
     files.complete()
     two.pulumi("preview", "--expect-no-changes")
@@ -154,7 +156,7 @@ def test_the_shrink_after_all_of_it_loses_nothing(two: Stack, files: Files) -> N
     assert "being removed: storage node 3 holds a brick of the volume" in output, (
         "`up` says what it waits for"
     )
-    assert "1 x 2 = 2" in two.gluster("volume", "info", "data")
+    assert "1 x (2 + 1) = 3" in two.gluster("volume", "info", "data")
     files.complete()
 
 

@@ -48,6 +48,12 @@ def await_app(stack: Stack) -> None:
     wait_for("the sample app has its volume", has_volume)
 
 
+def budgets(stack):
+    """Returns the storage nodes of each disruption budget."""
+    path = "jsonpath={range .items[*]}{.spec.selector.matchExpressions[0].values}{'\\n'}{end}"
+    return [json.loads(line) for line in stack.kubectl("get", "pdb", "-o", path).split()]
+
+
 def steps(preview: dict[str, Any]) -> dict[str, list[str]]:
     """Operations of `pulumi preview --json`, by kind: the names of the resources."""
     found: dict[str, list[str]] = {}
@@ -74,9 +80,10 @@ def test_up_ends_with_a_volume_in_a_pod(stack: Stack, written: dict[str, str]) -
     written.update(checksums(stack))
     assert len(written) == 101
     info = stack.gluster("volume", "info", "data")
-    assert "Number of Bricks: 1 x 2 = 2" in info
+    assert "Number of Bricks: 1 x (2 + 1) = 3" in info
     assert "Status: Started" in info
     assert stack.status()["encryption"] == "on"
+    assert len({stack.machine(stack.pod(node)) for node in (1, 2, 1001)}) == 3
 
 
 @pytest.mark.thorough
@@ -99,8 +106,9 @@ def test_growth_only_adds(stack: Stack, written: dict[str, str]) -> None:
     stack.up()
     wait_for("the plan is settled", lambda: stack.settled() == "1,2,3,4")
     assert before.items() <= stack.pods().items(), "a pod that was there has been made again"
-    assert "Number of Bricks: 2 x 2 = 4" in stack.gluster("volume", "info", "data")
-    wait_for("the data is spread", lambda: len(stack.data("gluster-status", "balanced").split()) == 4)
+    assert "Number of Bricks: 2 x (2 + 1) = 6" in stack.gluster("volume", "info", "data")
+    wait_for("the data is spread", lambda: len(stack.data("gluster-status", "balanced").split()) == 6)
+    assert budgets(stack) == [["1", "2", "1001"], ["3", "4", "1002"]]
     assert (
         stack.kubectl("exec", stack.pod(3), "-c", "glusterd", "--", "sh", "-c", "ls /data/brick/many | wc -l")
         != "0\n"
@@ -300,10 +308,11 @@ def test_shrink_moves_the_data_first(stack: Stack, written: dict[str, str]) -> N
         max(output.index(f"gluster-member-{node} deleted") for node in (3, 4)) if "deleted" in output else -1
     )
     assert member < output.index("gluster-3 deleted", member), "the controller went before the data was safe"
-    assert "Number of Bricks: 1 x 2 = 2" in stack.gluster("volume", "info", "data")
+    assert "Number of Bricks: 1 x (2 + 1) = 3" in stack.gluster("volume", "info", "data")
     wait_for("the plan is settled", lambda: stack.settled() == "1,2")
     assert checksums(stack) == written
-    wait_for("only two disks are left", lambda: len(stack.disks()) == 2)
+    wait_for("only the disks of one set are left", lambda: len(stack.disks()) == 3)
+    assert budgets(stack) == [["1", "2", "1001"]]
 
 
 @pytest.fixture(scope="module")

@@ -159,6 +159,19 @@ def _patch_as_sidecar(stack: Stack, name: str, change: object) -> None:
     stack.kubectl(*who, "patch", name, "--dry-run=server", "--type=merge", "-p", json.dumps(change))
 
 
+def test_a_sidecar_evicts_only_witnesses(cluster: Stack) -> None:
+    def evict(node):
+        pod = cluster.pod(node)
+        request = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}
+        path = f"/api/v1/namespaces/{NAMESPACE}/pods/{pod}/eviction?dryRun=All"
+        cluster.lab.kubectl(AS_A_SIDECAR, "create", "--raw", path, "-f", "-", stdin=json.dumps(request))
+
+    cluster.kubectl("wait", "--for=jsonpath={.status.disruptionsAllowed}=1", "pdb/gluster-set-1")
+    evict(1001)
+    with pytest.raises(LabError, match=sidecar_limits.EVICTIONS):
+        evict(1)
+
+
 def test_a_pod_cannot_take_the_labels_of_a_node(cluster: Stack) -> None:
     """This holds directly and through a controller, even for a user who may edit the namespace."""
     cluster.kubectl("create", "role", "editor", "--verb=create,get,patch", "--resource=pods")

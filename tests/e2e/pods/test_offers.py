@@ -23,7 +23,7 @@ def test_the_status_command_works_on_the_host_and_in_a_pod(cluster: Stack) -> No
     command = ("python3", "-m", "gluster_sidecar.cli", "status")
     wait_for("status is healthy", lambda: cluster.status()["exitCode"] == 0)
     found = cluster.status()
-    assert [copy["state"] for one in found["sets"] for copy in one["copies"]] == ["in-sync", "in-sync"]
+    assert [copy["state"] for one in found["sets"] for copy in one["copies"]] == ["in-sync"] * 3
     assert all(copy["zone"] and copy["machine"] for one in found["sets"] for copy in one["copies"])
     assert found["unknown"] == []
     assert found["events"]
@@ -61,7 +61,7 @@ def test_the_page_is_reachable_only_by_port_forwarding(cluster: Stack) -> None:
         # The page lags behind the cluster, which another file's tests have just changed.
         wait_for("the page has read everything", lambda: shown()["unknown"] == [])
         found = shown()
-    assert [copy["state"] for one in found["sets"] for copy in one["copies"]] == ["in-sync", "in-sync"]
+    assert [copy["state"] for one in found["sets"] for copy in one["copies"]] == ["in-sync"] * 3
     where = cluster.kubectl("get", "pod", page, "-o", "jsonpath={.status.podIP}")
     assert cluster.app(f"python3 -c '{ASKED}' {where}:{PAGE_PORT}").split() == ["200", "404", "404"]
 

@@ -96,5 +96,6 @@ def test_an_encrypted_cluster_grows_and_shrinks(cluster: Stack) -> None:
 def resize(stack: Stack, count: int) -> None:
     stack.set(nodeCount=count)
     stack.up()
-    wait_for("the data is spread", lambda: len(stack.data("gluster-status", "balanced").split()) == count)
+    bricks = 3 * count // 2
+    wait_for("the data is spread", lambda: len(stack.data("gluster-status", "balanced").split()) == bricks)
     assert stack.app("cat /mnt/glusterfs/tls/* | sort -n").split() == [str(i) for i in range(1, 61)]

@@ -1,4 +1,4 @@
-"""`pulumi up` raises two sets of two copies to three, under the writers of `make chaos`."""
+"""`pulumi up` raises two copies and a witness to three copies, under the writers of `make chaos`."""
 
 import os
 import signal
@@ -9,7 +9,7 @@ import pytest
 
 from chaos.lanes import inject
 from chaos.run import under_writers
-from tests.e2e.harness import wait_for
+from tests.e2e.harness import WITNESSES, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 
@@ -27,14 +27,17 @@ def raise_copies(stack, nodes, arbiter):
     pods = stack.pods()
     stack.set(replication=3, arbiter=arbiter, nodeCount=nodes)
     preview = stack.preview()
-    assert preview["changeSummary"].keys() == {"create", "update", "same"}
+    assert preview["changeSummary"].keys() == {"create", "update", "delete", "same"}
     assert "will be copied" in str(preview["diagnostics"])
     with stack.start("up", "--yes", "--skip-preview") as killed:
-        wait_for("the bricks are added", lambda: "sets of 3" in stack.data("gluster-status", "volume"))
+        wait_for(
+            "the bricks are added", lambda: f"gluster-{nodes}." in stack.data("gluster-status", "bricks")
+        )
         os.killpg(killed.pid, signal.SIGKILL)
     stack.pulumi("cancel", "--yes")
     stack.up()
     assert stack.in_sync() == nodes
+    assert not stack.pods(WITNESSES)
     assert pods.items() <= stack.pods().items()
 
 

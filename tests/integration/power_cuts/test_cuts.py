@@ -29,7 +29,7 @@ from tests.integration.bare import await_bricks
 from tests.integration.commands import wait_for
 from tests.integration.observations import all_well, come_back, starts
 from tests.integration.pool import Pool, running
-from tests.integration.power_cuts.roles import CLIENT, COPIES
+from tests.integration.power_cuts.roles import CLIENT, COPIES, SET, WITNESS
 from tests.integration.writer import copy_of
 from tests.simulation.pool import host
 
@@ -45,7 +45,12 @@ DISK_SIZE = "4G"
 KNOWN = list(sequences())
 PROGRAM = "cd /run/chaos-home && PYTHONPATH=. python3 -B -m chaos."
 MOUNT = f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m"
-CUTS = {"of one copy": (End.COPY, (2,)), "of all copies": (End.SET, COPIES)}
+CUTS = {
+    "of one copy": (End.COPY, (2,)),
+    "of one copy and the witness": (End.COPY, (1, WITNESS)),
+    "of both copies": (End.SET, COPIES),
+    "of the set": (End.SET, SET),
+}
 
 
 def fsync_of(sequence: Sequence) -> str:
@@ -77,9 +82,9 @@ def batches(synced: str) -> Iterator[list[int]]:
 @pytest.fixture(scope="module", params=["ext4", "xfs"])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
     folder = tmp_path_factory.mktemp(request.param)
-    with running(folder, *COPIES, CLIENT, file_system=request.param, disk_size=DISK_SIZE) as pool:
-        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
-        pool.settled(*COPIES)
+    with running(folder, *SET, CLIENT, file_system=request.param, disk_size=DISK_SIZE) as pool:
+        pool.want(*SET, spares=(CLIENT,), grace=3600)
+        pool.settled(*SET)
         workload.install(pool.files(CLIENT) / "run/chaos-home")
         yield pool
 
@@ -142,7 +147,8 @@ def findings(number: int, answers: Answers, allowed: tuple[Risk, ...], found: Tr
 @pytest.mark.parametrize("kind", CUTS)
 def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced: str) -> None:
     what, nodes = CUTS[kind]
-    folders = {f"{what.name}-{synced}-{place}": numbers for place, numbers in enumerate(batches(synced))}
+    prefix = f"{kind} {synced}".replace(" ", "-")
+    folders = {f"{prefix}-{place}": numbers for place, numbers in enumerate(batches(synced))}
     if not folders:
         pytest.skip("CUT_SEQUENCES is too small to reach a sequence with this kind of fsync")
     pool.shell(CLIENT, f"cd /m && mkdir {' '.join(folders)}")
@@ -153,8 +159,8 @@ def test_the_surviving_data_matches_the_guarantees(pool: Pool, kind: str, synced
         await_old(pool)
     undone = 0
     for folder, numbers in folders.items():
-        await_bricks(pool, CLIENT, len(COPIES))
-        before, since = starts(pool, *COPIES), time.monotonic()
+        await_bricks(pool, CLIENT, len(SET))
+        before, since = starts(pool, *SET), time.monotonic()
         for node in nodes:
             pool.stop_syncs(node)
         told = dict(zip(numbers, perform(pool, f"/m/{folder}", "run", numbers), strict=True))

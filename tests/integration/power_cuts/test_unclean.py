@@ -18,7 +18,7 @@ from gluster_sidecar.storage_node.daemon.blame import COUNTERS
 from tests.integration.observations import all_well, await_copies, await_no_marks, come_back, starts
 from tests.integration.pool import Pool, running
 from tests.integration.power_cuts.copiers import assert_whole, copiers
-from tests.integration.power_cuts.roles import CLIENT, COPIES
+from tests.integration.power_cuts.roles import CLIENT, COPIES, SET
 from tests.integration.writer import Tree, copy_of, writer
 from tests.postgres import image_with_programs
 from tests.simulation.pool import host
@@ -30,11 +30,11 @@ CUTS = int(os.environ.get("POWER_CUTS", "2"))
 
 @pytest.fixture(params=["ext4", pytest.param("xfs", marks=pytest.mark.thorough)])
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    """Two copies with the default options, and a client on a machine that keeps its power."""
+    """Two copies and a witness with the default options, and a client on a machine that keeps its power."""
     folder = tmp_path_factory.mktemp(request.param)
-    with running(folder, *COPIES, CLIENT, file_system=request.param) as pool:
-        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
-        pool.settled(*COPIES)
+    with running(folder, *SET, CLIENT, file_system=request.param) as pool:
+        pool.want(*SET, spares=(CLIENT,), grace=3600)
+        pool.settled(*SET)
         pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
         yield pool
 
@@ -93,9 +93,9 @@ def test_copies_that_lose_power_together_end_identical(pool: Pool) -> None:
 @pytest.mark.parametrize("file_system", ["ext4", "xfs"])
 def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
     """Their files have cached locks and deferred attributes. Each copy loses power, and then both."""
-    with running(tmp_path, *COPIES, CLIENT, file_system=file_system, rootfs=image_with_programs()) as pool:
-        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
-        pool.settled(*COPIES)
+    with running(tmp_path, *SET, CLIENT, file_system=file_system, rootfs=image_with_programs()) as pool:
+        pool.want(*SET, spares=(CLIENT,), grace=3600)
+        pool.settled(*SET)
         pool.shell(CLIENT, f"mkdir -p /m && mount -t glusterfs {host(1)}:/data /m")
         for number, lost in enumerate([*([COPIES[cut % 2]] for cut in range(CUTS)), COPIES]):
             all_well(pool)
@@ -121,9 +121,9 @@ def test_power_cuts_beside_tar_and_rsync(tmp_path, file_system):
 @pytest.mark.parametrize("durability", DURABILITY)
 def test_a_rename_over_a_file_that_reached_one_copy_is_no_split_brain(tmp_path, durability):
     """GlusterFS alone finds two files under one name and no blame. The sidecars' ranking decides."""
-    with running(tmp_path, *COPIES, CLIENT) as pool:
-        pool.want(*COPIES, spares=(CLIENT,), grace=3600)
-        pool.settled(*COPIES)
+    with running(tmp_path, *SET, CLIENT) as pool:
+        pool.want(*SET, spares=(CLIENT,), grace=3600)
+        pool.settled(*SET)
         for key, value in DURABILITY[durability].items():
             pool.gluster(1, "volume", "set", "data", key, value)
         all_well(pool)

@@ -74,7 +74,7 @@ def test_the_role_has_the_listed_rules_and_no_wildcard(four: Recording) -> None:
     ]
     assert "*" not in strings(role.object["rules"])
     deletable = [rule["resources"] for rule in role.object["rules"] if "delete" in rule["verbs"]]
-    assert deletable == [["pods"], ["configmaps"]], "an old pod, a member; never what data hangs on"
+    assert deletable == [["pods"], ["configmaps"], ["poddisruptionbudgets"]], "never what data hangs on"
 
 
 def test_the_pods_run_as_the_account_that_the_role_is_bound_to(odd: Recording) -> None:
@@ -115,9 +115,8 @@ def test_the_sidecars_change_only_objects_with_the_label_of_their_cluster(odd: R
             if rule.get("resourceNames") or not {"create", "patch", "delete"} & {*rule["verbs"]}:
                 continue
             changes = {*rule["resources"]} - {"events", "leases", "endpointslices"}
-            assert changes <= {"pods", "pods/binding", "configmaps", "jobs"}, (
-                "what has no name is in the policy"
-            )
+            matched = {"pods", "pods/binding", "pods/eviction", "configmaps", "jobs", "poddisruptionbudgets"}
+            assert changes <= matched, "what has no name is in the policy"
 
 
 def test_the_policy_knows_who_writes_each_key_of_a_member() -> None:

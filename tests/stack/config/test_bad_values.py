@@ -41,6 +41,7 @@ BAD: list[tuple[str, str, str, str]] = [
     ("brickName", "..", "must be one path component", "pulumi config set brickName data"),
     ("brickName", "run", "mounted over the image's own /run", "pulumi config set brickName data"),
     ("diskSizeGb", "5", "must be from 10 to 65536", "pulumi config set diskSizeGb 1000"),
+    ("witnessSizeGb", "-1", "must be from 0 to 65536", "pulumi config set witnessSizeGb 0"),
     ("diskSizeGb", "10GB", "must be a whole number", "pulumi config set diskSizeGb 10"),
     ("storageClass", "Fast", "must be the name of a StorageClass", "pulumi config set storageClass fast"),
     *(

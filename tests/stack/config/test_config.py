@@ -256,8 +256,8 @@ def test_the_program_exports_what_people_and_programs_use() -> None:
     assert recording.outputs == {
         "volumeName": "data",
         "clusterService": "glusterfs-cluster",
-        "nodeNames": [f"gluster-{n}" for n in (1, 2, 3, 4)],
-        "diskNames": [f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2, 3, 4)],
+        "nodeNames": [f"gluster-{n}" for n in (1, 2, 3, 4, 1001, 1002)],
+        "diskNames": [f"gluster-persistent-storage-node-{n}-disk" for n in (1, 2, 3, 4, 1001, 1002)],
         "claimName": "glusterfs-cluster",
         "claimClass": "gluster-shared",
         "mountCommand": "mount -t glusterfs glusterfs-cluster.gluster.svc.cluster.local:/data /mnt/glusterfs",
@@ -265,7 +265,7 @@ def test_the_program_exports_what_people_and_programs_use() -> None:
         "abandonCommand": "kubectl gluster abandon --namespace gluster",
     }
     assert len(recording.of(CLUSTER)) == 1
-    assert len(recording.of(CLAIM)) == 7
+    assert len(recording.of(CLAIM)) == 9
 
 
 def test_the_context_reaches_the_provider() -> None:

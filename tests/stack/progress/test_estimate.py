@@ -10,8 +10,9 @@ from typing import Any
 import pytest
 from gluster_sidecar import contract
 from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, PlanKey, StatusKey
+from gluster_sidecar.contract.witnesses import witness_of
 
-from gluster_stack.config.cautions import SHARED_NAMESPACE, TWO_COPIES
+from gluster_stack.config.cautions import SHARED_NAMESPACE
 from gluster_stack.progress.estimate import Cost, cost, reported
 from tests.stack.connection.fakes import kubectl
 from tests.stack.kubelet import Object
@@ -27,19 +28,22 @@ def item(kind: Kind, data: dict[Any, str]) -> Object:
     }
 
 
-def maps(*sets: Sequence[int], used: int = 30, free: int = 70, spares: Sequence[int] = ()) -> list[Object]:
-    """Returns the ConfigMaps of a cluster with these replica sets. `used` and `free` are GiB per disk."""
+def maps(*sets, used=30, free=70, spares=(), witnessed=True):
+    """Returns the ConfigMaps of a cluster with these pairs. `used` and `free` are GiB per disk."""
     holders = [node for one in sets for node in one]
+    witnesses = [witness_of(one[0]) for one in sets if witnessed]
+    small = {MemberKey.USED: "0", MemberKey.FREE: str(GIB)}
     bricks = [
         contract.format_brick(number, f"{contract.host_name(node, 'storage')}:/data/brick", True)
         for number, one in enumerate(sets, start=1)
-        for node in one
+        for node in (*one, *witnesses[number - 1 : number])
     ]
     disk = {MemberKey.USED: str(used * GIB), MemberKey.FREE: str(free * GIB)}
     return [
         item(Kind.STATUS, {StatusKey.BRICKS: "\n".join(bricks)}),
         item(Kind.PLAN, {PlanKey.NODES: contract.format_nodes(holders)}),
         item(Kind.SETTLED, {}),
+        *(item(Kind.MEMBER, {MemberKey.NODE: str(node), **small}) for node in witnesses),
         *(item(Kind.MEMBER, {MemberKey.NODE: str(node), **disk}) for node in [*holders, *spares]),
     ]
 
@@ -61,7 +65,7 @@ def test_a_shrink_reports_size_duration_and_free_space() -> None:
 def test_a_shrink_without_room_warns_with_a_remedy() -> None:
     found = of(maps((1, 2), (3, 4), used=60, free=40), 2)
     assert found
-    assert not found.possible
+    assert found.is_warning
     assert found.text.startswith(
         "There is no room for the data of storage nodes 3, 4: 60.0 GiB are on their disks, and the others"
         " have room for 38.0 GiB. `up` would wait for room and delete nothing. Keep nodeCount,"
@@ -71,7 +75,8 @@ def test_a_shrink_without_room_warns_with_a_remedy() -> None:
 def test_a_growth_reports_the_share_that_moves() -> None:
     assert of(maps((1, 2), (3, 4)), 6) == Cost(
         "About 20 GiB of 60 GiB will move to new storage nodes 5, 6: about 7 minutes at 50 MB/s. Their"
-        " disks add 100 GiB of room. `up` does not wait for the move."
+        " disks add 100 GiB of room. `up` does not wait for the move. It also adds 1 witness with a disk of"
+        " 13 GB."
     )
 
 
@@ -92,10 +97,28 @@ def test_a_spare_that_took_the_place_of_a_node_leaves_with_its_set() -> None:
     assert found.text.startswith("30 GiB will move off storage nodes 3, 5:")
 
 
-@pytest.mark.parametrize("count", [2, 4])
-def test_no_cost_is_shown_if_no_data_moves(count: int) -> None:
-    """Covers an unchanged cluster and one that does not exist yet."""
-    assert of(maps((1, 2), (3, 4)) if count == 4 else [], count) is None
+def test_no_cost_is_shown_if_nothing_changes():
+    assert of(maps((1, 2), (3, 4)), 4) is None
+    assert of([], 3, replication=3) is None
+
+
+def test_a_new_cluster_and_an_upgrade_show_the_witnesses_disks():
+    disks = "For a quorum of each pair of copies, `up` adds 2 witnesses with a disk of 13 GB each."
+    assert of([], 4) == Cost(disks)
+    old = maps((1, 2), (3, 4), witnessed=False)
+    for member in old[-4:]:
+        member["data"][MemberKey.INODES_USED] = "265536"
+    assert of(old, 4).text.startswith(f"{disks} `up` waits until the names and attributes of about 400,000")
+
+
+def test_an_upgrade_names_a_split_brain_first():
+    old = maps((1, 2), witnessed=False)
+    old[0]["data"][StatusKey.SPLIT_BRAIN] = "1"
+    old[-1]["data"][MemberKey.UNHEALED] = "/shop/orders"
+    found = of(old, 2)
+    assert found.is_warning
+    assert "1 entry is in split-brain (not healed: '/shop/orders')" in found.text
+    assert "kubectl gluster split-brain" in found.text
 
 
 def test_what_the_sidecars_do_not_report_is_not_known() -> None:
@@ -118,7 +141,7 @@ def said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, *, previe
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     found = record_main(settings(nodeCount=4, replication=2), preview=preview)
     assert not found.refusal
-    marked = [f"warning: {text}" for text in found.warnings if text not in (TWO_COPIES, SHARED_NAMESPACE)]
+    marked = [f"warning: {text}" for text in found.warnings if text != SHARED_NAMESPACE]
     return [*found.news, *marked]
 
 

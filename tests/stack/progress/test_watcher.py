@@ -130,8 +130,8 @@ def member(node: int, gigabytes: int | None) -> Object:
 
 
 def test_a_drain_counts_each_set_once_as_the_preview_does() -> None:
-    pods = ready("gluster-1", "gluster-2", *DRIVER)
-    bricks = format_brick_lines(((node + 1) // 2, brick(node), True) for node in range(1, 5))
+    pods = ready("gluster-1", "gluster-2", "gluster-1001", *DRIVER)
+    bricks = format_brick_lines((1 + i // 3, brick(n), True) for i, n in enumerate((1, 2, 1001, 3, 4, 1002)))
     maps = [config_map("status", bricks=bricks), member(1, 9), member(3, 6), member(4, 4)]
     one = Waiting(ARGS, lambda path, _: pods if path.endswith("/pods") else maps, ())
     assert list(one.look(0)) == [], "nobody leaves"
@@ -147,7 +147,7 @@ def test_a_drain_counts_each_set_once_as_the_preview_does() -> None:
 
 
 def unsettled(*passed: str, **data: str) -> list[Message]:
-    pods, maps = ready("gluster-1", "gluster-2", *DRIVER), [config_map("settled", **data)]
+    pods, maps = ready("gluster-1", "gluster-2", "gluster-1001", *DRIVER), [config_map("settled", **data)]
     names = [f"storage/gluster-{name}" for name in passed]
     one = Waiting(ARGS, lambda path, _: pods if path.endswith("/pods") else maps, names)
     return [message for minute in range(400) for message in one.look(60 * minute)]

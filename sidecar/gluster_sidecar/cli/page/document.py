@@ -113,7 +113,7 @@ def _verdict(shown: PageContent) -> Element:
 def _facts(view: View) -> Iterator[Element]:
     """Yields the key figures as the items of a description list."""
     if volume := view.volume:
-        kind = "2 copies and an arbiter" if volume.arbiter else count(volume.replica, "copy", "copies")
+        kind = view.sets[0].layout
         now = figures(view.at, view.sets, volume.room, None)
         yield _fact(
             "Volume", f"{volume.name}: {count(len(view.sets), 'replica set', 'replica sets')} of {kind}"

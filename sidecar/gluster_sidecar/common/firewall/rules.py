@@ -11,7 +11,7 @@ before 1.1.1 on the Kubernetes node, kube-proxy's among them.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 from typing import Final
 
@@ -65,7 +65,9 @@ def for_kube_nodes(table: str, allowed: Iterable[Network], fenced: Iterable[Netw
     )
 
 
-def for_pods(table: str, storage: Iterable[Network], clients: Iterable[Network]) -> str:
+def for_pods(
+    table: str, storage: Iterable[Network], clients: Iterable[Network], witnesses: Sequence[Network] = ()
+) -> str:
     """Returns the table that keeps a Kubernetes node's forwarded traffic, mainly from pods, off the
     Kubernetes nodes.
 
@@ -75,8 +77,10 @@ def for_pods(table: str, storage: Iterable[Network], clients: Iterable[Network])
     return _table(
         table,
         "forward",
-        {"storage": storage, "clients": clients},
+        {"storage": storage, "clients": (*clients, *witnesses), "witnesses": witnesses},
         _ESTABLISHED,
+        # A witness refuses pods by their addresses, which a Service would hide.
+        "ip daddr @witnesses ct status dnat counter drop",
         "ip saddr @clients accept",
         "ip6 saddr @clients6 accept",
         "ip daddr @storage counter drop",

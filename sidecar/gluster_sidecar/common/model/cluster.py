@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.contract import CLUSTER_DOMAIN, MemberState, host_name
+from gluster_sidecar.contract.witnesses import is_witness
 
 from .objects import Guarded, Member, Notes, Plan, Pod
 from .own import Own
@@ -47,6 +48,8 @@ class Cluster:
     """The errors of our objects that were ignored because they do not parse."""
     domain: str = CLUSTER_DOMAIN
     """The DNS suffix of Services."""
+    open_zones: Mapping[str, str] = field(default_factory=dict)
+    """The zone of each Kubernetes node that takes pods. The leader has them while `crowded` has an entry."""
 
     @cached_property
     def _speakers(self) -> Mapping[int, Pod]:
@@ -153,7 +156,8 @@ class Cluster:
         2. Nodes whose sidecar is Ready, because a dead Kubernetes node's pod stays `Running` (mistake 7).
         3. Nodes that stay, because glusterd cannot detach itself.
         4. Nodes with a brick.
-        5. The oldest pod, then the lowest number, because pods created together share a timestamp.
+        5. Nodes on the host network: a new peer could mistake a witness for its Kubernetes node.
+        6. The oldest pod, then the lowest number, because pods created together share a timestamp.
         """
         candidates, leaving = [], self.leaving
         for node, pod in self._speakers.items():
@@ -168,13 +172,24 @@ class Cluster:
             blank = knows == 2
             # A teardown needs no state, so any live node may carry it out.
             fit = (blank and self.plan is not None, not pod.ready, blank, node in leaving)
-            candidates.append((*fit, knows, pod.created, node))
+            candidates.append((*fit, knows, is_witness(node), pod.created, node))
         return tuple([candidate[-1] for candidate in sorted(candidates)])
 
     @property
     def volume(self) -> Volume | None:
         """None if there is none yet, or glusterd did not answer."""
         return self.pool.volume if self.pool else None
+
+    @cached_property
+    def crowded(self) -> Mapping[Pod, frozenset[str]]:
+        """The witnesses that share a Kubernetes node with one of their copies, and the copies' nodes."""
+        found = {}
+        for bricks in self.volume.sets if self.volume and self.volume.has_witnesses else ():
+            *copies, witness = (self.pod(brick.node or 0) for brick in bricks)
+            taken = frozenset(copy.node_name for copy in copies if copy and copy.node_name)
+            if witness and is_witness(witness.node) and witness.node_name in taken:
+                found[witness] = taken
+        return found
 
     @property
     def server1(self) -> int | None:
@@ -212,7 +227,7 @@ class Cluster:
         plan deleted it. Its member object stays in use until the plan drops the node. Releasing and
         recreating the object would signal that the node is drained, which can lose data.
         """
-        return (self.plan.nodes if self.plan else frozenset(self.members)) - self.spares
+        return (self.plan.with_bricks if self.plan else frozenset(self.members)) - self.spares
 
     def outdated(self, pod: Pod) -> bool:
         """Whether the pod's template differs from its controller's. False if the controller is unknown."""

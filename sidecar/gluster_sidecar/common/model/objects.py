@@ -21,13 +21,14 @@ class Pod:
     name: str
     created: datetime
     address: str | None
-    """The Kubernetes node's address, because the pod uses the host network; None until it has one."""
+    """Its Kubernetes node's address, or for a witness its own; None until it has one."""
     running: bool
     ready: bool
     terminating: bool
     uid: str = ""
     template: str = ""
     """Mark of the template it was made from."""
+    node_name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,15 +187,20 @@ class Plan:
     """Changes whenever the plan is written."""
     third_copy: str = ""
     zones: tuple[str, ...] = ()
-    """As `PlanKey.THIRD_COPY` and `ZONES`."""
+    """As `PlanKey.THIRD_COPY` and `ZONES`. With witnesses, the third copy is an arbiter."""
+    witnesses: frozenset[int] = frozenset()
 
     def zone_of(self, node: int | None) -> str:
         return self.zones[(node - 1) % len(self.zones)] if self.zones and node else ""
 
     @cached_property
+    def with_bricks(self) -> frozenset[int]:
+        return self.nodes | self.witnesses
+
+    @cached_property
     def named(self) -> frozenset[int]:
         """All nodes that it names."""
-        return self.nodes | self.spares
+        return self.with_bricks | self.spares
 
     @property
     def is_read(self) -> bool:

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from gluster_sidecar.contract import node_of_host, third_copy
+from gluster_sidecar.contract.witnesses import is_witness
 
 HEAL_DAEMON: Final = "cluster.self-heal-daemon"
 
@@ -109,6 +110,10 @@ class Volume:
         """Empty unless each set has a third brick that does not count yet."""
         phase = self.options.get(third_copy.OPTION, "")
         return phase if self.replica == 3 and phase != third_copy.Phase.IN_SYNC else ""
+
+    @property
+    def has_witnesses(self) -> bool:
+        return any(is_witness(brick.node) for brick in self.bricks)
 
     @property
     def counted_copies(self) -> int:

@@ -122,10 +122,10 @@ class Names:
         """The last known encryption stage for connections to the members."""
         return self._stage
 
-    def members(self) -> list[str]:
-        """Returns the last known addresses of the nodes."""
+    def members(self) -> dict[int, str]:
+        """Returns the last known address of each storage node that has one."""
         with self._lock:
-            return sorted(filter(None, self._nodes.values()))
+            return {node: address for node, address in self._nodes.items() if address}
 
     def servers(self) -> list[str]:
         """Returns the clients' Service and some serving members, the reachable ones first. The members are
@@ -163,11 +163,10 @@ class Names:
 
 def watch_members(settings: Settings, api: Api, changed: threading.Event) -> tuple[Names, Informer, Informer]:
     """Returns the `Names`, and the informers of the nodes' pods and of the clients' EndpointSlice."""
-    labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
     pods = Informer(
         api,
         f"/api/v1/namespaces/{settings.namespace}/pods",
-        {"labelSelector": f"{labels},{NODE_LABEL}"},
+        {"labelSelector": f"{settings.pod_selector},{NODE_LABEL}"},
         changed.set,
     )
     slices = Informer(

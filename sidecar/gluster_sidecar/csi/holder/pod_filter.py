@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import os
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Mapping
 
 from gluster_sidecar.common.firewall import rules
 from gluster_sidecar.common.firewall.nftables import NO_NODES, TURN_SECONDS, PacketFilter
@@ -14,6 +14,7 @@ from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.common.system.threads import keep_on
 from gluster_sidecar.contract import FILTER
 from gluster_sidecar.contract.settings import KUBE_NODES, Settings
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.errors import ApiError
 
 from .hosts_file import watch_members
@@ -24,7 +25,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
     """Runs the filter in a pod of its own, until `stop` is set."""
     names, _, _ = watch_members(settings, api, threading.Event())
 
-    def members() -> list[str]:
+    def members() -> Mapping[int, str]:
         names.refresh()
         return names.members()
 
@@ -35,7 +36,7 @@ def run(settings: Settings, api: Api, stop: threading.Event) -> None:
 
 
 def start(
-    settings: Settings, api: Api, members: Callable[[], Iterable[str]], stop: threading.Event
+    settings: Settings, api: Api, members: Callable[[], Mapping[int, str]], stop: threading.Event
 ) -> Callable[[], None]:
     """Maintains the table in a thread. `members` returns the addresses of the nodes.
 
@@ -45,8 +46,10 @@ def start(
     clients = rules.parse(settings.client_networks)
 
     def wanted() -> str:
-        storage = rules.parse(members())
-        return rules.for_pods(table, storage, clients) if storage else ""
+        known = members().items()
+        storage = rules.parse(address for node, address in known if not is_witness(node))
+        witnesses = rules.parse(address for node, address in known if is_witness(node))
+        return rules.for_pods(table, storage, clients, witnesses) if storage else ""
 
     gate, stale = PacketFilter(table, wanted), StaleTables(settings.namespace)
 

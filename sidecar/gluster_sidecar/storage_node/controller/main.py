@@ -91,8 +91,7 @@ def _settings() -> tuple[Settings, Identity]:
 def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> int:
     wake = threading.Event()
     core = f"/api/v1/namespaces/{settings.namespace}"
-    labels = ",".join(f"{key}={value}" for key, value in settings.pod_labels.items())
-    pods = Informer(api, f"{core}/pods", {"labelSelector": labels}, wake.set)
+    pods = Informer(api, f"{core}/pods", {"labelSelector": settings.pod_selector}, wake.set)
     documents = Informer(api, f"{core}/configmaps", {"labelSelector": KIND_LABEL}, wake.set)
     for mirror in (pods, documents):
         mirror.start()
@@ -106,6 +105,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         documents=documents.objects,
         controllers=Informer(api, f"{core}/replicationcontrollers", ours, wake.set),
         claims=Informer(api, f"{core}/persistentvolumeclaims", ours, wake.set),
+        kube_nodes=Informer(api, node_watcher.NODES, {}, lambda: None, keep=node_watcher.essentials),
         volume=lambda name: _volume(api, name),
     )
     outbox = EventRecorder(api, identity.pod_name, REPEATED_SECONDS)
@@ -152,7 +152,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
     ClockReporter(api, settings.namespace, identity.pod_name, clock_skew.record).start(loop.stop)
     daemon_watcher.follow(wake.set, loop.stop)
     if settings.access == KUBE_NODES:
-        node_watcher.follow(api, settings.namespace)
+        node_watcher.follow(api, settings, identity.node)
     log.info("storage node %d, pod %s, %s", identity.node, identity.pod_name, settings)
     loop.run()
     outbox.flush(LAST_EVENTS_SECONDS)

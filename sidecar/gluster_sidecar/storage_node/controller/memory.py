@@ -13,6 +13,7 @@ from gluster_sidecar.storage_node.planner.actions import (
     AddBricks,
     CommitRemoval,
     LaunchHeal,
+    MoveWitness,
     RaiseOpVersion,
     RestartGlusterd,
     SetOptions,
@@ -24,6 +25,7 @@ from gluster_sidecar.storage_node.planner.backoff import (
     FILES_LEFT,
     FILES_LEFT_BEHIND,
     HEAL,
+    MOVED,
     RAISED,
     REFUSED,
     TOGETHER,
@@ -74,6 +76,8 @@ class Memory:
             self._tries.note(trial(step), at, HEAL)
         elif isinstance(step, RestartGlusterd) and step.yields:
             self._tries.note(trial(step), at, YIELDED)
+        elif isinstance(step, MoveWitness):
+            self._tries.note(trial(step), at, MOVED)
         elif isinstance(step, RaiseOpVersion):
             self._tries.note(trial(step), at, RAISED)
         elif isinstance(step, AddBricks):
@@ -104,7 +108,7 @@ class Memory:
             self._judge(volume, cluster.at)
             self._count_heals(volume, cluster.at)
             self._paces.see(cluster, volume)
-            late = bool(absent_clients(volume)) or (
+            late = bool(absent_clients(cluster, volume)) or (
                 awaits_spread(cluster, volume) and (volume.clients is None or late_nodes(cluster, volume))
             )
             self._late_since = (self._late_since or cluster.at) if late else None

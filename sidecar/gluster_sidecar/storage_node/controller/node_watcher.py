@@ -1,6 +1,6 @@
 """Watches the Nodes and passes the addresses of the cluster's Kubernetes nodes to the daemon.
 
-A pod on the pod network has its own address, so it does not count as a Kubernetes node. A pod on the host
+A pod on the pod network has its own address, and may connect only if it is a witness. A pod on the host
 network has the Kubernetes node's address, as the FUSE clients do.
 """
 
@@ -9,15 +9,20 @@ from __future__ import annotations
 import logging
 import threading
 from collections.abc import Callable, Iterable, Sequence
-from ipaddress import ip_address
+from ipaddress import ip_address, ip_network
+from itertools import islice
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube import Object, parse
 from gluster_sidecar.common.kube.attachments import FENCE_LABEL, Attachments
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.system.run_files import FENCED_FILE, KUBE_NODES_FILE, put
+from gluster_sidecar.contract import NODE_LABEL
+from gluster_sidecar.contract.driver import ZONE_LABEL
+from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import FIRST_WITNESS, is_witness
 from gluster_sidecar.errors import ApiError
 
 from .fences import Fences
@@ -25,12 +30,43 @@ from .fences import Fences
 log = logging.getLogger(__name__)
 
 NODES: Final = "/api/v1/nodes"
+TUNNEL_ANNOTATIONS: Final = ("projectcalico.org/IPv4IPIPTunnelAddr", "projectcalico.org/IPv4VXLANTunnelAddr")
 
 
 def essentials(node: Object) -> Object:
-    """Keeps only the name and addresses of a Node. The rest is a hundred times as large."""
-    addresses = (node.get("status") or {}).get("addresses") or []
-    return {"metadata": {"name": node["metadata"]["name"]}, "status": {"addresses": addresses}}
+    """Keeps only the name, zone, taints and addresses of a Node. The rest is a hundred times as large."""
+    meta, spec = node["metadata"], node.get("spec") or {}
+    annotations, zone = meta.get("annotations") or {}, (meta.get("labels") or {}).get(ZONE_LABEL, "")
+    return {
+        "metadata": {"name": meta["name"], "labels": {ZONE_LABEL: zone}},
+        "spec": {"taints": spec.get("taints")},
+        "status": {"addresses": (node.get("status") or {}).get("addresses") or []},
+        "podCIDR": spec.get("podCIDR"),
+        "tunnels": [annotations[key] for key in TUNNEL_ANNOTATIONS if key in annotations],
+    }
+
+
+def gateways(nodes: Sequence[Object], own_pod: Object) -> list[str]:
+    """Returns the addresses from which the Kubernetes nodes reach a witness, besides their own.
+
+    They are those of a tunnel, or the first two of a Node's range for pods, which no pod gets. A pod network
+    that ignores these ranges could give them to pods.
+    """
+    if tunnels := [address for node in nodes for address in node["tunnels"] if _is_address(address)]:
+        return tunnels
+    ranges = {node["metadata"]["name"]: ip_network(node["podCIDR"]) for node in nodes if node["podCIDR"]}
+    if ip_address(own_pod["status"]["podIP"]) not in ranges.get(own_pod["spec"]["nodeName"], ()):
+        return []
+    return [str(address) for network in ranges.values() for address in islice(network, 2)]
+
+
+def on_pod_network(nodes: Sequence[Object], pods: Iterable[Object], me: int) -> list[str]:
+    """Returns the addresses of the pod network that may connect to storage node `me`."""
+    admitted = []
+    for item in pods:
+        if (pod := parse.pod(item)) and pod.address and is_witness(pod.node):
+            admitted += [pod.address, *(gateways(nodes, item) if pod.node == me else ())]
+    return sorted(set(admitted))
 
 
 def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
@@ -58,7 +94,9 @@ def _is_address(text: str) -> bool:
     return "%" not in text  # rejects an address that is scoped to one link
 
 
-def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(KUBE_NODES_FILE)) -> str:
+def write_addresses(
+    nodes: Callable[[], Sequence[Object]], file: Path = Path(KUBE_NODES_FILE), more: Iterable[str] = ()
+) -> str:
     """Updates the file. If the Kubernetes nodes are not known, leaves it unchanged and returns the reason."""
     try:
         found, strange = addresses(nodes())
@@ -68,7 +106,7 @@ def write_addresses(nodes: Callable[[], Sequence[Object]], file: Path = Path(KUB
         log.warning("ignoring the invalid Node address %r", text)
     if not found:
         return "no Node has an address"  # keep the old list rather than lock everyone out
-    text = "".join(f"{address}\n" for address in found)
+    text = "".join(f"{address}\n" for address in (*found, *more))
     if not file.exists() or file.read_text() != text:
         put(file, text)
         log.info("%d addresses of Kubernetes nodes may connect", len(found))
@@ -84,23 +122,28 @@ def write_fences(leases: Iterable[Object], nodes: Iterable[Object], fences: Fenc
         log.info("fenced addresses: %s", ", ".join(fenced) or "none")
 
 
-def follow(api: Api, namespace: str = "") -> None:
+def follow(api: Api, settings: Settings, me: int) -> None:
     """Updates the files in its own thread, so that a new Kubernetes node need not wait for a cycle of the
     loop."""
     changed = threading.Event()
     informer = Informer(api, NODES, {}, changed.set, keep=essentials)
-    leases = Attachments(api, namespace).informer(FENCE_LABEL, changed.set)
+    leases = Attachments(api, settings.namespace).informer(FENCE_LABEL, changed.set)
+    selector = {"labelSelector": f"{settings.pod_selector},{NODE_LABEL}>{FIRST_WITNESS - 1}"}
+    witnesses = Informer(api, f"/api/v1/namespaces/{settings.namespace}/pods", selector, changed.set)
 
     def run() -> None:
-        before, fences = "", Fences()
+        before, fences, more = "", Fences(), list[str]()
         while changed.wait():
             changed.clear()
-            if namespace and (known := leases.known()) is not None and (nodes := informer.known()):
+            if (known := leases.known()) is not None and (nodes := informer.known()):
                 write_fences(known, nodes, fences)
-            wrong = write_addresses(informer.objects)
+            if (pods := witnesses.known()) is not None and (nodes := informer.known()):
+                more = on_pod_network(nodes, pods, me)
+            wrong = write_addresses(informer.objects, more=more)
             if wrong and not before:
                 log.warning("keeping the last known Node addresses: %s", wrong)
             before = wrong
 
     informer.start()
+    witnesses.start()
     threading.Thread(target=run, name="machines", daemon=True).start()

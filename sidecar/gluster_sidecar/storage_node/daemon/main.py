@@ -38,7 +38,10 @@ from gluster_sidecar.common.system.run_files import (
     put,
 )
 from gluster_sidecar.common.system.threads import keep_on
+from gluster_sidecar.common.tls.stage import stage_in
+from gluster_sidecar.contract import ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.contract.settings import KUBE_NODES, Identity, Settings
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.errors import SettingsError, SidecarError
 
 from . import change_log, liveness, shd_watchdog
@@ -118,7 +121,13 @@ def main() -> int:
     marker.brick_may_run = True
     table = rules.table_name(settings.namespace)
     networks = rules.parse(settings.client_networks)
-    firewall = PacketFilter(table, partial(kube_node_rules, table, networks))
+
+    def wanted_rules() -> str:
+        # Some pod networks give the clients of a witness addresses that Kubernetes does not tell.
+        is_open = is_witness(identity.node) and stage_in(Path(ENCRYPTION_FOLDER)) is Stage.REQUIRED
+        return kube_node_rules(table, rules.parse(["0.0.0.0/0"]) if is_open else networks)
+
+    firewall = PacketFilter(table, wanted_rules)
     exposure = ExposureListener(networks)
     if settings.access == KUBE_NODES:
         firewall.close(stop)

@@ -53,7 +53,8 @@ from .rebalance import rebalance, watch_rebalance
 from .replacement import move_off, replace_away, replace_lost
 from .rollout import roll
 from .shrink import drain, release, watch_removal
-from .third_copy import add_third_copies, fill_third_copies
+from .third_copy import add_third_copies, fill_third_copies, remove_witnesses
+from .witnesses import separate_witnesses
 
 __all__ = ["OWN_RULES", "RULES", "Decision", "is_leader", "needs_heals", "plan", "plan_own"]
 
@@ -107,9 +108,11 @@ RULES: Final[tuple[Rule, ...]] = (
     drain,
     move_off,
     release,
+    remove_witnesses,
     add_third_copies,
     expand,
     rebalance,
     roll,
+    separate_witnesses,
     raise_op_version,
 )

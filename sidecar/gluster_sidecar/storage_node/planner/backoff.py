@@ -12,6 +12,7 @@ from .actions import (
     ForgetMember,
     HoldData,
     LiftFinalizer,
+    MoveWitness,
     ProbePeer,
     ReleaseData,
     RemakeMember,
@@ -40,6 +41,8 @@ def trial(step: Step) -> str:
             about = (host,)
         case HoldData() | ReleaseData() | LiftFinalizer() | RemakeMember() | ForgetMember() | SpendOverride():
             about = (str(step.node),)
+        case MoveWitness(node):
+            about = (str(node),)
         case RestartGlusterd(_, yields):
             about = ("yields",) if yields else ()
         case ReplaceBrick(_, old):
@@ -72,6 +75,8 @@ RAISED: Final = Pauses(timedelta(minutes=1), timedelta(minutes=10))
 """Gives the nodes time to report a new operating version. glusterd refuses to set the same one twice."""
 TOGETHER: Final = Pauses(timedelta(hours=1), timedelta(hours=1))
 """For options that were refused as a batch. Meanwhile each is tried separately."""
+MOVED: Final = Pauses(timedelta(minutes=5), timedelta(days=1))
+"""A witness comes back to the same Kubernetes node if its disk is local, or the others are full."""
 YIELDED: Final = Pauses(timedelta(minutes=2), timedelta(hours=1))
 """For yielding to the peers' configuration. If that did not help, glusterd rejects them for another
 reason."""

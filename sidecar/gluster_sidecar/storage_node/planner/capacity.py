@@ -5,15 +5,16 @@ from __future__ import annotations
 from gluster_sidecar.common.model import Brick, Cluster, Task, Volume
 from gluster_sidecar.contract import removal
 from gluster_sidecar.contract.moving import files_in_set
+from gluster_sidecar.contract.witnesses import is_witness
 
 
 def room_of(
     cluster: Cluster, volume: Volume, used: str = "used", free: str = "free"
 ) -> tuple[int, int] | None:
     """Sums the `Member` fields `used` and `free` over all sets; None if any set is unknown. Copies hold the
-    same data, so the fullest disk counts. An arbiter holds no content."""
+    same data, so the fullest disk counts. An arbiter holds no content, but needs as many inodes."""
     total = (0, 0)
-    for one in volume.contents:
+    for one in volume.sets if used == "inodes_used" else volume.contents:
         holders = [cluster.holder(brick) for brick in one]
         known = [(getattr(m, used, None), getattr(m, free, None)) for m in holders]
         pairs = [(u, f) for u, f in known if u is not None and f is not None]
@@ -29,7 +30,7 @@ def left_to_move(cluster: Cluster, volume: Volume, task: Task) -> int | None:
 
     A removal empties its sets. A rebalance evens all sets out, because all disks have one size.
     """
-    sets = [one for one in volume.sets if not task.bricks or one[0].id in task.bricks]
+    sets = [one for one in volume.contents if not task.bricks or one[0].id in task.bricks]
     held = [removal.held(_disk(cluster, brick) for brick in one) for one in sets]
     if not held or None in held:
         return None
@@ -48,7 +49,10 @@ def files_to_scan(cluster: Cluster, volume: Volume, task: Task) -> int:
 
 def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, ...], ...]) -> str:
     """Why the sets that stay cannot take what the leaving ones hold; empty if they can."""
-    disks = {one: [_disk(cluster, brick) for brick in one] for one in volume.sets}
+    disks = {
+        one: [_disk(cluster, brick) for brick in copies]
+        for one, copies in zip(volume.sets, volume.contents, strict=True)
+    }
     found = removal.weigh(
         [disks[one] for one in leaving], [disks[one] for one in volume.sets if one not in leaving]
     )
@@ -58,21 +62,23 @@ def why_too_much(cluster: Cluster, volume: Volume, leaving: tuple[tuple[Brick, .
 def why_no_room(cluster: Cluster, volume: Volume, brick: Brick, node: int) -> str:
     """Returns why the disk of `node` has no room to replace `brick`, and the remedy; empty if it has.
 
-    All disks have the same size, so only old bricks can be in the way. Other disks may have old bricks too,
-    so the emptiest complete copy shows how much the set holds.
+    All disks but the witnesses' have the same size, so only old bricks can be in the way. Other disks may
+    have old bricks too, so the emptiest complete copy shows how much the set holds.
     """
     member = cluster.members[node]
-    if not member.earlier:
+    if not member.earlier and not is_witness(node):
         return ""
     copies = next(copies for one, copies in zip(volume.sets, volume.contents, strict=True) if brick in one)
     complete = [copy for copy in copies if copy.id in cluster.notes.in_sync] or copies
     holders = [holder for copy in complete if (holder := cluster.holder(copy))]
-    used = [holder.used for holder in holders] if brick in copies else []  # an arbiter has no contents
+    used = [holder.used for holder in holders] if brick in copies and not is_witness(node) else []
     for what, needed, free in (
         ("space", used, member.free),
         ("inodes", [holder.inodes_used for holder in holders], member.inodes_free),
     ):
         if free is not None and free < min((count for count in needed if count is not None), default=0):
+            if not member.earlier:
+                return f"the disk of witness {node} lacks the inodes for its set's files: raise witnessSizeGb"
             return (
                 f"the disk of storage node {node} lacks the {what} for that copy: delete its old brick"
                 f" {', '.join(sorted(member.earlier))} (docs/failures.md), or enlarge the disks"

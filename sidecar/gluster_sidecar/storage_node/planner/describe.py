@@ -45,6 +45,8 @@ def words(step: do.Action) -> str:
             return f"adds {_bricks(bricks)}"
         case do.AddThirdCopies(_, bricks, arbiter):
             return f"gives each set {'an arbiter' if arbiter else 'a third copy'}: {_bricks(bricks)}"
+        case do.RemoveArbiters(_, bricks):
+            return f"removes the witnesses, to make room for full copies: {_bricks(bricks)}"
         case do.StartRebalance():
             return "starts a rebalance, which spreads the data over all bricks"
         case do.StopRebalance():
@@ -59,6 +61,8 @@ def words(step: do.Action) -> str:
             return f"takes {_bricks(bricks)} out of the volume: all data has moved"
         case do.ReplaceBrick(_, old, new):
             return f"replaces {_brick(old)} by {_brick(new)}"
+        case do.MoveWitness(node):
+            return f"moves witness {node} off the Kubernetes node of one of its copies"
         case do.DeletePod(name):
             return f"replaces pod {name}"
         case do.RestartGlusterd(reason, _):

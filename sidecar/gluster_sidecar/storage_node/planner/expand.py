@@ -25,13 +25,15 @@ from .actions import (
 from .engine import is_in_backoff
 from .queries import is_ready, pool_of, the_nodes, volume_of
 from .safety import why_unsafe
-from .sets import as_planned, bricks_on, nodes_joining, sets_of, waiting_nodes
+from .sets import as_planned, bricks_on, new_sets, nodes_joining, waiting_nodes
 
 
 def create_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    if pool_of(cluster).volume is not None:
+    """Waits for the plan, because only that names the witnesses."""
+    if pool_of(cluster).volume is not None or cluster.plan is None or not cluster.plan.is_read:
         return
-    candidates, settings = waiting_nodes(cluster, None), as_planned(cluster, settings)
+    settings = as_planned(cluster, settings)
+    candidates = waiting_nodes(cluster, None) + waiting_nodes(cluster, None, witnesses=True)
     used = [n for n in candidates if _may_have_data(cluster.members[n], settings)]
     if used:
         yield Wait(
@@ -40,7 +42,7 @@ def create_volume(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         )
     elif coming := nodes_coming(cluster):
         yield Wait(f"waiting to create the volume: {the_nodes(coming)} must join the pool first")
-    elif bricks := bricks_on(cluster, sets_of(cluster, candidates, settings.replication)):
+    elif bricks := bricks_on(cluster, new_sets(cluster, None, settings.replication)):
         yield from guard.hold(cluster, bricks)
         yield CreateVolume(settings.volume_name, settings.replication, bricks, settings.arbiter)
         yield NoteBalanced(frozenset(bricks))  # a new volume has no data to spread

@@ -12,6 +12,7 @@ from .actions import NoteHealth, Step
 from .encryption import renewing
 from .engine import is_leader
 from .queries import is_ready, lacks_third_copy, not_up, pool_of, said_lost, volume_of
+from .witnesses import due_move
 
 
 def needs_heals(cluster: Cluster) -> bool:
@@ -24,7 +25,8 @@ def needs_heals(cluster: Cluster) -> bool:
     unready = any(brick.node and not is_ready(cluster.pod(brick.node)) for brick in volume.bricks)
     blaming = any(_blames_others(cluster, brick) for brick in volume.bricks)
     changing = cluster.leaving or any(map(cluster.outdated, cluster.pods)) or renewing(cluster)
-    return bool(lacks_third_copy(cluster, volume) or untrusted or unready or blaming or changing or spreading)
+    is_wanted = lacks_third_copy(cluster, volume) or due_move(cluster)
+    return bool(is_wanted or untrusted or unready or blaming or changing or spreading)
 
 
 def note_health(cluster: Cluster, settings: Settings) -> Iterator[Step]:

@@ -15,7 +15,7 @@ from .actions import NoteBalanced, NoteHealth, NoteReplaced, ReplaceBrick, SetOp
 from .queries import holders_of_bricks, idle_peers, the_nodes, volume_of
 from .replacement import can_take_brick
 from .safety import is_unrecoverable, why_pool_refuses
-from .sets import bricks_on, waiting_nodes
+from .sets import bricks_on, stand_ins
 
 BLANK_DISK = "a blank disk (docs/how-to/replace-disk.md)"
 
@@ -114,7 +114,7 @@ def replace_lost_sets(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 def _homes(cluster: Cluster, volume: Volume, brick: Brick) -> list[int]:
     if brick.node is not None and can_take_brick(cluster, brick) and guard.can_hold(cluster, brick.node):
         return [brick.node]
-    return waiting_nodes(cluster, volume) if brick.node in cluster.notes.away else []
+    return stand_ins(cluster, volume, brick) if brick.node in cluster.notes.away else []
 
 
 def await_recovery(cluster: Cluster, settings: Settings) -> Iterator[Step]:

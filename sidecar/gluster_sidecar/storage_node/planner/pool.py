@@ -8,10 +8,11 @@ from typing import Final
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import MemberState
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import is_witness
 
 from .actions import ForgetMember, GrantStart, HoldMember, ProbePeer, RemakeMember, Step, Wait
 from .configuration import has_older
-from .encryption import understands
+from .encryption import is_changing, understands
 from .engine import is_in_backoff, is_leader, retry
 from .queries import in_a_pool, nodes_starting, pool_of, remember_a_volume, the_nodes, volume_of
 
@@ -110,7 +111,7 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
             continue
         # Its glusterd names the caller by a reverse lookup (hosts file first). If probed too early, it would
         # store the address instead of the name.
-        if cluster.me not in member.knows:
+        if cluster.me not in member.knows or (is_witness(node) and _is_upgrading(cluster)):
             continue
         if not understands(cluster, node):
             keys = f"storage node {node} cannot be invited: it has no keys for encrypted connections yet"
@@ -123,6 +124,13 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
             )
         else:
             yield step
+
+
+def _is_upgrading(cluster: Cluster) -> bool:
+    """Whether the firewalls of a volume of two copies may still refuse a witness."""
+    volume = volume_of(cluster)
+    is_changed = any(map(cluster.outdated, cluster.pods)) or is_changing(cluster)
+    return volume is not None and volume.replica == 2 and is_changed
 
 
 def is_leftover(cluster: Cluster, node: int) -> bool:

@@ -8,6 +8,8 @@ from typing import Final
 
 from gluster_sidecar.common.model import Brick, Cluster, Peer, Pod, Pool, Volume
 from gluster_sidecar.contract import MemberState, node_of_host
+from gluster_sidecar.contract.third_copy import FULL
+from gluster_sidecar.contract.witnesses import is_witness
 
 GONE_AFTER: Final = timedelta(seconds=60)
 """How long a node must be away before other nodes stop waiting for it."""
@@ -39,7 +41,25 @@ def said_lost(cluster: Cluster, brick: Brick) -> bool:
 
 def lacks_third_copy(cluster: Cluster, volume: Volume) -> bool:
     """Whether a third copy is wanted or added, and does not count yet."""
-    return bool(volume.third_copy_phase or (volume.replica == 2 and cluster.plan and cluster.plan.third_copy))
+    wanted = cluster.plan.third_copy if cluster.plan else ""
+    is_missing = volume.replica == 2 or (wanted == FULL and volume.has_witnesses)
+    return bool(volume.third_copy_phase or (wanted and is_missing))
+
+
+def third_bricks(cluster: Cluster) -> str:
+    """Names what the pairs of copies get, for use in a sentence."""
+    return "witnesses" if cluster.plan and cluster.plan.witnesses else "third copies"
+
+
+def node_clients(cluster: Cluster, volume: Volume) -> dict[str, dict[str, int]]:
+    """Returns `Volume.clients` as far as bricks can be compared by it. The pod network changes the addresses
+    of connections from and to a witness."""
+    witnesses = {pod.address for pod in cluster.pods if is_witness(pod.node)}
+    return {
+        brick: {address: count for address, count in counts.items() if address not in witnesses}
+        for brick, counts in (volume.clients or {}).items()
+        if not is_witness(node_of_host(brick.partition(":")[0]))
+    }
 
 
 def is_ready(pod: Pod | None) -> bool:

@@ -12,7 +12,7 @@ from gluster_sidecar.contract.settings import Settings
 from .actions import NoteBalanced, NoteRebalance, StartRebalance, Step, StopRebalance, Wait
 from .engine import is_in_backoff, retry
 from .moves import left_behind, so_far
-from .queries import volume_of
+from .queries import node_clients, volume_of
 from .replacement import can_replace
 from .safety import why_unsafe
 from .sets import leaving_sets
@@ -109,7 +109,7 @@ def waited_for_clients(cluster: Cluster) -> timedelta:
 def late_nodes(cluster: Cluster, volume: Volume) -> dict[str, int]:
     """Returns the addresses with fewer connections to some new brick than to some old one, each with its
     number of connections to the new brick."""
-    clients = volume.clients or {}
+    clients = node_clients(cluster, volume)
     fresh = volume.brick_ids - cluster.notes.balanced
     counts = [(brick in fresh, seen) for brick, seen in clients.items()]
     found = dict[str, int]()

@@ -17,7 +17,7 @@ from .capacity import why_no_room
 from .engine import is_in_backoff, retry
 from .queries import away_since, each_brick, is_well, pool_of, said_lost, volume_of
 from .safety import is_taken_as_right, why_unsafe, why_unsafe_to_replace
-from .sets import bricks_on, leaving_sets, waiting_nodes
+from .sets import bricks_on, leaving_sets, stand_ins, wants_full_copies
 
 MOST_REPLACED: Final = 20
 """The limit per node in `Notes.replaced`. A brick dropped from it must be empty before its disk may go."""
@@ -67,7 +67,9 @@ def replace_away(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 def successors(cluster: Cluster, volume: Volume, brick: Brick) -> list[int]:
     """Nodes that wait for a brick, those first that have room for a copy of this one."""
-    return sorted(waiting_nodes(cluster, volume), key=lambda n: bool(why_no_room(cluster, volume, brick, n)))
+    return sorted(
+        stand_ins(cluster, volume, brick), key=lambda n: bool(why_no_room(cluster, volume, brick, n))
+    )
 
 
 def lacks_room(cluster: Cluster, volume: Volume, brick: Brick) -> str:
@@ -125,13 +127,13 @@ def is_overdue(cluster: Cluster, brick: Brick) -> bool:
     if since is None or plan is None or plan.grace_seconds is None:
         return False
     over = cluster.at - since >= timedelta(seconds=plan.grace_seconds)
-    return over and bool(waiting_nodes(cluster, volume_of(cluster)))
+    return over and bool(stand_ins(cluster, volume_of(cluster), brick))
 
 
 def move_off(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     """Moves the brick of a leaving node whose set stays to a waiting node."""
     volume = volume_of(cluster)
-    if volume is None or not (gone := cluster.leaving):
+    if volume is None or not (gone := cluster.leaving) or wants_full_copies(cluster, volume):
         return
     together = set(leaving_sets(cluster, volume))
     for one in (one for one in volume.sets if one not in together):

@@ -9,10 +9,11 @@ from typing import Final
 
 from gluster_sidecar.common.model import Cluster, Volume
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import is_witness
 
 from .actions import DeletePod, Step, Wait
 from .encryption import renewing
-from .queries import is_ready, said_lost, volume_of
+from .queries import is_ready, node_clients, said_lost, volume_of
 from .rebalance import LATE_CLIENTS, waited_for_clients
 from .safety import why_unsafe
 
@@ -59,7 +60,7 @@ def roll(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         )
     elif volume and (unsafe := why_unsafe(cluster, volume)):
         yield Wait(f"waiting to replace the pod of storage node {first.node}: {unsafe}")
-    elif volume and (absent := absent_clients(volume)) and waited_for_clients(cluster) < LATE_CLIENTS:
+    elif volume and (absent := awaited_clients(cluster, volume)):
         yield Wait(
             f"waiting to replace the pod of storage node {first.node}: clients at {', '.join(absent)} have"
             " not reconnected to all copies"
@@ -75,12 +76,19 @@ def may_roll(cluster: Cluster) -> bool:
     return is_due and all(map(is_ready, pods))
 
 
-def absent_clients(volume: Volume) -> list[str]:
+def awaited_clients(cluster: Cluster, volume: Volume) -> list[str]:
+    return absent_clients(cluster, volume) if waited_for_clients(cluster) < LATE_CLIENTS else []
+
+
+def absent_clients(cluster: Cluster, volume: Volume) -> list[str]:
     """Returns the addresses that reach only some copies of a set. A restart could cost them their locks."""
-    absent = set[str]()
+    absent, clients = set[str](), node_clients(cluster, volume)
     for copies in volume.sets:
-        reached = [set((volume.clients or {}).get(brick.id, ())) for brick in copies]
+        reached = [set(clients.get(brick.id, ())) for brick in copies if not is_witness(brick.node)]
         absent |= reached[0].union(*reached) - reached[0].intersection(*reached)
+        *others, last = (sum((volume.clients or {}).get(brick.id, {}).values()) for brick in copies)
+        if is_witness(copies[-1].node) and last < min(others):
+            absent.add("an unknown address")
     return sorted(absent)
 
 

@@ -11,7 +11,17 @@ from gluster_sidecar.common.formats.damage import Damage
 from gluster_sidecar.common.model import Brick, Cluster, TaskState, Volume
 from gluster_sidecar.contract.amounts import count
 
-from .queries import is_gone, is_well, not_up, pool_of, said_lost, the_bricks, the_nodes, volume_of
+from .queries import (
+    is_gone,
+    is_well,
+    not_up,
+    pool_of,
+    said_lost,
+    the_bricks,
+    the_nodes,
+    third_bricks,
+    volume_of,
+)
 
 QUORUM_TYPE: Final = "cluster.quorum-type"
 """`auto`, glusterd's own choice for three copies: a write needs the majority of a set."""
@@ -25,7 +35,7 @@ def in_sync(cluster: Cluster) -> bool:
 
 def why_unsafe(cluster: Cluster, volume: Volume, *, heals_matter: bool = True) -> str:
     """Returns why a step that could cost a copy is unsafe now; empty if it is safe."""
-    pending = "the third copies are not in sync yet" if volume.third_copy_phase else ""
+    pending = f"the {third_bricks(cluster)} are not in sync yet" if volume.third_copy_phase else ""
     return why_unhealthy(cluster, volume, heals_matter=heals_matter) or pending
 
 
@@ -98,7 +108,7 @@ def why_unsafe_to_replace(
 
 
 def counted_in(cluster: Cluster, replica_set: tuple[Brick, ...]) -> tuple[Brick, ...]:
-    """Leaves out a third copy that has never been in sync, unless no other is left. It is no witness of what
+    """Leaves out a third copy that has never been in sync, unless no other is left. It knows nothing of what
     the other two have written alone."""
     volume = volume_of(cluster)
     is_new = volume is not None and volume.third_copy_phase
@@ -198,8 +208,8 @@ def entries_lacked(
     if blaming := [other for other, blamed in said.items() if blamed]:
         return sum(max(1, member.heals or 0) for b in blaming if (member := cluster.holder(b)))
     clear = sum(blamed is False for blamed in said.values())
-    witnesses = [other for other in its_set[: volume.counted_copies] if other.id != brick.id]
-    if all(said[other] is False for other in witnesses) or (
+    counted = [other for other in its_set[: volume.counted_copies] if other.id != brick.id]
+    if all(said[other] is False for other in counted) or (
         needs_quorum(volume) and 2 * (1 + clear) > volume.replica
     ):
         return 0

@@ -1,4 +1,4 @@
-"""Raises a volume from two copies to three, in the phases of `contract.third_copy`.
+"""Gives each pair of copies a witness or a third copy, in the phases of `contract.third_copy`.
 
 The phase is an option of the volume, so the bricks enforce it and each leader finds it.
 """
@@ -12,16 +12,25 @@ from typing import Final
 from gluster_sidecar.common.model import Cluster, Plan, Volume
 from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.contract.third_copy import ARBITER, OPTION, Phase
+from gluster_sidecar.contract.third_copy import ARBITER, OPTION, Phase, split_brain_first
 
 from . import guard
-from .actions import AddThirdCopies, NoteBalanced, NoteUnproven, SetOption, Step, Wait
+from .actions import (
+    AddThirdCopies,
+    NoteBalanced,
+    NoteReplaced,
+    NoteUnproven,
+    RemoveArbiters,
+    SetOption,
+    Step,
+    Wait,
+)
 from .capacity import why_no_room
 from .expand import nodes_coming
-from .queries import not_up, said_lost, the_bricks, the_nodes, volume_of
+from .queries import not_up, said_lost, the_bricks, the_nodes, third_bricks, volume_of
 from .rebalance import LATE_CLIENTS
 from .safety import why_unhealthy, why_unsafe
-from .sets import bricks_on, waiting_nodes
+from .sets import bricks_on, leaving_sets, waiting_nodes, wants_full_copies, witnesses_for
 
 FENCE_TIME: Final = timedelta(seconds=15)
 """A brick applies an option after the command has returned. One that takes longer than the ping timeout has
@@ -29,19 +38,32 @@ lost its clients anyway."""
 _NEXT_PHASE: Final[dict[str, Phase]] = {Phase.HELD: Phase.FENCED, Phase.FENCED: Phase.FILLING}
 
 
+def remove_witnesses(cluster: Cluster, settings: Settings) -> Iterator[Step]:
+    """Makes room for full copies, because GlusterFS cannot turn an arbiter into one. The sets have no quorum
+    until `add_third_copies` follows, so this waits until that could."""
+    volume, plan = volume_of(cluster), cluster.plan
+    if volume is None or plan is None or not wants_full_copies(cluster, volume):
+        return
+    if why := _why_not(cluster, plan, volume, _third_nodes(cluster, plan, volume)):
+        yield Wait(f"waiting to replace the witnesses by full copies: {why}", alone=True)
+    else:
+        bricks = tuple(copies[-1].id for copies in volume.sets)
+        # That fences the clients that still know a witness, which would write past the third copy.
+        yield NoteReplaced(cluster.notes.replaced.union(bricks))
+        yield RemoveArbiters(volume.name, bricks)
+
+
 def add_third_copies(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     volume, plan, notes = volume_of(cluster), cluster.plan, cluster.notes
     if volume is None or volume.replica != 2 or plan is None or not plan.third_copy:
         return
-    nodes = waiting_nodes(cluster, volume)[: len(volume.sets)]
+    nodes = _third_nodes(cluster, plan, volume)
     if why := _why_not(cluster, plan, volume, nodes):
-        yield Wait(f"waiting to add the third copies: {why}", alone=True)
+        yield Wait(f"waiting to add the {third_bricks(cluster)}: {why}", alone=True)
     elif volume.options.get(OPTION) != Phase.HELD:
-        yield SetOption(
-            volume.name, OPTION, Phase.HELD.value
-        )  # an older node refuses it, and is rolled first
+        yield SetOption(volume.name, OPTION, Phase.HELD.value)
     else:
-        bricks = bricks_on(cluster, by_zones(plan, volume, nodes))
+        bricks = bricks_on(cluster, nodes)
         yield from guard.hold(cluster, bricks)
         yield NoteUnproven(notes.unproven.union(bricks))
         if notes.balanced >= volume.brick_ids:
@@ -50,16 +72,34 @@ def add_third_copies(cluster: Cluster, settings: Settings) -> Iterator[Step]:
         yield NoteUnproven(frozenset())
 
 
+def _third_nodes(cluster: Cluster, plan: Plan, volume: Volume) -> list[int]:
+    """Returns a waiting node for each set, in the order of the sets; fewer if some are not ready."""
+    if plan.witnesses:
+        return witnesses_for(cluster, volume, [[brick.node or 0 for brick in pair] for pair in volume.sets])
+    nodes = waiting_nodes(cluster, volume)[: len(volume.sets)]
+    return by_zones(plan, volume, nodes) if len(nodes) == len(volume.sets) else nodes
+
+
 def _why_not(cluster: Cluster, plan: Plan, volume: Volume, nodes: Sequence[int]) -> str:
-    if len(plan.nodes) < (needed := 3 * len(volume.sets)):
+    if volume.split_brain:
+        return _split_brain(cluster, volume.split_brain)
+    if leaving_sets(cluster, volume):
+        return "the sets that leave are removed first"
+    if len(plan.with_bricks) < (needed := 3 * len(volume.sets)):
         return f"the volume has {count(len(volume.sets), 'set', 'sets')}, so set nodeCount to {needed}"
     if coming := nodes_coming(cluster):
         return f"{the_nodes(coming)} must join the pool first"
     if len(nodes) < len(volume.sets):
         return f"each set needs a new storage node, and {len(nodes)} of {len(volume.sets)} are ready"
-    pairs = zip(volume.sets, by_zones(plan, volume, nodes), strict=True)
+    pairs = zip(volume.sets, nodes, strict=True)
     full = (why_no_room(cluster, volume, copies[0], node) for copies, node in pairs)
-    return why_unsafe(cluster, volume) or ("" if plan.third_copy == ARBITER else next(filter(None, full), ""))
+    has_room = plan.third_copy == ARBITER and not plan.witnesses
+    return why_unsafe(cluster, volume) or ("" if has_room else next(filter(None, full), ""))
+
+
+def _split_brain(cluster: Cluster, entries: int) -> str:
+    names = (name for member in cluster.members.values() for name in member.unhealed)
+    return split_brain_first(entries, names, cluster.namespace)
 
 
 def by_zones(plan: Plan, volume: Volume, nodes: Sequence[int]) -> list[int]:
@@ -87,7 +127,7 @@ def fill_third_copies(cluster: Cluster, settings: Settings) -> Iterator[Step]:
     if volume is None or not (phase := volume.third_copy_phase):
         return
     if why := _why_phase_lasts(cluster, volume):
-        yield Wait(f"waiting to fill the third copies: {why}", alone=True)
+        yield Wait(f"waiting to fill the {third_bricks(cluster)}: {why}", alone=True)
     else:
         yield SetOption(volume.name, OPTION, _NEXT_PHASE.get(phase, Phase.IN_SYNC).value)
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node.planner.queries import is_well
 
 MOST_ENDPOINTS: Final = 100
@@ -25,7 +26,7 @@ def endpoints(cluster: Cluster) -> list[dict[str, Any]]:
     for node, member in sorted(cluster.members.items()):
         pod = cluster.pod(node)
         serves = member.joined and pod is not None and (pod.ready or node in online)
-        if serves and pod is not None and pod.address:
+        if serves and pod is not None and pod.address and not is_witness(node):
             found.append({"addresses": [pod.address], "conditions": {"ready": True}})
         if len(found) == MOST_ENDPOINTS:
             break

@@ -14,7 +14,7 @@ from gluster_sidecar.storage_node.planner.actions import SetOption
 from gluster_sidecar.storage_node.planner.backoff import trial
 from gluster_sidecar.storage_node.planner.encryption import is_changing
 from gluster_sidecar.storage_node.planner.expand import taken_back
-from gluster_sidecar.storage_node.planner.queries import lacks_third_copy
+from gluster_sidecar.storage_node.planner.queries import lacks_third_copy, third_bricks
 from gluster_sidecar.storage_node.planner.safety import in_sync
 from gluster_sidecar.storage_node.planner.shrink import to_search
 
@@ -52,17 +52,17 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
     serving = {n for n in holders if n is not None and n in held and cluster.members[n].joined}
     if volume is None and any(member.joined for member in cluster.members.values()):
         yield "the leader is waiting for its glusterd to report on the volume"  # as while its pod restarts
-    elif len(serving) < len(plan.nodes):
-        idle = sorted(plan.nodes - serving)
+    elif len(serving) < len(plan.with_bricks):
+        idle = sorted(plan.with_bricks - serving)
         why = [
             f"storage node {n} reports: {m.waits}" for n in idle if (m := cluster.members.get(n)) and m.waits
         ]
         yield (
-            f"{storage_nodes(idle, 'is', 'are')} not serving yet ({len(serving)} of {len(plan.nodes)} bricks"
-            " up)" + (f": {why[0]}" if why else "")
+            f"{storage_nodes(idle, 'is', 'are')} not serving yet ({len(serving)} of {len(plan.with_bricks)}"
+            " bricks up)" + (f": {why[0]}" if why else "")
         )
     if volume and lacks_third_copy(cluster, volume):
-        yield "the third copies are not in sync yet"
+        yield f"the {third_bricks(cluster)} are not in sync yet"
     if blank := [n for n in sorted(plan.spares & held) if cluster.members[n].uuid is None]:
         yield f"spare {storage_nodes(blank, 'has', 'have')} no glusterd yet"
     if volume and (other := [k for k, v in plan.options.items() if volume.options.get(k) != v]):
@@ -74,7 +74,7 @@ def _missing(cluster: Cluster, plan: Plan) -> Iterator[str]:
     if is_changing(cluster):
         yield "not all connections are encrypted yet" if plan.encrypted else "encryption is being turned off"
     # An absent Kubernetes node does not block `up` once a spare has replaced it.
-    stood_in_for = plan.nodes - holders if len(serving) >= len(plan.nodes) else frozenset[int]()
+    stood_in_for = plan.with_bricks - holders if len(serving) >= len(plan.with_bricks) else frozenset[int]()
     if volume and (kept := taken_back(cluster, volume)):
         yield f"the leader has yet to reset {', '.join(kept)}"
     yield from _pods_missing(cluster, plan, stood_in_for)

@@ -31,7 +31,7 @@ def status_document(
     if volume is not None:
         word = "started" if volume.started else "stopped"
         described = f"{word}, {len(volume.sets)} sets of {volume.replica}"
-        if volume.replica != settings.replication and not (cluster.plan and cluster.plan.third_copy):
+        if volume.replica != settings.replication and cluster.plan and not cluster.plan.third_copy:
             described += f" (replication {settings.replication} is set, but a volume keeps its kind)"
     bricks = format_brick_lines(
         (number, brick.id, brick.online)

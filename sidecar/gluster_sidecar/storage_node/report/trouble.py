@@ -14,6 +14,7 @@ from gluster_sidecar.common.model.disk_usage import is_full
 from gluster_sidecar.contract import OVERRIDE_ANNOTATION, PLAN_NAME, MemberState, Stage, amounts, member_name
 from gluster_sidecar.contract.lists import clipped
 from gluster_sidecar.contract.scrub import SCRUB
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node.planner import queries
 from gluster_sidecar.storage_node.planner.encryption import holdouts
 from gluster_sidecar.storage_node.planner.replacement import is_overdue, lacks_room
@@ -98,6 +99,12 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
                 " a broken disk"
             )
             yield Trouble(Kind.DISK, words)
+        elif is_witness(node) and (
+            is_full(member.used, member.free) or is_full(member.inodes_used, member.inodes_free)
+        ):
+            yield Trouble(
+                Kind.FULL, f"the disk of witness {node} is full: raise witnessSizeGb, or delete files"
+            )
         elif is_full(member.used, member.free):
             words = (
                 f"the disk of storage node {node} is full: enlarge the disks, add storage nodes, or delete"

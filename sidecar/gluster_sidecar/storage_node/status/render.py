@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from gluster_sidecar.contract.amounts import about, coarse, count, size
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.report.replicas import CopyState
 
@@ -66,7 +67,7 @@ def screen(view: View, width: int, *, colour: bool = False) -> list[str]:
         for item in view.advice:
             lines += _wrap(f"- {item}", width, "  ")
     if view.volume:
-        lines += ["", *_wrap(_volume(view.volume, len(view.sets)), width, "  ")]
+        lines += ["", *_wrap(_volume(view.volume, view.sets), width, "  ")]
         lines += _wrap(forecast_words(view.volume.full), width, "  ") if view.volume.full else []
         if view.volume.tasks:
             lines += _wrap(f"Moving data: {progress_words(view.volume.progress)}", width, "  ")
@@ -122,9 +123,8 @@ def _wrap(text: str, width: int, indent: str) -> list[str]:
     ) or [""]
 
 
-def _volume(volume: Volume, sets: int) -> str:
-    kind = "2 copies and an arbiter" if volume.arbiter else f"{volume.replica} copies"
-    said = [f"Volume {volume.name}: {count(sets, 'set', 'sets')} of {kind}"]
+def _volume(volume: Volume, sets: Sequence[Set]) -> str:
+    said = [f"Volume {volume.name}: {count(len(sets), 'set', 'sets')} of {sets[0].layout}"]
     said.append(room_words(volume.room) if volume.room else "space not known")
     said.append(f"{volume.inodes.percent} % of inodes used" if volume.inodes else "inodes not known")
     return ", ".join(said)
@@ -181,7 +181,9 @@ def state_words(state: CopyState | None) -> str:
 
 
 def copy_words(copy: Copy) -> str:
-    said = state_words(copy.state) + (" (arbiter)" if copy.arbiter else "")
+    said = state_words(copy.state) + (
+        " (witness)" if is_witness(copy.node) else " (arbiter)" if copy.arbiter else ""
+    )
     if files := files_words(copy):
         said += f", {files}"
     elif copy.entries:

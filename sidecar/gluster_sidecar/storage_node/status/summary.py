@@ -83,7 +83,16 @@ def judge(facts: Facts) -> Verdict:
         return Verdict(Level.DEGRADED, data, (advice,))
     if work := _work(facts, facts.volume):
         return Verdict(Level.WORKING, f"{data} {work}", ("nothing. This finishes automatically.",))
-    return Verdict(Level.HEALTHY, f"{data} Any one storage node can fail without an outage.")
+    return Verdict(Level.HEALTHY, f"{data} {_tolerance(facts.sets)}")
+
+
+def _tolerance(sets: tuple[Set, ...]) -> str:
+    said = "Any one storage node can fail without an outage."
+    if crowded := [one for one in sets if one.crowded_node]:
+        names = first_few(sorted({one.crowded_node for one in crowded}), 3)
+        which = numbers(crowded, sets)
+        said += f" But the loss of node {names} stops {which}, because a copy and the witness run there."
+    return said
 
 
 def _work(facts: Facts, volume: Volume) -> str:
@@ -127,7 +136,7 @@ def _why_no_leader(facts: Facts) -> tuple[str, ...]:
 
 def _data(facts: Facts) -> Iterator[str]:
     """What can be read and written, and what would be lost next."""
-    sets, volume = facts.sets, facts.volume
+    sets = facts.sets
     gone = [one for one in sets if one.available is False]
     unsure = [one for one in sets if one.available is None]
     weak = [one for one in sets if one.available and not one.is_in_sync]
@@ -148,8 +157,7 @@ def _data(facts: Facts) -> Iterator[str]:
         yield f"{files} damaged on {first_few([*map(place, damaged)], 3)}."
     rest = "All other" if gone or unsure or facts.full or facts.split_brain or damaged else "All"
     if len(gone) + len(unsure) < len(sets):
-        kind = "2 copies and an arbiter" if volume and volume.arbiter else f"{len(sets[0].copies)} copies"
-        yield f"{rest} files are available" + ("." if weak else f", with {kind} in sync.")
+        yield f"{rest} files are available" + ("." if weak else f", with {sets[0].layout} in sync.")
     if weak:
         yield _weak(weak, sets)
 

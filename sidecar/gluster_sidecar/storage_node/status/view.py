@@ -9,6 +9,7 @@ from enum import StrEnum
 from gluster_sidecar.contract import CLIENT
 from gluster_sidecar.contract.claims import Removed
 from gluster_sidecar.contract.jobs import JobTrouble
+from gluster_sidecar.contract.witnesses import is_witness
 from gluster_sidecar.storage_node.report.refill import Files
 from gluster_sidecar.storage_node.report.replicas import SERVES, CopyState, is_available
 
@@ -130,6 +131,19 @@ class Set:
     @property
     def damaged(self) -> tuple[Copy, ...]:
         return tuple(copy for copy in self.copies if copy.damaged)
+
+    @property
+    def crowded_node(self) -> str:
+        """The Kubernetes node that has two of its storage nodes; empty if there is none."""
+        names = [copy.node_name for copy in self.copies]
+        return next((name for name in names if name and names.count(name) > 1), "")
+
+    @property
+    def layout(self) -> str:
+        last = self.copies[-1]
+        if last.arbiter:
+            return f"2 copies and {'a witness' if is_witness(last.node) else 'an arbiter'}"
+        return f"{len(self.copies)} copies"
 
     @property
     def critical(self) -> tuple[Copy, ...]:

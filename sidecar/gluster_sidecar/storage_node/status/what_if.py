@@ -10,6 +10,7 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Brick, Cluster, Volume
 from gluster_sidecar.contract.amounts import storage_nodes
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import witness_of
 from gluster_sidecar.storage_node.planner import RULES, plan
 from gluster_sidecar.storage_node.planner.actions import StartRemoval, Wait
 from gluster_sidecar.storage_node.planner.describe import words
@@ -83,7 +84,7 @@ def is_followed(view: View) -> bool:
 
 
 def may_drain(view: View, nodes: frozenset[int]) -> Answer:
-    """Whether the pods may be evicted under a disruption budget of one. They return with their disks."""
+    """Whether the pods may be evicted under their sets' disruption budgets. They return with their disks."""
     cannot, left = list[str](), list[str]()
     for one in view.sets:
         others = [copy for copy in one.copies if copy.node not in nodes]
@@ -96,15 +97,15 @@ def may_drain(view: View, nodes: frozenset[int]) -> Answer:
             rest = "; ".join(f"{place(copy)} is {state_of(copy)}" for copy in with_contents)
             cannot.append(f"some files of set {one.number} would have no good copy: {rest}.")
             continue
-        if len(serving) >= one.needed:
+        if len(serving) >= max(one.needed, len(one.copies) - 1):
             left.append(f"set {one.number} is served by {' and '.join(map(place, serving))} meanwhile.")
             continue
         missing = "; ".join(f"{place(copy)} is {state_of(copy)}" for copy in others if copy not in serving)
-        cannot.append(f"files of set {one.number} could not be used: {missing or 'there is no other copy'}.")
-    copies = [copy for one in view.sets for copy in one.copies if copy.node not in nodes]
-    if unready := [copy for copy in copies if copy.state is not CopyState.IN_SYNC]:
-        one_is = f"{place(unready[0])} is {state_of(unready[0])}"
-        cannot.append(f"Kubernetes evicts no pod of the storage while another is not Ready, and {one_is}.")
+        why = missing or ("its witness is on the same node" if others else "there is no other copy")
+        if len(serving) < one.needed:
+            cannot.append(f"files of set {one.number} could not be used: {why}.")
+        else:
+            cannot.append(f"Kubernetes evicts no pod of set {one.number} while another is not Ready: {why}.")
     return Answer(not cannot, tuple(cannot or left or ["no copy is on it."]))
 
 
@@ -117,7 +118,7 @@ def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
     for number, one in enumerate(volume.sets, start=1):
         lost = [brick for brick in one if brick.node in nodes]
         if len(lost) > 1:
-            verb = "would" if len(lost) == len(one) else "could"
+            verb = "would" if set(volume.contents[number - 1]) <= set(lost) else "could"
             bad.append(
                 f"files of set {number} {verb} be lost: it loses {len(lost)} of its {len(one)} copies."
             )
@@ -138,15 +139,18 @@ def may_remove(cluster: Cluster, settings: Settings, nodes: frozenset[int]) -> A
     volume, asked = _with_heals(cluster), cluster.plan
     if volume is None or cluster.pool is None or asked is None or not asked.is_read:
         return Answer(None, ("the volume or the plan is not known.",))
+    nodes = nodes - asked.witnesses or nodes  # they follow their pairs
     if not nodes <= asked.nodes:
         return Answer(None, (f"only {storage_nodes(asked.nodes, 'is', 'are')} meant to hold data.",))
     wanted = sorted(asked.nodes)
-    count = wanted.index(min(nodes)) // volume.replica * volume.replica
+    copies = 2 if asked.witnesses else volume.replica
+    count = wanted.index(min(nodes)) // copies * copies
     if count == 0:
         return Answer(
             False, ("storage nodes are removed from the highest number down, and no set would be left.",)
         )
-    smaller = replace(asked, nodes=frozenset(wanted[:count]))
+    staying = frozenset(wanted[:count])
+    smaller = replace(asked, nodes=staying, witnesses=asked.witnesses & set(map(witness_of, staying)))
     steps = tuple(drain(replace(cluster, plan=smaller, pool=replace(cluster.pool, volume=volume)), settings))
     if waits := [step.reason for step in steps if isinstance(step, Wait)]:
         return Answer(False, tuple(f"{short(why, cluster.namespace)}." for why in waits))

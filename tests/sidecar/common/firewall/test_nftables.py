@@ -14,7 +14,7 @@ from gluster_sidecar.common.firewall.rules import LEASE_SECONDS, for_kube_nodes,
 from gluster_sidecar.common.kube import parse as documents
 from gluster_sidecar.common.model import Service
 from gluster_sidecar.common.model.own import format_service, parse_service
-from gluster_sidecar.contract import KIND_LABEL, Kind, MemberKey, member_name
+from gluster_sidecar.contract import KIND_LABEL, NODE_LABEL, Kind, MemberKey, member_name
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.storage_node import report
 from gluster_sidecar.storage_node.controller import node_watcher
@@ -44,10 +44,24 @@ def test_invalid_addresses_are_set_aside() -> None:
 
 def test_node_objects_are_trimmed() -> None:
     kept = node_watcher.essentials(node(("InternalIP", "10.0.0.2")))
-    assert kept == {
-        "metadata": {"name": "n"},
-        "status": {"addresses": [{"type": "InternalIP", "address": "10.0.0.2"}]},
-    }
+    assert kept["status"] == {"addresses": [{"type": "InternalIP", "address": "10.0.0.2"}]}
+
+
+@pytest.mark.parametrize(
+    ("me", "pod_range", "annotations", "gateways"),
+    [
+        (1, "10.1.0.0/24", {}, []),
+        (1001, "10.1.0.0/24", {}, ["10.1.0.0", "10.1.0.1"]),
+        (1001, "10.2.0.0/24", {}, []),  # the pod network ignores the range, so a pod could have these
+        (1001, "10.2.0.0/24", {node_watcher.TUNNEL_ANNOTATIONS[0]: "10.1.0.64"}, ["10.1.0.64"]),
+    ],
+)
+def test_of_the_pod_network_only_witnesses_and_gateways_are_admitted(me, pod_range, annotations, gateways):
+    kube_node = {"metadata": {"name": "n", "annotations": annotations}, "spec": {"podCIDR": pod_range}}
+    meta = {"name": "w", "labels": {NODE_LABEL: "1001"}, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    witness = {"metadata": meta, "spec": {"nodeName": "n"}, "status": {"podIP": "10.1.0.7"}}
+    nodes = [node_watcher.essentials(kube_node)]
+    assert node_watcher.on_pod_network(nodes, [witness], me) == [*gateways, "10.1.0.7"]
 
 
 def test_the_last_known_machines_are_kept(tmp_path: Path) -> None:

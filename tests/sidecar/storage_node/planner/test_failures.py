@@ -533,6 +533,7 @@ def test_pods_that_do_not_serve_are_replaced_one_at_a_time_with_a_pause_after_on
 def test_no_volume_is_made_over_a_disk_that_was_a_brick() -> None:
     world = World()
     world.add_nodes(1, 2)
+    world.want(1, 2)
     world.places[2] = "/data/brick-2"
     assert "earlier volume" in world.run()
     assert world.volume is None
@@ -543,6 +544,7 @@ def test_a_folder_from_a_failed_volume_creation_is_kept_and_blocks_nothing() -> 
     data."""
     world = World()
     world.add_nodes(1, 2)
+    world.want(1, 2)
     world.places[2] = "/data/brick-2"
     world.earlier[2] = frozenset()
     assert world.run() == "steady"

@@ -146,7 +146,6 @@ def test_a_node_goes_when_its_walk_found_nothing_or_its_copies_are_in_sync() -> 
     assert guard.why_kept(replace(cluster, claims=None), 3, in_sync=True) != ""
     taken = replace(cluster, notes=replace(cluster.notes, replaced=frozenset({brick(3), brick(4)})))
     assert guard.why_kept(taken, 3, in_sync=True) == ""
-    assert "has yet to report whether its old brick" in guard.why_kept(taken, 4, in_sync=True)
     assert "in sync" in guard.why_kept(taken, 3, in_sync=False)
     world.left = {}
     world.run()

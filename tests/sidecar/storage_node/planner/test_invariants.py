@@ -208,6 +208,7 @@ def test_every_state_of_heals_and_tasks_while_a_set_leaves_or_pods_are_outdated(
 def test_every_state_of_two_nodes_that_may_know_a_volume_unknown_to_the_leader() -> None:
     world = World()
     world.add_nodes(1, 2)
+    world.want(1, 2)
     world.peers = {1, 2}
     base = world.cluster(1)
     assert base.pool

@@ -99,6 +99,7 @@ def test_every_name_of_a_cluster_is_configurable() -> None:
         )
     )
     world.add_nodes(1, 2)
+    world.want(1, 2)
     world.peers = {1, 2}
     cluster = replace(world.cluster(1), namespace="other")
     names = {f"gluster-{n}.other.svc.cluster.local" for n in (1, 2)}

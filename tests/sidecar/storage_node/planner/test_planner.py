@@ -35,6 +35,7 @@ def test_all_nodes_at_once_become_one_volume_in_full_sets(replication: int, sets
     nodes = range(1, replication * sets + 1)
     world = World(Settings(replication=replication))
     world.add_nodes(*nodes)
+    world.want(*nodes)
     assert world.run() == "steady"
     assert world.volume is not None
     assert world.volume.started
@@ -51,6 +52,7 @@ def test_all_waiting_nodes_are_invited_in_one_decision() -> None:
 def test_volume_creation_waits_for_joining_nodes_but_not_for_dead_ones() -> None:
     world = World()
     world.add_nodes(1, 2, 3, 4)
+    world.want(1, 2, 3, 4)
     world.peers = {1, 2}
     cluster = world.cluster(1)
     late = {n: replace(cluster.members[n], knows=frozenset(), state=MemberState.STARTING) for n in (3, 4)}
@@ -69,6 +71,7 @@ def test_volume_creation_waits_for_joining_nodes_but_not_for_dead_ones() -> None
 def test_options_are_set_before_the_volume_starts() -> None:
     world = World()
     world.add_nodes(1, 2)
+    world.want(1, 2)
     world.run()
     kinds = [type(step) for step in world.done]
     assert max(i for i, k in enumerate(kinds) if k is do.SetOptions) < kinds.index(do.StartVolume)
@@ -396,6 +399,7 @@ def test_bricks_whose_state_is_unknown_stop_everything_below() -> None:
 def test_no_node_is_probed_before_it_can_resolve_the_caller() -> None:
     world = World()
     world.add_nodes(1, 2)
+    world.want(1, 2)
     cluster = world.cluster(1)
     deaf = replace(cluster, members={**cluster.members, 2: replace(cluster.members[2], knows=frozenset({2}))})
     decision = planner.plan(deaf, Settings())
@@ -433,6 +437,7 @@ def test_consecutively_numbered_nodes_wait_for_each_other() -> None:
     """Their disks are in different zones; nodes 1 and 3 may be in the same."""
     world = World()
     world.add_nodes(1, 3)
+    world.want(1, 2, 3, 4)
     world.run()
     assert world.volume is None
     world.add_nodes(2, 4)

@@ -54,11 +54,9 @@ def test_the_last_good_copy_may_neither_be_drained_nor_lost() -> None:
     assert "could be lost" in what_if.may_lose(cluster, three).why[0]
 
 
-def test_a_machine_of_another_set_waits_for_the_disruption_budget() -> None:
+def test_a_machine_of_another_set_has_a_disruption_budget_of_its_own() -> None:
     view, _ = behind()
-    drained = what_if.may_drain(view, frozenset({1}))
-    assert drained.may is False
-    assert "Kubernetes evicts no pod" in drained.why[0]
+    assert what_if.may_drain(view, frozenset({1})).may is True
 
 
 def test_both_copies_of_a_set_may_not_be_drained_together() -> None:

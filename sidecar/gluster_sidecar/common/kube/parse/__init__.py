@@ -4,7 +4,7 @@ Anybody can change a ConfigMap. One that does not parse is ignored and reported 
 everything else continues.
 """
 
-from .nodes import bricks_guarded, guarded, pod
+from .nodes import bricks_guarded, guarded, open_zones, pod
 from .plan import as_it_is, plan
 from .reports import format_blames, format_unclean, member, members
 from .status import notes
@@ -22,6 +22,7 @@ __all__ = [
     "member",
     "members",
     "notes",
+    "open_zones",
     "plan",
     "pod",
 ]

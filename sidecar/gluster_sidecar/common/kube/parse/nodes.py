@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -11,7 +12,9 @@ from gluster_sidecar.contract import (
     NODE_LABEL,
     TEMPLATE_ANNOTATION,
 )
-from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.contract.driver import ZONE_LABEL
+from gluster_sidecar.contract.pods import has_ended, takes_pods
+from gluster_sidecar.contract.witnesses import is_witness
 
 if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
     from gluster_sidecar.common.kube import Object
@@ -28,13 +31,23 @@ def pod(item: Object) -> Pod | None:
         node=int(number),
         name=meta["name"],
         created=datetime.fromisoformat(meta["creationTimestamp"].replace("Z", "+00:00")),
-        address=status.get("hostIP"),
+        address=status.get("podIP" if is_witness(int(number)) else "hostIP"),
         running=status.get("phase") == "Running",
         ready=conditions.get("Ready") == "True",
         terminating="deletionTimestamp" in meta,
         uid=meta.get("uid", ""),
         template=(meta.get("annotations") or {}).get(TEMPLATE_ANNOTATION, ""),
+        node_name=(item.get("spec") or {}).get("nodeName", ""),
     )
+
+
+def open_zones(nodes: Iterable[Object]) -> dict[str, str]:
+    """The zone of each Kubernetes node that takes storage pods, by name."""
+    return {
+        node["metadata"]["name"]: (node["metadata"].get("labels") or {}).get(ZONE_LABEL, "")
+        for node in nodes
+        if takes_pods(node)
+    }
 
 
 def guarded(item: Object) -> tuple[int, Guarded] | None:

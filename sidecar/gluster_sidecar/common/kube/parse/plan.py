@@ -15,6 +15,7 @@ from gluster_sidecar.contract import (
     settled_mark,
 )
 from gluster_sidecar.contract.third_copy import ARBITER, FULL
+from gluster_sidecar.contract.witnesses import is_witness
 
 from .values import Unreadable, count_of, is_there
 
@@ -35,9 +36,11 @@ def plan(item: Object | None) -> Plan | None:
         raise Unreadable(PLAN_NAME, PlanKey.GRACE, grace, "no number of seconds")
     if (third_copy := data.get(PlanKey.THIRD_COPY, "")) not in ("", FULL, ARBITER):
         raise Unreadable(PLAN_NAME, PlanKey.THIRD_COPY, third_copy, f"neither {FULL} nor {ARBITER}")
+    witnesses = _plan_nodes(item, PlanKey.WITNESSES)
     return Plan(
         nodes=_plan_nodes(item, PlanKey.NODES),
         spares=_plan_nodes(item, PlanKey.SPARES),
+        witnesses=witnesses,
         template=data.get(PlanKey.TEMPLATE, ""),
         options=_options(data.get(PlanKey.OPTIONS) or "{}"),
         encrypted=data.get(PlanKey.ENCRYPTION) == ENCRYPTED,
@@ -45,7 +48,7 @@ def plan(item: Object | None) -> Plan | None:
         grace_seconds=int(grace) if grace else None,
         mark=settled_mark(data),
         version=item["metadata"].get("resourceVersion", ""),
-        third_copy=third_copy,
+        third_copy=ARBITER if witnesses else third_copy,
         zones=tuple(filter(None, data.get(PlanKey.ZONES, "").split(","))),
     )
 
@@ -74,4 +77,5 @@ def as_it_is(known: Mapping[int, Member]) -> Plan:
     """Returns a placeholder for an unreadable plan: all nodes stay, none is added, and nothing is settled.
     Having no plan would mean that the stack is being destroyed."""
     spares = frozenset(node for node, one in known.items() if one.spare)
-    return Plan(nodes=frozenset(known) - spares, spares=spares)
+    witnesses = frozenset(filter(is_witness, known))
+    return Plan(nodes=frozenset(known) - spares - witnesses, spares=spares, witnesses=witnesses)

@@ -28,11 +28,13 @@ from gluster_sidecar.storage_node.planner.actions import (
     HoldMember,
     LaunchHeal,
     LiftFinalizer,
+    MoveWitness,
     Note,
     ProbePeer,
     RaiseOpVersion,
     ReleaseData,
     RemakeMember,
+    RemoveArbiters,
     ReplaceBrick,
     ResetOption,
     RestartGlusterd,
@@ -103,6 +105,8 @@ class Executor:
                 change("volume", "add-brick", name, *bricks)
             case AddThirdCopies(name, bricks, arbiter):
                 change("volume", "add-brick", name, *_kind(3, arbiter), *bricks)
+            case RemoveArbiters(name, bricks):
+                change("volume", "remove-brick", name, "replica", "2", *bricks, "force")
             case StartRebalance(name):
                 change("volume", "rebalance", name, "start")
             case StopRebalance(name):
@@ -123,6 +127,12 @@ class Executor:
                 change("volume", "replace-brick", name, old, new, "commit", "force")
             case DeletePod(name, uid):
                 self.api.delete(f"{self._present.namespace}/pods/{name}", {"preconditions": {"uid": uid}})
+            case MoveWitness(_, name, uid):
+                eviction = {"metadata": {"name": name}, "deleteOptions": {"preconditions": {"uid": uid}}}
+                self.api.create(
+                    f"{self._present.namespace}/pods/{name}/eviction",
+                    {"apiVersion": "policy/v1", "kind": "Eviction", **eviction},
+                )
             case RestartGlusterd(_, yields):
                 put(self.restart_file, YIELD if yields else "")
             case EndBrick(process):

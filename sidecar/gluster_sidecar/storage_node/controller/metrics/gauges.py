@@ -102,7 +102,7 @@ def _of_cluster(cluster: Cluster) -> Iterator[tuple[tuple[str, ...], float | Non
         if volume is not None and volume.started:
             # A node whose brick is down is not missing. Other gauges show that fault.
             joined = {brick.node for brick in volume.bricks if brick.node}
-        yield ("gluster_members_wanted",), len(plan.nodes)
+        yield ("gluster_members_wanted",), len(plan.with_bricks)
         yield ("gluster_members_joined",), len(plan.named & joined)
         yield ("gluster_members_leaving",), len(cluster.leaving)
     if cluster.controllers is not None:

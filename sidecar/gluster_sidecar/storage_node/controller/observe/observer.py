@@ -92,6 +92,8 @@ class Observer:
     claims: Informer | None = None
     """The nodes' controllers and claims. Only the leader reads them, so the watches start when this sidecar
     first leads."""
+    kube_nodes: Informer | None = None
+    """Its watch starts when a witness first shares a Kubernetes node with its set."""
 
     volume: Callable[[str], Object | None] = lambda name: None
     """Fetches a PersistentVolume by name, or returns None. Called only while a claim waits for it."""
@@ -187,6 +189,8 @@ class Observer:
             if claims:
                 claims |= {n: self._bound(n, claim) for n, claim in claims.items() if claim.released}
             cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
+            if cluster.crowded and self.kube_nodes:
+                cluster = replace(cluster, open_zones=parse.open_zones(self.kube_nodes.known() or ()))
         return Seen(cluster, maps, usage)
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:

@@ -16,6 +16,7 @@ from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.planner.rebalance import awaits_spread, judges_rebalance
 from gluster_sidecar.storage_node.planner.rollout import may_roll
 from gluster_sidecar.storage_node.planner.shrink import with_found
+from gluster_sidecar.storage_node.planner.witnesses import due_move
 
 from .cache import Last
 from .heal_info import Heals
@@ -107,7 +108,7 @@ class Details:
 
     def _with_clients(self, cluster: Cluster, volume: Volume) -> Volume:
         """Adds the connected clients before a rebalance or a roll. They stay unknown if the query fails."""
-        if not (awaits_spread(cluster, volume) or may_roll(cluster)):
+        if not (awaits_spread(cluster, volume) or may_roll(cluster) or due_move(cluster)):
             return volume
         try:
             answer = self.gluster.ask("volume", "status", volume.name, "clients")

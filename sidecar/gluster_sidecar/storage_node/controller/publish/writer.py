@@ -9,8 +9,9 @@ from dataclasses import dataclass
 from gluster_sidecar.common.formats.recovery import Recovery
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api
-from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.common.model import Cluster, Volume
 from gluster_sidecar.contract import (
+    CLUSTER_LABEL,
     ENCRYPTION_ANNOTATION,
     RECOVERY_ANNOTATION,
     SETTLED_NAME,
@@ -18,10 +19,12 @@ from gluster_sidecar.contract import (
     endpoint_slice_name,
     member_name,
 )
+from gluster_sidecar.contract.objects import BUDGET_PREFIX
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.storage_node.planner import Decision
 from gluster_sidecar.storage_node.planner.encryption import own_stage
+from gluster_sidecar.storage_node.report.budgets import budgets
 from gluster_sidecar.storage_node.report.network import endpoints
 from gluster_sidecar.storage_node.report.settled import member_order, settled_document
 from gluster_sidecar.storage_node.report.status import status_document
@@ -58,6 +61,11 @@ class Writer:
                 order, held = member_order(cluster, decision, node), document.get("data") or {}
                 self.write(document, {key: said for key, said in order.items() if said or key in held})
         self.write_endpoints(cluster)
+        if cluster.volume and not cluster.outcast and STATUS_NAME in documents:
+            try:
+                self.write_budgets(cluster.volume, documents[STATUS_NAME])
+            except ApiError as error:  # repairs must not wait for it
+                log.warning("the disruption budgets may be outdated: %s", error)
 
     def write(self, document: Object, data: Mapping[str, str | None]) -> None:
         """Merges the changed keys by compare-and-swap, so that it never overwrites an unseen change. None
@@ -69,6 +77,28 @@ class Writer:
             path = f"/api/v1/namespaces/{self.settings.namespace}/configmaps/{meta['name']}"
             body = {"metadata": {"resourceVersion": meta["resourceVersion"]}, "data": changed}
             self.api.merge(path, body)
+
+    def write_budgets(self, volume: Volume, owner: Object) -> None:
+        """Gives each set its budget. Kubernetes deletes them with `owner`, a ConfigMap of the stack."""
+        path = f"/apis/policy/v1/namespaces/{self.settings.namespace}/poddisruptionbudgets"
+        name, uid = owner["metadata"]["name"], owner["metadata"]["uid"]
+        metadata = {
+            "labels": {CLUSTER_LABEL: self.settings.cluster_name},
+            "ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": uid}],
+        }
+        items = self.api.get(path, {"labelSelector": f"{CLUSTER_LABEL}={self.settings.cluster_name}"})[
+            "items"
+        ]
+        existing = {item["metadata"]["name"]: item["spec"] for item in items}
+        wanted = budgets(volume, self.settings.cluster_name)
+        for name, spec in wanted.items():
+            if name not in existing:
+                self.api.create(path, {"metadata": {**metadata, "name": name}, "spec": spec})
+            elif existing[name] != spec:
+                self.api.merge(f"{path}/{name}", {"spec": spec})
+        for name in existing.keys() - wanted.keys():
+            if name.startswith(BUDGET_PREFIX):
+                self.api.delete(f"{path}/{name}", {})
 
     def write_endpoints(self, cluster: Cluster) -> None:
         """Publishes where clients fetch the volume file, in the EndpointSlice and in the older Endpoints."""

@@ -17,6 +17,7 @@ from .gluster import (
     LaunchHeal,
     ProbePeer,
     RaiseOpVersion,
+    RemoveArbiters,
     ReplaceBrick,
     ResetOption,
     RestartGlusterd,
@@ -45,6 +46,7 @@ from .objects import (
     HoldData,
     HoldMember,
     LiftFinalizer,
+    MoveWitness,
     ReleaseData,
     RemakeMember,
     SpendOverride,
@@ -66,6 +68,7 @@ __all__ = [
     "HoldMember",
     "LaunchHeal",
     "LiftFinalizer",
+    "MoveWitness",
     "Note",
     "NoteBalanced",
     "NoteEncryption",
@@ -78,6 +81,7 @@ __all__ = [
     "RaiseOpVersion",
     "ReleaseData",
     "RemakeMember",
+    "RemoveArbiters",
     "ReplaceBrick",
     "ResetOption",
     "RestartGlusterd",
@@ -115,6 +119,7 @@ Action = (
     | RaiseOpVersion
     | AddBricks
     | AddThirdCopies
+    | RemoveArbiters
     | StartRebalance
     | StopRebalance
     | LaunchHeal
@@ -123,6 +128,7 @@ Action = (
     | CommitRemoval
     | ReplaceBrick
     | DeletePod
+    | MoveWitness
     | RestartGlusterd
     | EndBrick
     | GrantStart

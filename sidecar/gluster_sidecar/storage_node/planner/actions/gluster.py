@@ -79,6 +79,14 @@ class AddThirdCopies:
 
 
 @dataclass(frozen=True, slots=True)
+class RemoveArbiters:
+    """Removes the arbiter of each set, which leaves two copies."""
+
+    name: str
+    bricks: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class StartRebalance:
     name: str
 

@@ -14,6 +14,16 @@ class DeletePod:
 
 
 @dataclass(frozen=True, slots=True)
+class MoveWitness:
+    """Evicts the pod, so that the scheduler places it again. Its set's disruption budget refuses that while a
+    drain takes a copy."""
+
+    node: int
+    name: str
+    uid: str
+
+
+@dataclass(frozen=True, slots=True)
 class GrantStart:
     """Permits a node one restart of its glusterd, in answer to the request `asked`."""
 

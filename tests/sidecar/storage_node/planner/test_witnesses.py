@@ -1,0 +1,95 @@
+"""Where witnesses go. tests/simulation runs them among faults."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+from gluster_sidecar.storage_node import planner
+from gluster_sidecar.storage_node.controller.memory import Memory
+from gluster_sidecar.storage_node.planner import actions as do
+from gluster_sidecar.storage_node.report.budgets import budgets
+
+from tests.sidecar.storage_node.planner.worlds import formed, silence
+from tests.sidecar.world import World
+
+
+def sets(world):
+    return [[brick.node for brick in one] for one in world.volume.sets]
+
+
+def test_no_volume_is_made_before_the_plan_names_the_witness():
+    world = World()
+    world.add_nodes(1, 2)
+    world.run()
+    assert world.volume is None
+
+
+def test_a_witness_joins_and_leaves_with_its_pair():
+    world = formed(1, 2, 1001)
+    world.add_nodes(3, 4)
+    world.add_nodes(1002)
+    silence(world, 1002)
+    world.want(1, 2, 3, 4, 1001, 1002)
+    world.run()
+    assert sets(world) == [[1, 2, 1001]]
+    world.down, world.away = set(), set()
+    world.add_nodes(1002)
+    world.run()
+    assert (sets(world), world.volume.arbiter) == ([[1, 2, 1001], [3, 4, 1002]], True)
+    assert [
+        (spec["minAvailable"], spec["selector"]["matchExpressions"][0]["values"])
+        for spec in budgets(world.volume, "c").values()
+    ] == [(2, ["1", "2", "1001"]), (2, ["3", "4", "1002"])]
+    world.want(1, 2, 1001)
+    world.run()
+    assert (sets(world), world.terminating) == ([[1, 2, 1001]], set())
+
+
+@pytest.mark.parametrize(("away", "after"), [(2, [1, 5, 1001]), (1001, [1, 2, 1001])])
+def test_a_spare_stands_in_only_for_a_copy(away, after):
+    world = formed(1, 2, 1001, spares=(5,))
+    silence(world, away)
+    world.decide()
+    world.now += timedelta(seconds=600)
+    world.run()
+    assert sets(world) == [after]
+
+
+def test_a_split_brain_is_named_before_a_witness_is_added():
+    world = formed(1, 2)
+    world.add_nodes(1001)
+    world.want(1, 2, 1001)
+    world.volume = replace(world.volume, split_brain=1)
+    world.run()
+    cluster = world.cluster(1)
+    members = {**cluster.members, 2: replace(cluster.members[2], unhealed=("/orders",))}
+    said = planner.plan(replace(cluster, members=members), world.settings).waits_for
+    assert "'/orders'" in said
+    assert "kubectl gluster split-brain" in said
+
+
+def crowded(**open_zones):
+    world = formed(1, 2, 1001)
+    world.pods[1001] = replace(world.pods[1001], node_name="kn1")
+    world.open_zones = {"kn1": "a", "kn2": "a", **open_zones}
+    return world
+
+
+def test_a_witness_leaves_the_node_of_its_copy_and_is_retried_later():
+    world, memory = crowded(kn3="a"), Memory()
+    (step,) = world.decide().steps
+    assert step == do.MoveWitness(1001, "gluster-1001-x", "")
+    memory.done(step, world.now)
+    for minutes, steps in ((1, ()), (5, (step,))):
+        world.now += timedelta(minutes=minutes)
+        cluster = world.cluster(1)
+        own = replace(cluster.own, resting=memory.added_to(cluster).own.resting)
+        assert planner.plan(replace(cluster, own=own), world.settings).steps == steps
+
+
+def test_it_stays_without_a_free_node_in_its_zone_and_while_its_set_needs_it():
+    healing, degraded = crowded(kn3="a"), crowded(kn3="a")
+    healing.heals = 1
+    silence(degraded, 2)
+    for world in (crowded(), crowded(kn3="b"), healing, degraded):
+        assert not any(isinstance(step, do.MoveWitness) for step in world.decide().steps)
