@@ -43,9 +43,6 @@ class MemberKey(StrEnum):
     LOCK_WAITS = "lockWaits"
     """A few requests that have been waiting for a minute for an internal lock of the node's brick, one per
     line: the path, the Kubernetes node that waits, and the one that holds the lock."""
-    STRANDED = "stranded"
-    """For a node that was replaced while it was unreachable: the number of entries on its old brick with
-    writes that no other copy has, and the first few names (see `format_left`). Empty if there are none."""
     DAMAGE = "damage"
     """JSON about the files on the node's brick that fail their checksums: how many do (`files`), how many
     of them have no verified copy (`stuck`, with a few `paths`), how many were repaired (`repaired`,

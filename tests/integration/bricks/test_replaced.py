@@ -1,4 +1,4 @@
-"""Two copies and a spare: a node is cut off, accepts writes alone, is replaced, and comes back.
+"""Two copies, their witness and a spare: a copy is cut off, is replaced, and comes back.
 
 Each test continues from the state that the previous one left.
 """
@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 from gluster_sidecar.common.system.run_files import REPLACED_FILE
+from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 
 from tests.integration.bare import connected_bricks
 from tests.integration.commands import wait_for
@@ -18,7 +19,7 @@ from tests.integration.pool import Pool, running
 
 pytestmark = [pytest.mark.lab]
 
-STAYS, CUT, SPARE = 1, 2, 3
+STAYS, CUT, SPARE, WITNESS = 1, 2, 3, FIRST_WITNESS
 LOG = "/var/log/glusterfs/run-t.log"
 NO_NEWS = """nft -f - <<end
 table inet test {
@@ -30,8 +31,8 @@ end"""
 
 @pytest.fixture(scope="module")
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pool]:
-    with running(tmp_path_factory.mktemp("pool"), STAYS, CUT, SPARE) as pool:
-        pool.want(STAYS, CUT, spares=(SPARE,), grace=3600)
+    with running(tmp_path_factory.mktemp("pool"), STAYS, CUT, SPARE, WITNESS) as pool:
+        pool.want(STAYS, CUT, WITNESS, spares=(SPARE,), grace=3600)
         pool.settled(STAYS, CUT)
         fill(pool)
         yield pool
@@ -42,37 +43,34 @@ def connections(pool: Pool) -> int:
     return connected_bricks(pool, CUT, "/run/t")
 
 
-def test_stranded_writes_are_reported_and_the_copies_stay_identical(pool: Pool) -> None:
+def test_a_client_that_still_knows_the_old_brick_cannot_write_past_the_new_one(pool: Pool) -> None:
     """Without protocol-replaced-bricks.patch, the old node's client and heal daemon change the remaining copy
     but not the spare's, and leave no mark."""
     all_well(pool)
     pool.shell(CUT, "mkdir /run/t && mount -t glusterfs localhost:/data /run/t")
-    wait_for("its client has both copies", lambda: connections(pool) == 2)
+    wait_for("its client has all bricks", lambda: connections(pool) == 3)
     pool.cut(CUT)
     pool.announce(CUT, ready=False)
-    pool.shell(CUT, "echo alone > /run/t/alone && sync /run/t/alone")
-    pool.want(STAYS, CUT, spares=(SPARE,), grace=1)
+    pool.want(STAYS, CUT, WITNESS, spares=(SPARE,), grace=1)
     wait_for("the spare has a brick", lambda: SPARE in bricks(pool))
-    pool.want(STAYS, CUT, spares=(SPARE,), grace=3600)
+    pool.want(STAYS, CUT, WITNESS, spares=(SPARE,), grace=3600)
     all_well(pool)
     wait_for("the old brick is fenced", lambda: pool.shell(STAYS, f"cat {REPLACED_FILE}") != "")
 
     pool.shell(CUT, NO_NEWS)
     pool.mend(CUT)
     wait_for(
-        "its client calls", lambda: connections(pool) == 2 or "was replaced" in pool.shell(CUT, f"cat {LOG}")
+        "its client calls", lambda: connections(pool) > 1 or "was replaced" in pool.shell(CUT, f"cat {LOG}")
     )
-    pool.shell(CUT, "echo late > /run/t/late && sync /run/t/late")
+    pool.shell(CUT, "touch /run/t/late || true")
     assert not (pool.files(STAYS) / "data/brick/late").exists()
     pool.shell(CUT, "nft delete table inet test")
     pool.announce(CUT)
 
-    wait_for("an operator is told", lambda: "/alone, /late" in trouble(pool))
-    assert pool.shell(CUT, "python3 -m gluster_sidecar.daemon.stranded /data/brick") == "/\n/alone\n/late\n"
-    restore = "cp /data/brick/alone /run/t/restored && echo done || true"
+    restore = "echo back > /run/t/restored && echo done || true"
     wait_for("its client uses the volume again", lambda: pool.shell(CUT, restore) == "done\n")
     await_alike(pool)
-    assert pool.shell(SPARE, f"cat {bricks(pool)[SPARE][0]}/restored") == "alone\n"
+    assert pool.shell(SPARE, f"cat {bricks(pool)[SPARE][0]}/restored") == "back\n"
 
 
 @pytest.mark.thorough
@@ -90,7 +88,7 @@ def test_an_old_brick_that_leaves_no_room_for_a_new_one_is_named(pool: Pool) -> 
     all_well(pool)
     pool.power_off(SPARE)
     pool.announce(SPARE, ready=False)
-    pool.want(STAYS, CUT, spares=(SPARE,), grace=1)
+    pool.want(STAYS, CUT, WITNESS, spares=(SPARE,), grace=1)
     wait_for("it is decided", lambda: "lacks the space" in trouble(pool) or CUT in bricks(pool))
     assert CUT not in bricks(pool)
     pool.shell(CUT, "rm -r /data/brick")

@@ -82,8 +82,6 @@ class Member:
     """As `MemberKey.UNMOVED`."""
     lock_waits: tuple[LockWait, ...] = ()
     """As `MemberKey.LOCK_WAITS`."""
-    stranded: Mapping[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
-    """As `MemberKey.STRANDED`, by brick folder."""
     damage: Damage = field(default_factory=Damage)
     """As `MemberKey.DAMAGE`."""
     unclean: Unclean | None = None

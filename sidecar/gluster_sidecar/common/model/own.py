@@ -155,9 +155,6 @@ class Own:
     """Since when the heal backlog has not shrunk; None if no backlog is known."""
     away_seen: Mapping[int, datetime] = field(default_factory=dict)
     """When this sidecar first saw each entry of `Notes.away`, by its own clock."""
-    stranded: Mapping[str, tuple[int, tuple[str, ...]]] | None = None
-    """By brick folder that does not run: how many of its entries blame another copy, and the first few. None
-    until the daemon has reported it."""
     damage: Damage | None = None
     """None until the daemon has reported it."""
     pace: Pace = Pace()

@@ -69,9 +69,6 @@ container has the log."""
 LOCK_WAITS_FILE: Final = f"{_FOLDER}/lock-waits.json"
 """From the daemon: `MemberKey.LOCK_WAITS`, as a list."""
 
-STRANDED_FILE: Final = f"{_FOLDER}/stranded.json"
-"""From the daemon: `Own.stranded`, formatted by `format_left`."""
-
 DAMAGE_FILE: Final = f"{_FOLDER}/damage.json"
 """From the daemon: `MemberKey.DAMAGE`."""
 

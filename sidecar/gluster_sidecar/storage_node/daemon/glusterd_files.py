@@ -45,11 +45,6 @@ def clients(state: Path, volume: str) -> dict[str, str]:
     return {f"{one.get('hostname')}:{one.get('path')}": one["brick-id"] for one in told if "brick-id" in one}
 
 
-def client_name(state: Path, volume: str, host: str, path: str) -> str | None:
-    """Returns the client name of one brick, or None if it is not in the volume."""
-    return clients(state, volume).get(f"{host}:{path}")
-
-
 def is_arbiter(state: Path, volume: str, host: str) -> bool:
     """Whether that node's brick is an arbiter: the last of its set, without file contents."""
     info = _read(state / "vols" / volume / "info")

@@ -54,7 +54,6 @@ from .dirty_marking import DirtyMarker
 from .disk_probe import DiskProbe
 from .glusterd import GlusterdHandle, configuration, end_bricks, supervise
 from .glusterd_files import (
-    client_name,
     clients,
     is_arbiter,
     renew_volume_files,
@@ -66,7 +65,6 @@ from .lock_waits import LockWaits
 from .own_disk import check_disk, place_state
 from .profile import Profile
 from .rebalance_failures import RebalanceFailureReporter, log_of
-from .stranded import StrandedFileReporter
 from .tls_required import TlsRequiredMarker
 
 CONFIGURATION: Final = Path("/etc/glusterfs/glusterd.vol")
@@ -157,10 +155,6 @@ def main() -> int:
     keep_on("liveness probe", watcher.run, stop, watcher.take_back)
     keep_on("disk probe", probe.run, stop, lambda: None)  # while it does not run, the disk counts as hanging
     keep_on("pending heal reporter", reporter.run, stop, lambda: reporter.file.unlink(missing_ok=True))
-    if settings.replication == 2:  # with quorum, a copy that is alone acknowledges nothing
-        own_name = partial(client_name, state, settings.volume_name, own_host)
-        stranded = StrandedFileReporter(settings.disk, reporter.bricks, own_name)
-        keep_on("stranded file reporter", stranded.run, stop, lambda: None)
     failures = RebalanceFailureReporter(log_of(settings.volume_name))
     keep_on("rebalance failure reporter", failures.run, stop, lambda: None)
     waits = LockWaits(liveness.find_processes)

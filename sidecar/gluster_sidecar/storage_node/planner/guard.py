@@ -17,7 +17,6 @@ from gluster_sidecar.contract.settings import Settings
 
 from .actions import FreeVolume, HoldData, LiftFinalizer, NoteReplaced, ReleaseData, Step, Wait
 from .engine import is_in_backoff, retry
-from .queries import is_ready
 
 
 def tear_down(cluster: Cluster, settings: Settings) -> Iterator[Step]:
@@ -123,8 +122,6 @@ def why_kept(cluster: Cluster, node: int, *, in_sync: bool) -> str:
     if cluster.controllers is None or cluster.claims is None:
         return "Kubernetes has yet to list its controller and PVC"
     member, held = cluster.members.get(node), cluster.may_hold(node)
-    if member is not None and member.stranded:
-        return f"its old brick {min(member.stranded)} has writes that no other copy has"
     walked = member is not None and cluster.plan is not None and member.left_plan == cluster.plan.version
     left = member.left if member and walked else None
     for path in sorted(held | (left or {}).keys()):
@@ -132,8 +129,6 @@ def why_kept(cluster: Cluster, node: int, *, in_sync: bool) -> str:
         if f"{cluster.host(node)}:{path}" in cluster.notes.replaced:
             if not in_sync:
                 return f"the brick that replaced its brick {path} is not known to be in sync"
-            if left is None and is_ready(cluster.pod(node)):
-                return f"it has yet to report whether its old brick {path} has writes that the volume lacks"
         elif left is None:
             return f"it has yet to report whether files are left in its brick {path}"
         elif count:

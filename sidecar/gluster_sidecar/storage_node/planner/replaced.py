@@ -31,13 +31,3 @@ def fenced(cluster: Cluster) -> list[str]:
         return []  # a glusterd that missed the command still gives healthy clients the old volume file
     hosts = {brick.partition(":")[0] for brick in present}
     return sorted(brick for brick in cluster.notes.replaced if brick.partition(":")[0] not in hosts)
-
-
-def stranded(cluster: Cluster) -> dict[str, tuple[int, tuple[str, ...]]]:
-    """Returns `MemberKey.STRANDED`. Keeps the last report while the daemon or glusterd gives no answer."""
-    pool, me = cluster.pool, cluster.members.get(cluster.me)
-    if pool is None or cluster.own.stranded is None:
-        return dict(me.stranded) if me else {}
-    mine = pool.volume.bricks_of(cluster.host(cluster.me)) if pool.volume and not cluster.outcast else ()
-    old = own_replaced(cluster) - {brick.path for brick in mine}
-    return {path: found for path, found in cluster.own.stranded.items() if path in old}

@@ -12,7 +12,6 @@ from gluster_sidecar.contract import MemberKey, MemberState, format_left, format
 from gluster_sidecar.contract.lists import format_ranges
 from gluster_sidecar.storage_node.planner.crash_recovery import marked
 from gluster_sidecar.storage_node.planner.local_rules import start_asked
-from gluster_sidecar.storage_node.planner.replaced import stranded
 
 from .ready import Readiness, own_brick
 
@@ -58,7 +57,6 @@ def own_member(
         MemberKey.UNHEALED: "\n".join(map(printable, cluster.own.unhealed)),
         MemberKey.UNMOVED: "\n".join(map(printable, cluster.own.unmoved)),
         MemberKey.LOCK_WAITS: "\n".join(map(printable, cluster.own.lock_waits)),
-        MemberKey.STRANDED: format_left(found) if (found := stranded(cluster)) else "",
         MemberKey.MAX_OP_VERSION: max_op_version,
         MemberKey.PLACE: place or "",
         MemberKey.EARLIER: " ".join(sorted({*ran} - {brick.path if brick else ""})),

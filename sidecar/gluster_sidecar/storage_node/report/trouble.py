@@ -26,7 +26,6 @@ from gluster_sidecar.storage_node.planner.safety import (
 )
 
 from .loss import describe_loss, way_out
-from .member import printable
 
 UNMENDED: Final = timedelta(minutes=5)
 """How long the heal backlog may fail to shrink before it is reported. Heals are launched meanwhile."""
@@ -47,7 +46,6 @@ class Kind(StrEnum):
     LOCK_WAIT = "lock_wait"
     COPY_IN_DOUBT = "copy_in_doubt"
     NO_COPY = "no_copy_left"
-    STRANDED = "stranded_writes"
     NO_ROOM = "no_room"
     GUARD = "object_missing"
     EXPOSED = "exposed"
@@ -80,7 +78,6 @@ def by_kind(cluster: Cluster) -> Iterator[Trouble]:
         (Kind.LOCK_WAIT, _lock_waits(cluster)),
         (Kind.COPY_IN_DOUBT, _copies_in_doubt(cluster, volume)),
         (Kind.NO_COPY, _no_copy_left(cluster)),
-        (Kind.STRANDED, _stranded(cluster)),
         (Kind.NO_ROOM, _no_room(cluster, volume)),
         (Kind.GUARD, _guard_troubles(cluster, volume)),
         (Kind.EXPOSED, _exposed(cluster)),
@@ -251,17 +248,6 @@ def _copies_in_doubt(cluster: Cluster, volume: Volume | None) -> Iterator[str]:
 def _no_copy_left(cluster: Cluster) -> Iterator[str]:
     if loss := describe_loss(cluster):
         yield f"{loss} {way_out(cluster)}"
-
-
-def _stranded(cluster: Cluster) -> Iterator[str]:
-    for node, member in sorted(cluster.members.items()):
-        for path, (count, names) in member.stranded.items():
-            some = clipped(printable(", ".join(names)), NAMES_BYTES)
-            yield (
-                f"storage node {node} was replaced, and at least {amounts.count(count, 'entry', 'entries')}"
-                f" of its old brick {path} received writes that the volume lacks, such as {some}: copy what"
-                " you need into the volume, then delete that folder (docs/failures.md)"
-            )
 
 
 def _no_room(cluster: Cluster, volume: Volume | None) -> Iterator[str]:

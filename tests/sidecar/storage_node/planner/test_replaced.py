@@ -13,14 +13,13 @@ from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.controller.memory import Memory
 from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.planner.guard import why_kept
-from gluster_sidecar.storage_node.planner.replaced import fenced, stranded
+from gluster_sidecar.storage_node.planner.replaced import fenced
 from gluster_sidecar.storage_node.report.trouble import troubles
 
 from tests.sidecar.storage_node.planner.worlds import formed, silence
 from tests.sidecar.world import World, brick, process
 
 OLD = frozenset({"/data/brick"})
-ALONE = {"/data/brick": (2, ("/a", "/b"))}
 
 
 def overdue(*spares: int, replication: int = 2) -> World:
@@ -84,34 +83,9 @@ def test_a_brick_is_fenced_once_it_has_left_the_volume() -> None:
     assert fenced(world.cluster(1)) == [], "other nodes may still have the old volume"
 
 
-def test_writes_are_stranded_only_on_a_brick_that_has_left_the_volume() -> None:
-    def of_node_2() -> object:
-        cluster = world.cluster(2)
-        return stranded(replace(cluster, own=replace(cluster.own, stranded=ALONE)))
-
-    world = overdue(5)
-    world.notes = replace(world.notes, replaced=frozenset({brick(2)}))
-    assert of_node_2() == {}, "they are healed when its brick runs again"
-    world.run()
-    assert of_node_2() == ALONE
-    world.peers.discard(2)
-    assert of_node_2() == ALONE, "also once it has left the pool"
-
-
-def test_the_disk_of_a_replaced_node_that_is_back_is_kept_until_it_has_reported() -> None:
+def test_the_old_brick_of_a_replaced_node_holds_up_no_shrink() -> None:
     world = overdue(5)
     world.run()
     world.left[2] = None
-    assert why_kept(world.cluster(1), 2, in_sync=True) == "", "a machine that stays dead holds up no shrink"
-    world.pods[2] = replace(world.pods[2], ready=True)
-    assert "has yet to report" in why_kept(world.cluster(1), 2, in_sync=True)
-
-
-def test_stranded_writes_are_named_and_keep_their_disk() -> None:
-    world = overdue(5)
-    world.run()
     assert why_kept(world.cluster(1), 2, in_sync=True) == ""
-    cluster = reporting(world.cluster(1), 2, stranded=ALONE)
-    assert "such as /a, /b" in troubles(cluster)[0]
-    assert "writes that no other copy has" in why_kept(cluster, 2, in_sync=True)
-    assert stranded(replace(cluster, me=2)) == ALONE, "the report stands while its daemon restarts"
+    assert "not known to be in sync" in why_kept(world.cluster(1), 2, in_sync=False)

@@ -70,7 +70,6 @@ def member(item: Object) -> Member | None:
         unhealed=tuple(data.get(MemberKey.UNHEALED, "").splitlines()),
         unmoved=tuple(data.get(MemberKey.UNMOVED, "").splitlines()),
         lock_waits=parse_lock_waits(data.get(MemberKey.LOCK_WAITS, "")),
-        stranded=parse_left(data.get(MemberKey.STRANDED, "")) or {},
         damage=parse_damage(data.get(MemberKey.DAMAGE)) or Damage(),
         unclean=_unclean(data.get(MemberKey.UNCLEAN, "")),
         marked=parse_marked(data.get(MemberKey.MARKED, "")),

@@ -30,7 +30,6 @@ from gluster_sidecar.common.system.run_files import (
     RESTART_FILE,
     SERVICE_FILE,
     START_FILE,
-    STRANDED_FILE,
     UNCLEAN_FILE,
     UNMOVED_FILE,
 )
@@ -41,7 +40,6 @@ from gluster_sidecar.contract import (
     RUN_DIRECTORY,
     STATUS_NAME,
     member_name,
-    parse_left,
     parse_marked,
     volume_name,
 )
@@ -124,7 +122,6 @@ class Observer:
             MARKED_FILE,
             UNMOVED_FILE,
             LOCK_WAITS_FILE,
-            STRANDED_FILE,
             DAMAGE_FILE,
         )
         certificate_ends = f"{ENCRYPTION_FOLDER}/{secrets.ENDS}"
@@ -232,7 +229,6 @@ class Observer:
             marked=parse_marked(daemon_note(self.run_directory, MARKED_FILE) or ""),
             unmoved=tuple(json.loads(daemon_note(self.run_directory, UNMOVED_FILE) or "[]")),
             lock_waits=tuple(json.loads(daemon_note(self.run_directory, LOCK_WAITS_FILE) or "[]")),
-            stranded=parse_left(daemon_note(self.run_directory, STRANDED_FILE) or ""),
             damage=parse_damage(daemon_note(self.run_directory, DAMAGE_FILE)),
             service=served,
             end_asked=daemon_note(self.run_directory, END_FILE) or "",
