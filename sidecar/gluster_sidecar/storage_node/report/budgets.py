@@ -8,8 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from gluster_sidecar.common.model import Volume
-from gluster_sidecar.contract import CLUSTER_LABEL, NODE_LABEL
-from gluster_sidecar.contract.objects import BUDGET_PREFIX
+from gluster_sidecar.contract import BUDGET_PREFIX, CLUSTER_LABEL, NODE_LABEL
 
 
 def budgets(volume: Volume, cluster_name: str) -> dict[str, dict[str, Any]]:

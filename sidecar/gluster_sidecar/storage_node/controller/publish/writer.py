@@ -11,6 +11,7 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.model import Cluster, Volume
 from gluster_sidecar.contract import (
+    BUDGET_PREFIX,
     CLUSTER_LABEL,
     ENCRYPTION_ANNOTATION,
     RECOVERY_ANNOTATION,
@@ -19,7 +20,6 @@ from gluster_sidecar.contract import (
     endpoint_slice_name,
     member_name,
 )
-from gluster_sidecar.contract.objects import BUDGET_PREFIX
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError
 from gluster_sidecar.storage_node.planner import Decision
