@@ -79,6 +79,7 @@ RUN apt-get update \
         python3-prometheus-client \
         python3-protobuf \
         python3-urllib3 \
+        python3-websocket \
         python3-xxhash \
         restic \
         rsync \

@@ -6,7 +6,6 @@ import gc
 import os
 import signal
 from collections.abc import Generator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -15,7 +14,7 @@ from xdist.scheduler import LoadScopeScheduling  # type: ignore[import-untyped]
 
 from tests.effort import THOROUGH_MINUTES
 
-pytest_plugins = ["tests.isolation", "tests.tiers"]
+pytest_plugins = ["tests.http_api", "tests.isolation", "tests.tiers"]
 pytest.register_assert_rewrite(
     "tests.engine.stack_state",
     "tests.integration.rebalance.move_steps",
@@ -70,8 +69,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    """The stack runs `kubectl` even on Pulumi's mocks. That must not reach the developer's own cluster."""
+    """The stack asks Kubernetes even on Pulumi's mocks. That must not reach the developer's own cluster."""
     with pytest.MonkeyPatch.context() as patch:
         if not item.get_closest_marker("lab"):
-            patch.setenv("PATH", str(Path(__file__).with_name("no_cluster")), prepend=os.pathsep)
+            patch.setenv("KUBECONFIG", os.devnull)
+            patch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
         return (yield)

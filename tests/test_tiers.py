@@ -1,9 +1,14 @@
 """CI runs each test that needs no root exactly once, and none of them reaches a cluster."""
 
+import os
 import re
 import shutil
 import subprocess
 import sys
+
+import pytest
+from gluster_sidecar.common.kube import kubeconfig
+from gluster_sidecar.errors import ApiError
 
 from tests.tiers import TESTS
 
@@ -26,5 +31,6 @@ def test_the_tiers_divide_the_tests_that_need_no_root(tmp_path):
     assert collected("rest") == {"test_folder", "test_linux", "test_slow", "test_tools"}
 
 
-def test_the_developers_kubectl_is_hidden():
-    assert (TESTS / "no_cluster/kubectl").samefile(shutil.which("kubectl"))
+def test_the_developers_cluster_is_hidden():
+    with pytest.raises(ApiError, match=f"no kubeconfig in {os.devnull}"):
+        kubeconfig.load()

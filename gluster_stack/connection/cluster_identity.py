@@ -19,7 +19,7 @@ NAME: Final = "kubernetes-cluster"
 
 def identity(context: str | None) -> str:
     """Returns the UID of the namespace `kube-system`, which lasts as long as its cluster. It is empty if
-    there is no `kubectl` or no answer."""
+    there is no answer."""
     query = {"fieldSelector": "metadata.name=kube-system"}
     try:
         return str(Kubectl.find(context).items("/api/v1/namespaces", query)[0]["metadata"]["uid"])
@@ -47,7 +47,7 @@ def same_cluster(context: str | None) -> pulumi.Output[pulumi.Resource]:
                 f" `{record} --run-program` (docs/how-to/move-cluster.md)"
             )
         if before and not now:
-            pulumi.warn("kubectl is missing or has no answer, so the Kubernetes cluster is not checked")
+            pulumi.warn("the API server does not answer, so the Kubernetes cluster is not checked")
         elif now and before == "":
             pulumi.warn(f"the stack does not know its Kubernetes cluster; if this is it, run `{record}`")
         return first

@@ -1,16 +1,15 @@
-"""Reads Kubernetes objects with `kubectl`, which has the same credentials as Pulumi's provider."""
+"""The program's own requests to Kubernetes, with the same credentials as Pulumi's provider."""
 
 from __future__ import annotations
 
-import json
-import shutil
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from functools import partial
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
 from typing import Final
-from urllib.parse import urlencode
 
-from gluster_sidecar.common.kube.kubectl import RawRequests, run_kubectl
+from gluster_sidecar.common.kube import kubeconfig, pod_exec
+from gluster_sidecar.common.kube.connection import Connection
+from gluster_sidecar.errors import ApiError
 
 from gluster_stack.connection import Object
 from gluster_stack.connection.target import Target
@@ -18,42 +17,46 @@ from gluster_stack.connection.target import Target
 ANSWER_SECONDS: Final = 10
 
 
-class Unreadable(Exception):
-    """A read from Kubernetes failed. The message gives the reason on one line."""
+class Unreadable(ApiError):
+    """A request to Kubernetes failed. The message gives the reason on one line."""
 
 
 @dataclass(frozen=True, slots=True)
 class Kubectl:
-    program: str
-    """The full path. Without it Python forks to start the program on macOS, and gRPC warns of forks."""
-    target: Target
-    _requests: RawRequests = field(default_factory=RawRequests, compare=False, repr=False)
+    """All methods raise Unreadable."""
+
+    connection: Connection
 
     @staticmethod
     def find(context: str | None) -> Kubectl:
-        """Returns the `kubectl` on the PATH. Raises Unreadable if there is none."""
-        if (program := shutil.which("kubectl")) is None:
-            raise Unreadable("there is no `kubectl`")
-        return Kubectl(program, Target.of(context))
+        """Reads the kubeconfig that the provider for `context` uses."""
+        target = Target.of(context)
+        content = "" if target.file else target.kubeconfig
+        with _as_unreadable():
+            login = kubeconfig.load(
+                file=target.file, content=content, context=target.context, cluster=target.cluster
+            )
+        return Kubectl(Connection(login))
 
     def items(self, path: str, query: Mapping[str, str]) -> Sequence[Object]:
-        """Returns the items of a list request. Raises Unreadable."""
-        try:
-            with self.target.flags() as flags:
-                run = partial(self._run, flags)
-                output = run(("get", *self._requests.arguments(f"{path}?{urlencode(query)}", flags, run)))
-            items: Sequence[Object] = json.loads(output)["items"]
-        except (OSError, ValueError, KeyError, TypeError) as error:
-            raise Unreadable(f"kubectl: {error}") from error
+        """Returns the items of a list request."""
+        with _as_unreadable():
+            items = self.connection.request("GET", path, query, ANSWER_SECONDS).get("items")
+        if not isinstance(items, list):
+            raise Unreadable(f"{path}: the response is not a list")
         return items
 
     def execute(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
-        """Returns the output of a command in a container. Raises Unreadable."""
-        try:
-            with self.target.flags() as flags:
-                return self._run(flags, ("exec", "-n", namespace, pod, "-c", container, "--", *command))
-        except OSError as error:
-            raise Unreadable(f"kubectl: {error}") from error
+        """Returns the output of a command in a container."""
+        path = pod_exec.path(f"/api/v1/namespaces/{namespace}/pods/{pod}", container, command)
+        with _as_unreadable():
+            socket = self.connection.websocket(path, [pod_exec.V4], ANSWER_SECONDS)
+            return pod_exec.output(socket, ANSWER_SECONDS)
 
-    def _run(self, flags: Sequence[str], words: Sequence[str]) -> str:
-        return run_kubectl([self.program, *flags, *words], ANSWER_SECONDS, Unreadable, stdin="")
+
+@contextmanager
+def _as_unreadable() -> Iterator[None]:
+    try:
+        yield
+    except ApiError as error:
+        raise Unreadable(str(error), error.status) from error

@@ -32,7 +32,7 @@ class Placement:
 
 
 def read_placements(namespace: str, cluster_name: str, context: str | None = None) -> dict[str, Placement]:
-    """Returns the placements by the controller's name, or none if `kubectl` cannot tell."""
+    """Returns the placements by the controller's name, or none if Kubernetes does not answer."""
     query = {"labelSelector": f"{CLUSTER_LABEL}={cluster_name}"}
     try:
         kubectl, within = Kubectl.find(context), f"/api/v1/namespaces/{namespace}"

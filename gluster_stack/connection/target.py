@@ -1,14 +1,11 @@
 """Which Kubernetes cluster the stack talks to, by Pulumi's usual settings.
 
-An explicit provider reads no configuration itself, and `kubectl` must reach the same cluster as the provider.
+An explicit provider reads no configuration itself, and the program must reach the provider's cluster.
 """
 
 from __future__ import annotations
 
 import os
-import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -41,17 +38,3 @@ class Target:
         """The kubeconfig's path, or None if it is given as content. The provider decides it this way."""
         path = os.path.expanduser(self.kubeconfig)
         return path if os.path.exists(path) else None
-
-    @contextmanager
-    def flags(self) -> Iterator[list[str]]:
-        """Yields the flags for `kubectl`, which hold until the block ends. Raises OSError."""
-        named = {"context": self.context, "cluster": self.cluster, "kubeconfig": self.file}
-        flags = [f"--{name}={value}" for name, value in named.items() if value]
-        if not self.kubeconfig or named["kubeconfig"]:
-            yield flags
-            return
-        with tempfile.TemporaryDirectory() as private:
-            path = os.path.join(private, "kubeconfig")
-            with open(path, "w", encoding="utf-8") as file:
-                file.write(self.kubeconfig)
-            yield [*flags, f"--kubeconfig={path}"]

@@ -49,7 +49,7 @@ class _Running:
 
 def check_upgrade(namespace: str, image: pulumi.Input[str], context: str | None = None) -> None:
     """Raises RunError if this release must not take over the storage in that namespace. Call it before
-    declaring anything. It checks nothing if `kubectl` cannot list the pods, as before the first `up`."""
+    declaring anything. It checks nothing if it cannot list the pods, as before the first `up`."""
     try:
         kubectl = Kubectl.find(context)
         running = list(_running(kubectl, namespace))

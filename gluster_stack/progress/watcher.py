@@ -2,7 +2,7 @@
 
 Pulumi's provider only shows that a controller has no available pod, and finally that the wait timed out.
 Pulumi's error hooks would run at that moment, but they hide why a destroy fails, because a destroy runs no
-program. So a thread polls `kubectl`, which has the provider's kubeconfig and credentials. The thread starts
+program. So a thread polls Kubernetes, with the provider's kubeconfig and credentials. The thread starts
 when an `up` has run for a while, blocks nothing, and ends with the program. It also ends an `up` that would
 wait in vain.
 """
@@ -219,7 +219,7 @@ def say_why(
 ) -> None:
     """Reports why `up` waits, until the program ends. `context` is that of the Kubernetes provider.
 
-    Does nothing in a preview or without `kubectl`.
+    Does nothing in a preview or without a kubeconfig.
     """
     if pulumi.runtime.is_dry_run():
         return

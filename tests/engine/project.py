@@ -86,16 +86,6 @@ class Project(Bench):
             saved.setdefault("config", {})[key if ":" in key else f"gluster-stack:{key}"] = value
         file.write_text(yaml.safe_dump(saved))
 
-    def add_kubectl(self) -> None:
-        """Puts a `kubectl` on the program's PATH, as users have."""
-        assert self.plane
-        tools = self.folder / "tools"
-        tools.mkdir()
-        program = tools / "kubectl"
-        program.write_text(f'#!/bin/sh\nexec {self.plane.kube} kubectl "$@"\n')
-        program.chmod(0o755)
-        self.variables["PATH"] = f"{tools}:{self.env['PATH']}"
-
     def run(self, *argv: str, **variables: str) -> Done:
         """Runs Pulumi to its end. A test that interrupts it uses `start`, which saves every step."""
         return super().run(*argv, **ONE_CHECKPOINT | variables)

@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 
 from tests.e2e.harness import ROOT
 
@@ -15,16 +16,16 @@ NOT_READY = ("--tolerate=node.kubernetes.io/not-ready",)
 
 
 @pytest.fixture
-def check(plane, tmp_path):
+def check(plane):
     """Returns the exit code, and the messages of the checks that have failed."""
 
     def run(*flags, user=""):
-        (program := tmp_path / "kubectl").write_text(
-            f'#!/bin/sh\nexec {plane.kube} kubectl "$@" --as={user}\n'
-        )
-        program.chmod(0o755)
-        env = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "PYTHONPATH": str(ROOT / "sidecar")}
-        command = ("-m", "gluster_sidecar.cli", "check", f"--kubeconfig={plane.kubeconfig}", "-ojson", *flags)
+        config = yaml.safe_load(plane.kubeconfig.read_text())
+        for entry in config["users"]:
+            entry["user"]["as"] = user
+        (file := plane.kubeconfig.with_name("impersonating")).write_text(json.dumps(config))
+        env = {"PATH": os.environ["PATH"], "PYTHONPATH": str(ROOT / "sidecar")}
+        command = ("-m", "gluster_sidecar.cli", "check", f"--kubeconfig={file}", "-ojson", *flags)
         done = subprocess.run(plane.inside(sys.executable, *command), env=env, stdout=subprocess.PIPE)
         report = json.loads(done.stdout)
         assert report["exitCode"] == done.returncode

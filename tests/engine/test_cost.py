@@ -23,7 +23,6 @@ def report(project: Project, name: str, data: dict[str, str]) -> None:
 
 
 def test_a_preview_of_a_shrink_tells_what_moves_and_whether_there_is_room(project: Project) -> None:
-    project.add_kubectl()
     project.configure(nodeCount=4, sampleApp=False)
     project.go().ok()
     bricks = [

@@ -81,7 +81,6 @@ def two_contexts(current: ControlPlane, new: ControlPlane) -> str:
 
 def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, tmp_path: Path) -> None:
     assert project.plane
-    project.add_kubectl()
     project.configure(nodeCount=2, sampleApp=False)
     kubeconfig = tmp_path / "kubeconfig"
     project.variables["KUBECONFIG"] = str(shutil.copy(project.plane.kubeconfig, kubeconfig))
@@ -119,7 +118,6 @@ def test_another_cluster_is_refused_until_the_stack_is_moved(project: Project, t
 @pytest.mark.thorough
 def test_the_kubeconfig_may_be_a_list_and_may_move(project: Project, tmp_path: Path) -> None:
     assert project.plane
-    project.add_kubectl()
     project.configure(nodeCount=2, sampleApp=False)
     (tmp_path / "other").write_text("preferences: {}")
     first = Path(shutil.copy(project.plane.kubeconfig, tmp_path / "first"))
@@ -133,7 +131,6 @@ def test_the_kubeconfig_may_be_a_list_and_may_move(project: Project, tmp_path: P
 @pytest.mark.thorough
 def test_pulumis_usual_settings_name_the_cluster(project: Project) -> None:
     assert project.plane
-    project.add_kubectl()
     without_current = json.loads(two_contexts(project.plane, project.plane)) | {"current-context": "gone"}
     project.variables["KUBECONFIG"] = "/nowhere/kubeconfig"
     project.configure(nodeCount=2, sampleApp=False, **{"kubernetes:context": "new"})
@@ -142,5 +139,5 @@ def test_pulumis_usual_settings_name_the_cluster(project: Project) -> None:
     assert "current-context" not in json.dumps(project.saved()), "it stays secret"
     project.configure(nodeCount=4)
     cost = "the sidecars do not report the volume's bricks"
-    assert cost in project.run("preview").ok().text, "kubectl has read that cluster"
+    assert cost in project.run("preview").ok().text, "the program has read that cluster"
     project.run("destroy", "--skip-preview").ok()

@@ -57,7 +57,6 @@ def test_kubernetes_refuses_to_delete_a_controller_or_a_claim_of_a_node_that_hol
 @pytest.mark.thorough
 def test_a_destroy_names_the_command_that_lets_it_end_without_sidecars(four: Project) -> None:
     assert four.plane
-    four.add_kubectl()
     # Pulumi shows the outputs only if the stack's own step comes first, which only a serial refresh ensures.
     four.variables["PULUMI_SKIP_CONFIRMATIONS"] = "false"
     preview = four.run("destroy", "--preview-only", "--parallel", "1")

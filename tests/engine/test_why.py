@@ -22,7 +22,6 @@ WHY = "dial tcp: lookup example.invalid: no such host"
 
 def equip(project: Project, every: float) -> None:
     """Gives the project a `kubectl` and a shorter polling interval."""
-    project.add_kubectl()
     main = project.folder / "__main__.py"
     impatient = f"program.say_why = functools.partial(program.say_why, every={every})"
     main.write_text(f"import functools\nfrom gluster_stack import program\n{impatient}\nprogram.deploy()\n")

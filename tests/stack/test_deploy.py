@@ -6,15 +6,14 @@ import json
 import signal
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pulumi
 import pytest
 
 from gluster_stack import deploy
 from gluster_stack.connection.kubectl import Kubectl
+from tests.http_api import kubeconfig
 from tests.stack.config.loading import complaints
-from tests.stack.connection.fakes import kubectl
 from tests.stack.recording import PROVIDER, arguments, record_main, run, settings
 
 CONTENT = "clusters: [{name: mine}]\n"
@@ -60,18 +59,17 @@ def test_a_secret_kubeconfig_stays_secret(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 @pytest.mark.parametrize("as_content", [False, True])
-def test_kubectl_asks_the_same_cluster(
-    as_content: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / "config").write_text(CONTENT)
-    kubectl(tmp_path, """echo "{\\"items\\": [\\"$1\\", \\"$(cat "${2#*=}")\\", \\"${2#*=}\\"]}" """)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+def test_the_program_asks_the_providers_cluster(as_content, http_api, tmp_path, monkeypatch) -> None:
+    content = kubeconfig(http_api.url) | {"current-context": "wrong"}
+    content["clusters"].append({"name": "other", "cluster": {"server": f"{http_api.url}/other"}})
+    (tmp_path / "config").write_text(text := json.dumps(content))
     monkeypatch.setenv("HOME", str(tmp_path))
-    config = {"kubernetes:context": "mine", "kubernetes:kubeconfig": CONTENT if as_content else "~/config"}
+    http_api.routes["^/other/api$"] = {"items": ["there"]}
+    config = {"context": "mine", "cluster": "other", "kubeconfig": text if as_content else "~/config"}
     asked: list[object] = []
-    run(lambda: asked.extend(Kubectl.find(None).items("/", {})), config)
-    assert asked[:2] == ["--context=mine", CONTENT.strip()]
-    assert Path(str(asked[2])).exists() != as_content, "credentials do not stay on disk"
+    config = {f"kubernetes:{key}": value for key, value in config.items()}
+    run(lambda: asked.extend(Kubectl.find(None).items("/api", {})), config)
+    assert asked == ["there"]
 
 
 def test_two_contexts_are_refused() -> None:

@@ -55,8 +55,7 @@ def connection_flags(default: str | None = None) -> argparse.ArgumentParser:
 
 
 def connect(options: argparse.Namespace) -> Reader:
-    given = {"context": options.context, "kubeconfig": options.kubeconfig}
-    return Reader(source(options.namespace, tuple(f"--{k}={v}" for k, v in given.items() if v)))
+    return Reader(source(options.namespace, options.context, options.kubeconfig))
 
 
 def connect_to(options: argparse.Namespace, namespace: str) -> Source:

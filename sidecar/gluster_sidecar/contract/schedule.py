@@ -1,7 +1,7 @@
 """The schedules of CronJobs, in UTC. Pure.
 
 cronsim parses and evaluates them. It follows Debian's cron and Kubernetes follows robfig/cron, so this module
-translates where the two differ. It imports cronsim late, because `status` also runs with nothing but Python.
+translates where the two differ.
 """
 
 from __future__ import annotations
@@ -10,6 +10,8 @@ import contextlib
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Final
+
+from cronsim import CronSim, CronSimError
 
 HOUR: Final = 3600
 DAY: Final = 24 * HOUR
@@ -55,8 +57,6 @@ def normal(text: str) -> str | None:
 
 def next_run(schedule: str, after: datetime) -> datetime | None:
     """Returns when a schedule from `parse` is next due; None for never. Raises ValueError."""
-    from cronsim import CronSim, CronSimError
-
     if schedule.startswith(_EVERY):
         return after + timedelta(seconds=period(schedule))
     if len(words := schedule.split()) != len(_FIELDS):
@@ -89,8 +89,6 @@ def _translated(field: str, word: str) -> str:
 
 def _numbers(field: str, item: str) -> set[int]:
     """Returns none for an item that is wrong, or has one of cronsim's extensions `L` and `#`."""
-    from cronsim import CronSim, CronSimError
-
     if not item or not item.isascii() or re.search("#|(?<!ju)l", item):
         return set()
     try:

@@ -24,7 +24,7 @@ class Issued:
 
 
 TOGETHER: Final = ("sh", "-c", '"$@" 2>&1; true', "sh")
-"""Turns a command's error messages into normal output. Otherwise kubectl reports only the exit status."""
+"""Turns a command's error messages into normal output. Otherwise a failure loses all output."""
 INVENTORY: Final = "tools.inventory"
 """The module that lists a brick. Its arguments are the brick's path and a question."""
 VERSIONS: Final = "tools.versions"

@@ -1,11 +1,9 @@
-"""What the fake `kubectl` answers, whole or damaged."""
+"""What `tests.http_api` answers, whole or damaged."""
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from datetime import UTC, datetime
-from pathlib import Path
 from typing import Any
 
 from gluster_sidecar.storage_node.controller.publish.observations import Publisher
@@ -13,6 +11,7 @@ from gluster_sidecar.storage_node.planner import Decision
 from gluster_sidecar.storage_node.status.objects import Objects
 from hypothesis import strategies as st
 
+from tests.http_api import prints
 from tests.sidecar.objects import stamp
 from tests.sidecar.storage_node.status import states
 
@@ -37,20 +36,31 @@ def damaged(draw: st.DataObject, value: Any) -> Any:
     return draw.draw(nonsense)
 
 
-def store(folder: Path, objects: Objects) -> None:
-    for name in ("maps", "pods", "events", "kube_nodes"):
-        (folder / name).write_text(json.dumps({"items": getattr(objects, name)}))
-    (folder / "lease").write_text(json.dumps(objects.lease))
+def store(server: Any, objects: Objects) -> None:
+    server.routes |= {
+        "/api/v1/nodes": {"items": objects.kube_nodes},
+        r"/storage/configmaps\?": {"items": objects.maps},
+        r"/storage/pods\?": {"items": objects.pods},
+        r"/storage/events\?": {"items": objects.events},
+        "/leases/": objects.lease,
+        r"/log\?": "mounts with password=hunter22\n",
+        r"/log\?.*previous": (400, {"message": "no previous container"}),
+        "/exec.*/var/log/glusterfs": prints(
+            " 7:  option password hunter22\noption auth.a-1.password hunter22\n"
+        ),
+        "/exec.*volume&command=status": prints("Status of volume: data\n"),
+        "watch=true": lambda request: request.stream(()),
+    }
 
 
-def publish(folder: Path) -> None:
+def publish(server: Any) -> None:
     """Stores the objects that the leader of the healthy cluster writes."""
     renewed = stamp(datetime.now(UTC))  # noqa: TID251
-    store(folder, replace(HEALTHY, lease={"spec": {"holderIdentity": "gluster-1-x", "renewTime": renewed}}))
+    store(server, replace(HEALTHY, lease={"spec": {"holderIdentity": "gluster-1-x", "renewTime": renewed}}))
     world = states.cluster().world
 
     class Stored:
         def merge(self, path: str, change: object) -> None:
-            (folder / "observed").write_text(json.dumps(change))
+            server.routes["configmaps/gluster-observed"] = change
 
     Publisher(Stored(), world.settings).take(world.cluster(1), Decision("steady"), True)

@@ -31,7 +31,9 @@ class Guarded(Stored):
             held = {"name": "gluster-1", "annotations": {BRICKS_ANNOTATION: "/data/brick"}}
             return {"items": [{"metadata": held}, {"metadata": {"name": "gluster-2"}}]}
         if "/leases/" in path and self.unreadable:
-            raise Unavailable(self.unreadable)
+            error = Unavailable(self.unreadable)
+            error.status = 404 if self.unreadable == GONE else 0
+            raise error
         return deepcopy(super().get(path, query))
 
     def merge(self, name: str, change: Mapping[str, Any], kind: str = "configmaps") -> None:
@@ -62,7 +64,7 @@ def test_it_lifts_our_guards_and_the_members_last(monkeypatch: pytest.MonkeyPatc
     ("unreadable", "words", "why"),
     [
         ("", ["--yes"], "a sidecar runs, and releases"),
-        ("kubectl has not answered for 10 s", ["--yes"], "it is not known whether a sidecar runs"),
+        ("the host is not found", ["--yes"], "it is not known whether a sidecar runs"),
         (GONE, [], "there is no terminal"),
     ],
 )

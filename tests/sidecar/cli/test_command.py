@@ -8,11 +8,11 @@ import signal
 import subprocess
 import sys
 import tarfile
+import threading
 from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import replace
 from datetime import timedelta
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -28,6 +28,7 @@ from gluster_sidecar.storage_node.status.view import Level, View
 from hypothesis import given
 from hypothesis import strategies as st
 
+from lab.waiting import wait_for
 from tests.sidecar.cli.answers import HEALTHY, damaged, publish, store
 from tests.sidecar.objects import Object, stamp
 from tests.sidecar.storage_node.status import states
@@ -138,38 +139,49 @@ def test_colour_only_repeats_the_words() -> None:
     assert plain == "\n".join(screen(view, 100))
 
 
-def test_it_needs_nothing_but_python() -> None:
-    code = "import sys; sys.modules.update(urllib3=None, yaml=None, prometheus_client=None);"
-    code += "import gluster_sidecar.cli.__main__, gluster_sidecar.cli.commands.page"
-    subprocess.run([sys.executable, "-c", code], check=True, env={"PYTHONPATH": ":".join(sys.path)})
+def test_in_our_pods_it_needs_only_what_the_image_has() -> None:
+    code = "import sys; sys.modules.update(kubernetes=None, yaml=None);"
+    code += "import gluster_sidecar.cli.page.main, gluster_sidecar.cli.scheduled, gluster_sidecar.backup;"
+    code += "from gluster_sidecar.cli.__main__ import main; main(['status'])"
+    env = {"PYTHONPATH": ":".join(sys.path), "GLUSTER_SIDECAR_K8SNAMESPACE": "storage"}
+    done = subprocess.run([sys.executable, "-c", code], check=True, env=env, capture_output=True)
+    assert b"not in a pod of Kubernetes" in done.stderr
 
 
-def test_it_reads_through_kubectl(kubectl: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    store(kubectl, HEALTHY)
-    reader = Reader(Kubectl.of(None, ()), clock=lambda: START)
+def test_it_reads_what_it_may(http_api) -> None:
+    store(http_api, HEALTHY)
+    reader = Reader(Kubectl.of(None), clock=lambda: START)
     objects = reader.read()
     assert objects == replace(HEALTHY, namespace="storage")
-    (kubectl / "kube_nodes").unlink()
-    assert "No such file" in reader.read().missing["kube_nodes"]
+    del http_api.routes["/api/v1/nodes"]
+    http_api.routes["/leases/"] = (404, {})
+    assert reader.read().missing["kube_nodes"] == "kube_nodes: it is forbidden"
+    assert reader.read().absent == ("lease",)
 
 
-def test_it_reads_again_at_a_change_and_leaves_no_watch(kubectl: Path) -> None:
-    store(kubectl, HEALTHY)
-    source = Kubectl.of("storage", ())
+def test_it_reads_again_at_a_change_and_leaves_no_watch(http_api, monkeypatch) -> None:
+    changed, ended = threading.Event(), threading.Semaphore(0)
+
+    def changes():
+        changed.wait()
+        yield b"{}\n"
+
+    monkeypatch.setattr("gluster_sidecar.storage_node.status.reader.REFRESH_SECONDS", 3600)
+    store(http_api, HEALTHY)
+    http_api.routes["watch=true.*"] = lambda request: (request.stream(changes()), ended.release())
+    source = Kubectl.of("storage")
     followed = Reader(source, clock=lambda: START, sleep=lambda seconds: None).follow()
     assert next(followed).events
-    store(kubectl, replace(HEALTHY, events=()))
-    (kubectl / "changed").touch()
+    store(http_api, replace(HEALTHY, events=()))
+    changed.set()
     assert not next(followed).events
-    watches = list(source._watches)
+    wait_for("both watches are open", lambda: len(source.connection._streams) == 2, 60)
     followed.close()
-    assert watches
-    for watch in watches:
-        watch.wait(10)
+    assert all(ended.acquire(timeout=60) for _ in range(2))
 
 
-def test_ctrl_c_ends_status_w_with_the_code_of_what_it_showed(kubectl: Path) -> None:
-    publish(kubectl)
+def test_ctrl_c_ends_status_w_with_the_code_of_what_it_showed(http_api) -> None:
+    publish(http_api)
     # A background job of a shell starts with SIGINT ignored.
     code = (
         "import signal, sys; signal.signal(signal.SIGINT, signal.default_int_handler);"
@@ -185,25 +197,23 @@ def test_ctrl_c_ends_status_w_with_the_code_of_what_it_showed(kubectl: Path) -> 
     assert (shows.returncode, errors) == (0, b"")
 
 
-def test_a_kubectl_error_gives_exit_code_2(kubectl: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_refusal_gives_exit_code_2(http_api, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["status", "-n", "storage", "-o", "json"]) == 2
     found = json.loads(capsys.readouterr().out)
     assert found["level"] == "unknown"
-    assert any("No such file" in line for line in found["unknown"])
+    assert any("it is forbidden" in line for line in found["unknown"])
 
 
 @pytest.mark.parametrize("command", ["scrub", "split-brain"])
-def test_a_command_that_needs_the_volume_says_why_it_is_not_known(kubectl, capsys, command):
+def test_a_command_that_needs_the_volume_says_why_it_is_not_known(http_api, capsys, command):
     assert main([command, "-n", "storage"]) == 2
     (line,) = capsys.readouterr().err.splitlines()
     assert "the volume is not known" in line
-    assert "No such file" in line
+    assert "it is forbidden" in line
 
 
-def test_explain_and_can_i_ask_the_last_observation(
-    kubectl: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    publish(kubectl)
+def test_explain_and_can_i_ask_the_last_observation(http_api, capsys: pytest.CaptureFixture[str]) -> None:
+    publish(http_api)
     assert main(["explain", "set", "2"]) == 0
     shown = capsys.readouterr().out
     assert "node 4 (gke-storage-0004) holds a copy of set 2: in sync" in shown
@@ -215,10 +225,10 @@ def test_explain_and_can_i_ask_the_last_observation(
 
 
 def test_a_bundle_has_no_secrets_and_replays(
-    kubectl: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    http_api, tmp_path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    publish(kubectl)
-    file = kubectl / "bundle.tar.gz"
+    publish(http_api)
+    file = tmp_path / "bundle.tar.gz"
     assert main(["bundle", "-o", str(file)]) == 0
     with tarfile.open(file) as archive:
         texts = {
@@ -229,14 +239,14 @@ def test_a_bundle_has_no_secrets_and_replays(
     assert texts["gluster-bundle/gluster/gluster-2-x-volume-status.txt"] == "Status of volume: data\n"
     assert texts["gluster-bundle/logs/gluster-1-x-glusterfs.log"].count("password REMOVED\n") == 2
     contents = texts["gluster-bundle/CONTENTS.txt"]
-    assert "logs/gluster-1-x-sidecar-previous.log  missing: kubectl: no previous container" in contents
+    assert "logs/gluster-1-x-sidecar-previous.log  missing: no previous container" in contents
     capsys.readouterr()
     assert main(["replay", str(file)]) == 0
     assert capsys.readouterr().out.splitlines()[-1] == "1 observation, the same decisions"
     monkeypatch.setattr("gluster_sidecar.storage_node.status.what_if.plan", lambda *_: Decision("another"))
     assert main(["replay", str(file)]) == 1
-    (kubectl / "odd").write_bytes(b"x")
-    assert main(["replay", str(kubectl / "odd")]) == 2
+    (tmp_path / "odd").write_bytes(b"x")
+    assert main(["replay", str(tmp_path / "odd")]) == 2
 
 
 class Leases:

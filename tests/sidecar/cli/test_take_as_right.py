@@ -3,12 +3,10 @@ process."""
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 from gluster_sidecar.cli import __main__ as command
 from gluster_sidecar.cli.commands import take_as_right
-from gluster_sidecar.common.kube.access import Changed, Kubectl, Unavailable
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import OVERRIDE_ANNOTATION
 from gluster_sidecar.storage_node.status.objects import Objects
 from gluster_sidecar.storage_node.status.reader import Reader
@@ -110,16 +108,3 @@ def test_a_node_that_is_silent_may_have_been_restarted() -> None:
     written = Written(one_copy_in_doubt())
     written.away = {3}
     assert "its Kubernetes node has been NotReady" in refused(written.objects(), 3)
-
-
-@pytest.mark.parametrize(("reason", "kind"), [("Conflict", Changed), ("Forbidden", Unavailable)])
-def test_kubectl_reports_a_write_conflict(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, reason: str, kind: type[Unavailable]
-) -> None:
-    program = tmp_path / "kubectl"
-    program.write_text(f"#!/bin/sh\necho 'Error from server ({reason}): no: $*' >&2\nexit 1\n")
-    program.chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    with pytest.raises(Unavailable, match=reason) as caught:
-        Kubectl("storage").merge("gluster-member-3", {"metadata": {}})
-    assert type(caught.value) is kind

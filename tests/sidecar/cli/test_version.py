@@ -13,7 +13,7 @@ import pytest
 from gluster_sidecar import __version__
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands import image_context, version
-from gluster_sidecar.common.kube.access import Kubectl, Unavailable
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import NODE_LABEL
 
 from lab.releases import V0_1_0
@@ -28,8 +28,10 @@ def pod(name: str, digest: str, state: str = "running") -> Object:
     return {"metadata": {"name": name}, "status": {"containerStatuses": [status]}}
 
 
-class Rolling(Kubectl):
+class Rolling:
     """Nodes with three images of one name. The question runs in the files of the pod's release."""
+
+    namespace = "storage"
 
     def get(self, path: str, query: Mapping[str, str]) -> Object:
         nodes = [pod("new", "1"), pod("new", "1"), pod("old", "2"), pod("shut", "3"), pod("x", "", "waiting")]
@@ -43,7 +45,7 @@ class Rolling(Kubectl):
 
 
 def test_each_image_of_a_roll_is_named() -> None:
-    assert list(version.of_cluster(Rolling("storage"))) == [
+    assert list(version.of_cluster(Rolling())) == [
         f"storage nodes: {__version__} in 2 pods, image storage:latest",
         "storage nodes: 0.1.0 or older in 1 pod, image storage:latest",
         "storage nodes: not known (forbidden) in 1 pod, image storage:latest",
@@ -53,10 +55,8 @@ def test_each_image_of_a_roll_is_named() -> None:
 
 @pytest.mark.parametrize(("words", "code"), [(["--client"], 0), ([], 2)])
 def test_its_own_version_needs_no_cluster(
-    words: list[str], code: int, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    words: list[str], code: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setenv("PATH", "/nowhere")
-    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     assert main(["version", *words]) == code
     assert capsys.readouterr().out == f"kubectl-gluster: {__version__}\n"
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import json
-import shlex
+import subprocess
 import sys
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from gluster_sidecar.common.formats.recovery import Phase, Recovery
@@ -15,8 +16,8 @@ from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, SIDE
 from gluster_sidecar.contract.releases import PREVIOUS
 
 from lab.releases import FIRST, NEWEST, V0_2_0, V0_3_0
+from tests.http_api import prints
 from tests.releases import source
-from tests.stack.connection.fakes import kubectl
 from tests.stack.kubelet import Object
 from tests.stack.recording import ROOT, Recording, record_main, settings
 
@@ -34,8 +35,13 @@ def pod(name: str, container: str, release: str, *, ready: bool) -> Object:
     }
 
 
+def execute(folder: Path, request) -> None:
+    _, *words = parse_qs(urlsplit(request.path).query)["command"]
+    prints(subprocess.check_output([sys.executable, "-B", *words], cwd=folder, text=True))(request)
+
+
 @pytest.fixture
-def preview(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Preview:
+def preview(http_api) -> Preview:
     """Runs the program beside pods, which are given as releases by name."""
 
     def run(
@@ -43,21 +49,14 @@ def preview(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Preview:
     ) -> Recording:
         for kind, container in (("node", SIDECAR_CONTAINER), ("client", CLIENT_CONTAINER)):
             items = [pod(name, container, pods[name], ready=ready) for name in pods if name.startswith(kind)]
-            (tmp_path / f"{kind}s").write_text(json.dumps({"items": items}))
+            http_api.routes[rf"/pods\?.*{kind}$"] = {"items": items}
+        http_api.routes["/exec"] = (500, {"message": "no route to the kubelet"})
         for name, release in pods.items():
             if release != SILENT and "dead" not in name:
-                (tmp_path / name).symlink_to((ROOT if release == TODAY else source(release)) / "sidecar")
+                folder = (ROOT if release == TODAY else source(release)) / "sidecar"
+                http_api.routes[f"/{name}/exec"] = partial(execute, folder)
         marks = {RECOVERY_ANNOTATION: Recovery(SINCE, recovery).text()} if recovery else {}
-        (tmp_path / "status").write_text(json.dumps({"items": [{"metadata": {"annotations": marks}}]}))
-        script = f"""cd {tmp_path}; case "$*" in
-            exec*) cd "$4" 2>&- || {{ echo "no route to the kubelet" >&2; exit 1; }}
-                   shift 8; {shlex.quote(sys.executable)} -B "$@";;
-            */pods*gluster-client) /bin/cat clients;;
-            */pods*%2Fnode) /bin/cat nodes;;
-            */configmaps*metadata.name*) /bin/cat status;;
-        esac"""
-        kubectl(tmp_path, script)
-        monkeypatch.setenv("PATH", str(tmp_path))
+        http_api.routes["/configmaps.*metadata.name"] = {"items": [{"metadata": {"annotations": marks}}]}
         return record_main(settings(image=image, namespace="gluster"), preview=True)
 
     return run
@@ -99,7 +98,7 @@ def test_pods_that_cannot_be_asked_stop_an_upgrade_but_no_repair(
     preview: Preview, image: str, ready: bool, is_refused: bool
 ) -> None:
     refusal = preview({"node-1": SILENT}, ready=ready, image=image).refusal
-    assert "not known (kubectl: no route to the kubelet)" in refusal if is_refused else not refusal
+    assert "not known (no route to the kubelet)" in refusal if is_refused else not refusal
 
 
 @pytest.mark.parametrize(

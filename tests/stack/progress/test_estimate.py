@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,7 +12,6 @@ from gluster_sidecar.contract.witnesses import witness_of
 
 from gluster_stack.config.cautions import SHARED_NAMESPACE
 from gluster_stack.progress.estimate import Cost, cost, reported
-from tests.stack.connection.fakes import kubectl
 from tests.stack.kubelet import Object
 from tests.stack.recording import arguments, record_main, settings
 
@@ -135,35 +132,26 @@ def test_what_the_sidecars_do_not_report_is_not_known() -> None:
     assert of(two, 4) is None
 
 
-def said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, *, preview: bool = True) -> list[str]:
+def said(http_api, answer, *, preview: bool = True) -> list[str]:
     """Returns the program's messages, without the warnings about default settings. Warnings get a prefix."""
-    kubectl(tmp_path, script)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    http_api.routes[r"/configmaps\?labelSelector"] = answer
     found = record_main(settings(nodeCount=4, replication=2), preview=preview)
     assert not found.refusal
     marked = [f"warning: {text}" for text in found.warnings if text != SHARED_NAMESPACE]
     return [*found.news, *marked]
 
 
-def test_the_cost_is_shown_in_preview_but_not_in_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    file = tmp_path / "maps.json"
-    file.write_text(json.dumps({"items": maps((1, 2), (3, 4), (5, 6))}))
-    script = f'case "$*" in */configmaps*) exec /bin/cat {file} ;; esac'
-    assert said(tmp_path, monkeypatch, script) == [SHRINK]
-    assert said(tmp_path, monkeypatch, script, preview=False) == []
-    file.write_text(json.dumps({"items": maps((1, 2), (3, 4), (5, 6), used=90, free=10)}))
-    (warning,) = said(tmp_path, monkeypatch, script)
+def test_the_cost_is_shown_in_preview_but_not_in_up(http_api) -> None:
+    answer = {"items": maps((1, 2), (3, 4), (5, 6))}
+    assert said(http_api, answer) == [SHRINK]
+    assert said(http_api, answer, preview=False) == []
+    (warning,) = said(http_api, {"items": maps((1, 2), (3, 4), (5, 6), used=90, free=10)})
     assert warning.startswith("warning: There is no room")
 
 
-@pytest.mark.parametrize(
-    "script",
-    ["echo 'Unable to connect to the server' >&2; exit 1", """echo '{"items": [{"metadata": null}]}'"""],
-)
-def test_a_preview_without_cluster_access_reports_it_and_continues(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str
-) -> None:
-    (news,) = said(tmp_path, monkeypatch, script)
+@pytest.mark.parametrize("answer", [(503, ""), {}, {"items": [{"metadata": None}]}])
+def test_a_preview_without_cluster_access_reports_it_and_continues(http_api, answer) -> None:
+    (news,) = said(http_api, answer)
     assert news.startswith(
         "How much data a change of nodeCount moves, and whether there is room, is not known: "
     )

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 import pulumi
@@ -30,7 +28,6 @@ from gluster_stack.progress.watcher import (
     say_why,
 )
 from tests.sidecar.world import brick
-from tests.stack.connection.fakes import kubectl
 from tests.stack.kubelet import RUNS, Object, container, event, pod, ready, waits
 from tests.stack.progress.samples import ARGS, DRIVER, config_map
 from tests.stack.recording import record_main, run, settings
@@ -178,13 +175,8 @@ def test_a_read_error_is_logged_once_and_is_not_fatal(answer: Unreadable | Seque
     assert (said.log, said.subject) == (pulumi.log.info, "")
 
 
-def test_the_reason_is_logged_while_the_program_waits(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / "pods.json").write_text(json.dumps({"items": [BAD]}))
-    nothing = """echo '{"items": []}'"""
-    kubectl(tmp_path, f'case "$*" in */pods*) cat {tmp_path}/pods.json ;; *) {nothing} ;; esac')
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+def test_the_reason_is_logged_while_the_program_waits(http_api) -> None:
+    http_api.routes |= {"": {"items": []}, "/pods": {"items": [BAD]}}
     why = str(troubles([BAD], [], [], [])[0])
 
     async def until_said() -> str:
@@ -202,9 +194,7 @@ def test_the_reason_is_logged_while_the_program_waits(
     assert recording.warnings.count(why) == 1
 
 
-def test_a_short_run_makes_no_queries(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_short_run_makes_no_queries(http_api, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("gluster_stack.program.say_why", partial(say_why, every=3600))
-    kubectl(tmp_path, "exit 1")
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     assert record_main(settings()).refusal == ""
     assert THREAD not in {thread.name for thread in threading.enumerate()}

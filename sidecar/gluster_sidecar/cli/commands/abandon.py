@@ -52,7 +52,7 @@ def guards(reader: Reader) -> tuple[Guard, ...]:
     """Returns the guards that are left. Raises Unavailable unless it is known that no sidecar leads."""
     objects = reader.read()
     for needed in ("maps", "lease"):
-        if (why := objects.missing.get(needed)) and "not found" not in why:
+        if (why := objects.missing.get(needed)) and needed not in objects.absent:
             raise Unavailable(f"nothing was changed: it is not known whether a sidecar runs: {why}")
     # Not by the holder: the lease has none for a moment whenever the leader changes.
     renewed = parse_time((objects.lease or {}).get("spec", {}).get("renewTime"))

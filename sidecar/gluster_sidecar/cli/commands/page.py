@@ -8,18 +8,13 @@ import contextlib
 import os
 import secrets
 import sys
-import time
 import webbrowser
-from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import PAGE, PAGE_PORT
 from gluster_sidecar.storage_node.status.reader import Reader
-
-AGAIN_SECONDS: Final = 2.0
-"""The delay before port forwarding is retried after the pod has gone."""
 
 
 def register(commands: Subparsers) -> None:
@@ -68,18 +63,8 @@ def _is_deployed(source: Source) -> bool:
 
 def _forward(source: Source, port: int, *, browser: bool) -> None:
     """Forwards a local port to the page's pod. The address stays the same when the pod is replaced."""
-    told = False
-    while True:
-        try:
-            for listens in source.forward(f"deployment/{PAGE}", port, PAGE_PORT):
-                port = listens
-                if not told:
-                    _tell(f"http://127.0.0.1:{port}/", "Whoever uses this machine can", browser=browser)
-                told = True
-        except Unavailable:
-            if not told:
-                raise
-        time.sleep(AGAIN_SECONDS)
+    for listens in source.forward(PAGE, port, PAGE_PORT):
+        _tell(f"http://127.0.0.1:{listens}/", "Whoever uses this machine can", browser=browser)
 
 
 def _tell(address: str, readers: str, *, browser: bool) -> None:

@@ -1,4 +1,5 @@
-"""The Kubernetes API. `client` is for pods, and `access` for commands, which may only have `kubectl`."""
+"""The Kubernetes API. `client` is for our pods, and `connection` for a workstation. Commands use either
+through `access`."""
 
 from typing import Any
 

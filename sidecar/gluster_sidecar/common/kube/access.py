@@ -1,30 +1,39 @@
-"""Calls Kubernetes through `kubectl`, which has the credentials, or with the pod's service account."""
+"""How commands call Kubernetes: with the kubeconfig on a workstation, or as one of our pods."""
 
 from __future__ import annotations
 
-import json
 import os
-import re
-import shutil
-import subprocess
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
-from typing import Any, Final, Protocol
-from urllib.parse import urlencode
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from gluster_sidecar.errors import ApiError, Conflict, ObservationError
 
 from . import Object
-from .kubectl import RawRequests, run_kubectl
+
+if TYPE_CHECKING:
+    from .connection import Connection
 
 ANSWER_SECONDS: Final = 10.0
 WRITER: Final = "gluster-operator"
 """The field manager for an operator's writes through this command. The Pulumi provider takes over the fields
 of any manager named `kubectl...`."""
+OWN_NAMESPACE: Final = "GLUSTER_SIDECAR_K8SNAMESPACE"
+"""Only our own pods have this variable."""
+GROUPS: Final = {
+    **dict.fromkeys(("jobs", "cronjobs"), "/apis/batch/v1"),
+    **dict.fromkeys(("deployments", "daemonsets"), "/apis/apps/v1"),
+    "leases": "/apis/coordination.k8s.io/v1",
+}
+"""Of the kinds that `merge` takes, those outside the core group."""
 
 
 class Unavailable(ObservationError):
     """Something could not be read; the text says what and why, on one line."""
+
+    status = 0
+    """The HTTP status, if the API server has refused."""
 
 
 class Changed(Unavailable):
@@ -59,43 +68,54 @@ class Source(Protocol):
         """Posts an object to a collection. Raises Unavailable."""
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
-        """Yields an item per existing object, then one per change, until the server ends the watch. Raises
-        Unavailable."""
+        """Yields an item per existing object, then one per change, until the watch ends or breaks."""
 
-    def forward(self, what: str, port: int, to: int) -> Iterator[int]:
-        """Forwards a local port (any free one if `port` is 0) to port `to` of a pod of `what`, such as
-        `deployment/NAME`. Yields the local port once it listens, and ends with the pod. Raises
-        Unavailable."""
+    def forward(self, deployment: str, port: int, to: int) -> Iterator[int]:
+        """Forwards a local port (any free one if `port` is 0) to port `to` of a Deployment's pods. Yields the
+        local port once it listens, and never ends. Raises Unavailable or OSError."""
 
     def close(self) -> None:
         """Ends all watches."""
 
 
+@contextmanager
+def _as_unavailable() -> Iterator[None]:
+    try:
+        yield
+    except ApiError as error:
+        unavailable = (Changed if isinstance(error, Conflict) else Unavailable)(str(error))
+        unavailable.status = error.status
+        raise unavailable from error
+
+
+def _path(namespace: str, kind: str, name: str) -> str:
+    within = "" if kind == "persistentvolumes" else f"/namespaces/{namespace}"
+    return f"{GROUPS.get(kind, '/api/v1')}{within}/{kind}/{name}"
+
+
 @dataclass(frozen=True, slots=True)
 class Kubectl:
-    """Uses `kubectl get --raw`, which sends one request per call and skips API discovery."""
+    """Uses the official client with the operator's credentials."""
 
     namespace: str
-    options: tuple[str, ...] = ()
-    """Such as `--context=NAME`."""
-    _watches: list[subprocess.Popen[bytes]] = field(default_factory=list)
-    _requests: RawRequests = field(default_factory=RawRequests, compare=False, repr=False)
-    answer_seconds: float | None = None
-    """Overrides `ANSWER_SECONDS`."""
+    connection: Connection
+    answer_seconds: float = ANSWER_SECONDS
 
     @classmethod
-    def of(cls, namespace: str | None, options: tuple[str, ...]) -> Kubectl:
+    def of(cls, namespace: str | None, context: str | None = None, file: str | None = None) -> Kubectl:
         """The namespace defaults to that of the kubeconfig context. Raises Unavailable."""
-        if namespace is None:
-            words = ("config", "view", "--minify", "--output=jsonpath={..namespace}")
-            namespace = run_kubectl(("kubectl", *options, *words), ANSWER_SECONDS, Unavailable).strip()
-        return cls(namespace or "default", options)
+        from . import connection, kubeconfig
+
+        with _as_unavailable():
+            login = kubeconfig.load(file=file, context=context)
+        return cls(namespace or login.namespace, connection.Connection(login))
 
     def get(self, path: str, query: Mapping[str, str]) -> Object:
-        return _parsed(path, self.text(path, query))
+        return self._request("GET", path, query)
 
     def text(self, path: str, query: Mapping[str, str]) -> str:
-        return run_kubectl(self._command(path, query), self.answer_seconds or ANSWER_SECONDS, Unavailable)
+        with _as_unavailable():
+            return self.connection.text("GET", path, query, self.answer_seconds)
 
     def execute(
         self,
@@ -105,80 +125,45 @@ class Kubectl:
         seconds: float = ANSWER_SECONDS,
         stdin: str = "",
     ) -> str:
-        where = ("exec", f"--namespace={self.namespace}", pod, f"--container={container}")
-        return self._run((*where, *(["--stdin"] if stdin else []), "--", *command), seconds, stdin or None)
+        from . import pod_exec
+
+        path = pod_exec.path(_path(self.namespace, "pods", pod), container, command, stdin)
+        with _as_unavailable():
+            socket = self.connection.websocket(path, [pod_exec.V5, pod_exec.V4], seconds)
+            return pod_exec.output(socket, seconds, stdin)
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
-        what = ("patch", f"--namespace={self.namespace}", kind, name, "--type=merge")
-        how = (f"--field-manager={WRITER}", f"--patch={json.dumps(change)}")
-        try:
-            self._run((*what, *how))
-        except Unavailable as error:
-            if "(Conflict)" in str(error):  # this is how kubectl prints the API server's reason
-                raise Changed(str(error)) from error
-            raise
+        self._request("PATCH", _path(self.namespace, kind, name), {"fieldManager": WRITER}, change)
 
     def create(self, path: str, body: Object) -> None:
-        self._post(path, body)
+        self.post(path, body)
 
     def post(self, path: str, body: Object) -> Object:
         """Like `create`, and returns the object as the API server has completed it."""
-        return _parsed(path, self._post(path, body))
+        return self._request("POST", path, {}, body)
 
     def delete(self, path: str) -> None:
         """Deletes an object, and lets Kubernetes delete what it owns. Raises Unavailable."""
-        self._run(("delete", *self._raw(f"{path}?propagationPolicy=Background")))
+        self._request("DELETE", path, {"propagationPolicy": "Background"})
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
-        command = self._command(path, {**query, "watch": "true"})
-        null = subprocess.DEVNULL
-        with subprocess.Popen(command, stdin=null, stdout=subprocess.PIPE, stderr=null) as process:
-            self._watches.append(process)
-            yield from process.stdout or ()
-            self._watches.remove(process)
+        with suppress(ApiError):
+            yield from self.connection.lines(path, {**query, "watch": "true"}, self.answer_seconds)
 
-    def forward(self, what: str, port: int, to: int) -> Iterator[int]:
-        where = (f"--namespace={self.namespace}", "--address=127.0.0.1", what, f"{port or ''}:{to}")
-        command = ("kubectl", *self.options, "port-forward", *where)
-        null, pipe = subprocess.DEVNULL, subprocess.PIPE
-        with subprocess.Popen(command, stdin=null, stdout=pipe, stderr=subprocess.STDOUT) as process:
-            assert process.stdout
-            try:
-                said = process.stdout.readline().decode(errors="replace").strip()
-                if not (listens := re.match(r"Forwarding from 127\.0\.0\.1:(\d+) ", said)):
-                    raise Unavailable(f"kubectl: {said or 'port-forward has ended'}")
-                yield int(listens[1])
-                for _ in process.stdout:  # a line for each connection
-                    pass
-            finally:
-                process.terminate()
+    def forward(self, deployment: str, port: int, to: int) -> Iterator[int]:
+        from .port_forward import forward
+
+        with _as_unavailable():
+            yield from forward(self.connection, self.namespace, deployment, port, to, self.answer_seconds)
 
     def close(self) -> None:
-        for process in self._watches:
-            process.terminate()
+        self.connection.close()
 
-    def _run(self, words: tuple[str, ...], seconds: float | None = None, stdin: str | None = None) -> str:
-        seconds = seconds or self.answer_seconds or ANSWER_SECONDS
-        return run_kubectl(("kubectl", *self.options, *words), seconds, Unavailable, stdin=stdin)
-
-    def _command(self, path: str, query: Mapping[str, str]) -> tuple[str, ...]:
-        return ("kubectl", *self.options, "get", *self._raw(f"{path}?{urlencode(query)}" if query else path))
-
-    def _post(self, path: str, body: Object) -> str:
-        return self._run(("create", *self._raw(path), "--filename=-"), stdin=json.dumps(body))
-
-    def _raw(self, path: str) -> tuple[str, ...]:
-        return self._requests.arguments(path, self.options, self._run)
-
-
-def _parsed(path: str, text: str) -> Object:
-    try:
-        response = json.loads(text)
-    except ValueError as error:
-        raise Unavailable(f"{path}: incomplete answer: {error}") from error
-    if not isinstance(response, dict):
-        raise Unavailable(f"{path}: the response is not a JSON object")
-    return response
+    def _request(
+        self, method: str, path: str, query: Mapping[str, str], body: Object | None = None
+    ) -> Object:
+        with _as_unavailable():
+            return self.connection.request(method, path, query, self.answer_seconds, body)
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +182,7 @@ class InPod:
 
         from .client import Api
 
-        own = os.environ.get("GLUSTER_SIDECAR_K8SNAMESPACE", Settings().namespace)
+        own = os.environ.get(OWN_NAMESPACE, Settings().namespace)
         return cls(namespace or own, Api.in_cluster(os.environ))
 
     def get(self, path: str, query: Mapping[str, str]) -> Object:
@@ -205,7 +190,7 @@ class InPod:
         return found
 
     def text(self, path: str, query: Mapping[str, str]) -> str:
-        raise Unavailable("a pod of the storage may not read logs: run this where kubectl is")
+        raise Unavailable("a pod of the storage may not read logs: run this on a workstation")
 
     def execute(
         self,
@@ -217,35 +202,28 @@ class InPod:
     ) -> str:
         if stdin or not self.may_execute:
             raise Unavailable(
-                "a pod of the storage may not run anything in others: run this where kubectl is"
+                "a pod of the storage may not run anything in others: run this on a workstation"
             )
-        path = f"/api/v1/namespaces/{self.namespace}/pods/{pod}"
-        try:
-            return str(self.api.execute(path, container, command, seconds))
-        except ApiError as error:
-            raise Unavailable(str(error)) from error
+        with _as_unavailable():
+            return str(self.api.execute(_path(self.namespace, "pods", pod), container, command, seconds))
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
-        try:
-            self.api.merge(f"/api/v1/namespaces/{self.namespace}/{kind}/{name}", change)
-        except Conflict as error:
-            raise Changed(str(error)) from error
+        with _as_unavailable():
+            self.api.merge(_path(self.namespace, kind, name), change)
 
     def create(self, path: str, body: Object) -> None:
-        raise Unavailable("a pod of the storage may not create objects: run this where kubectl is")
+        raise Unavailable("a pod of the storage may not create objects: run this on a workstation")
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[object]:
         yield from self.api.watch(path, query)
 
-    def forward(self, what: str, port: int, to: int) -> Iterator[int]:
-        raise Unavailable("a pod of the storage has no browser: run this where kubectl is")
+    def forward(self, deployment: str, port: int, to: int) -> Iterator[int]:
+        raise Unavailable("a pod of the storage has no browser: run this on a workstation")
 
     def close(self) -> None:
         """Does nothing: the watches end with this process."""
 
 
-def source(namespace: str | None, options: tuple[str, ...]) -> Source:
-    """Uses kubectl, or the service account in a pod without kubectl. Raises Unavailable or ApiError."""
-    if shutil.which("kubectl") is None and "KUBERNETES_SERVICE_HOST" in os.environ:
-        return InPod.of(namespace)
-    return Kubectl.of(namespace, options)
+def source(namespace: str | None, context: str | None = None, kubeconfig: str | None = None) -> Source:
+    """Raises Unavailable or ApiError."""
+    return InPod.of(namespace) if OWN_NAMESPACE in os.environ else Kubectl.of(namespace, context, kubeconfig)

@@ -1,4 +1,4 @@
-"""A minimal client for the Kubernetes API; only it and `pod_exec` make HTTP requests.
+"""A minimal client for the Kubernetes API, for our pods.
 
 It uses urllib3, because the official client alone needs more memory than the whole sidecar may use (40 MB).
 No urllib3 error escapes this module.
@@ -20,9 +20,10 @@ import urllib3
 from gluster_sidecar.common.system import clock
 from gluster_sidecar.contract import FIELD_MANAGER
 from gluster_sidecar.contract.metrics import Tally
-from gluster_sidecar.errors import ApiError, Conflict
+from gluster_sidecar.errors import ApiError
 
-from . import Object, pod_exec
+from . import Object
+from .refusals import refusal
 
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 ANSWER_SECONDS: Final = 10
@@ -132,14 +133,10 @@ class Api:
         except (urllib3.exceptions.HTTPError, OSError) as error:
             raise ApiError(f"Kubernetes does not answer {method} {path}: {error}") from error
         if answer.status >= 400:
-            text = ""
-            try:
-                text = answer.read().decode(errors="replace")
-                text = json.loads(text)["message"]
-            except (urllib3.exceptions.HTTPError, OSError, ValueError, KeyError, TypeError):
-                text = text[:200]
-            kind = Conflict if answer.status == 409 else ApiError
-            raise kind(f"{method} {path}: {text}", answer.status)
+            text = b""
+            with suppress(urllib3.exceptions.HTTPError, OSError):
+                text = answer.read()
+            raise refusal(answer.status, text, f"{method} {path}: ")
         self._note_time(answer.headers.get("Date", ""), asked)
         return answer
 
@@ -188,10 +185,14 @@ class Api:
 
     def execute(self, pod: str, container: str, command: tuple[str, ...], seconds: float) -> str:
         """Runs a command in the pod with the API path `pod`, and returns its output. Raises ApiError."""
+        from . import pod_exec  # only the scrub spends memory on it
+
         self._follow_authorities()
-        query = urlencode({"container": container, "command": command, "stdout": "true"}, doseq=True)
-        context = self._pool.connection_pool_kw["ssl_context"]
-        return pod_exec.run(f"{self._server}{pod}/exec?{query}", self._credentials(), context, seconds)
+        url = self._server + pod_exec.path(pod, container, command)
+        tls = {"context": self._pool.connection_pool_kw["ssl_context"]}
+        headers = self._credentials().items()
+        socket = pod_exec.connect(url, headers, [pod_exec.V4], seconds, sslopt=tls, http_no_proxy=["*"])
+        return pod_exec.output(socket, seconds)
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[Object]:
         """The events of a watch until the server ends it. Raises ApiError, or WatchTimeout."""

@@ -1,79 +1,101 @@
-"""Reads the output of a pod's `exec` from a WebSocket (RFC 6455), because the image has no kubectl.
-
-The client sends no frames. The first byte of each message names its channel.
-"""
+"""Runs a command in a pod, for both clients. The first byte of each WebSocket message names its channel."""
 
 from __future__ import annotations
 
 import json
-import os
-import ssl
-from base64 import b64encode
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import closing
-from http import HTTPStatus
-from http.client import HTTPException, HTTPSConnection
-from typing import Final
-from urllib.parse import urlsplit
+import time
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any, Final
+from urllib.parse import urlencode
+
+import websocket
 
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS, ApiError
 
-OUTPUT, STATUS = b"\x01", b"\x03"
-_FINAL: Final = 0x80
-_CLOSE: Final = 8
-"""The first opcode of control frames. Ping and pong follow it."""
-_LENGTH_BYTES: Final = {126: 2, 127: 8}
+from .refusals import refusal
+
+INPUT, OUTPUT, ERRORS, STATUS, CLOSE = b"\x00", b"\x01", b"\x02", b"\x03", b"\xff"
+V4, V5 = "v4.channel.k8s.io", "v5.channel.k8s.io"
+"""Only the second can end a command's input."""
+PING_SECONDS: Final = 5.0
+"""Load balancers cut a connection that is silent for long."""
+MESSAGE_BYTES: Final = 32 * 1024
 
 
-def run(url: str, credentials: Mapping[str, str], context: ssl.SSLContext | None, seconds: float) -> str:
-    """Returns the command's output. Raises ApiError, also after `seconds` of silence."""
-    to = urlsplit(url)
-    headers = {
-        **credentials,
-        "Connection": "Upgrade",
-        "Upgrade": "websocket",
-        "Sec-WebSocket-Version": "13",
-        "Sec-WebSocket-Key": b64encode(os.urandom(16)).decode(),
-        "Sec-WebSocket-Protocol": "v4.channel.k8s.io",
-    }
+def path(pod: str, container: str, command: Sequence[str], stdin: str = "") -> str:
+    """`pod` is the pod's path in the API."""
+    streams = dict.fromkeys(("stdout", "stderr", *(["stdin"] if stdin else [])), "true")
+    return f"{pod}/exec?{urlencode({'container': container, 'command': command, **streams}, doseq=True)}"
+
+
+def connect(
+    url: str, headers: Iterable[tuple[str, str]], protocols: Sequence[str], seconds: float, **options: Any
+) -> websocket.WebSocket:
+    """`options` are those of `websocket.create_connection`. Raises ApiError."""
+    with _as_api_error():
+        return websocket.create_connection(
+            url.replace("http", "ws", 1),
+            seconds,
+            header=[f"{name}: {value}" for name, value in headers],
+            subprotocols=protocols,
+            redirect_limit=0,
+            **options,
+        )
+
+
+def output(socket: websocket.WebSocket, seconds: float, stdin: str = "") -> str:
+    """Closes the socket. Raises ApiError unless the server confirms in time that the command succeeded."""
+    channels, deadline = defaultdict[bytes, bytearray](bytearray), time.monotonic() + seconds
     try:
-        with closing(HTTPSConnection(to.netloc, timeout=seconds, context=context)) as connection:
-            connection.request("GET", f"{to.path}?{to.query}", headers=headers)
-            answer = connection.getresponse()
-            if answer.status != HTTPStatus.SWITCHING_PROTOCOLS:
-                said = " ".join(answer.read(500).decode(errors="replace").split())
-                raise ApiError(f"{to.path}: {said}", answer.status)
-            return output(answer.fp.read)
-    except (HTTPException, OSError, *MALFORMED_OBJECT_ERRORS) as error:
-        raise ApiError(f"{to.path}: incomplete answer: {error}") from error
-
-
-def output(read: Callable[[int], bytes]) -> str:
-    """Collects the output. Raises ApiError unless the server confirms that the command succeeded."""
-    found = bytearray()
-    for message in _messages(read):
-        channel, data = message[:1], message[1:]
-        if channel == OUTPUT:
-            found += data
-        elif channel == STATUS and data:
-            status = json.loads(data)
+        with _as_api_error():
+            if stdin:
+                _send(socket, stdin.encode())
+            while not channels[STATUS]:
+                message = _receive(socket, deadline)
+                if message is None:
+                    raise ApiError(f"the command has not ended after {round(seconds, 1):g} s")
+                channels[message[:1]] += message[1:]
+            status = json.loads(channels[STATUS])
             if status["status"] != "Success":
-                raise ApiError(status["message"])
-            return found.decode(errors="replace")
-    raise ApiError("the connection ended before the command did")
+                last_words = channels[ERRORS].decode(errors="replace").strip().splitlines()[-1:]
+                raise ApiError(": ".join([status["message"], *last_words]))
+    finally:
+        socket.shutdown()
+    return channels[OUTPUT].decode(errors="replace")
 
 
-def _messages(read: Callable[[int], bytes]) -> Iterator[bytes]:
-    message = b""
-    while len(head := read(2)) == 2:
-        opcode, length = head[0] & 0x0F, head[1]
-        if length in _LENGTH_BYTES:
-            length = int.from_bytes(read(_LENGTH_BYTES[length]))
-        data = read(length)
-        if opcode == _CLOSE or len(data) < length:
-            return
-        if opcode < _CLOSE:
-            message += data
-            if head[0] & _FINAL:
-                yield message
-                message = b""
+def _send(socket: websocket.WebSocket, data: bytes) -> None:
+    if socket.subprotocol != V5:
+        raise ApiError(f"the API server, or a proxy before it, lacks the protocol {V5}")
+    for start in range(0, len(data), MESSAGE_BYTES):
+        socket.send_binary(INPUT + data[start : start + MESSAGE_BYTES])
+    socket.send_binary(CLOSE + INPUT)
+
+
+def _receive(socket: websocket.WebSocket, deadline: float) -> bytes | None:
+    while (left := deadline - time.monotonic()) > 0:
+        socket.settimeout(min(left, PING_SECONDS))
+        try:
+            opcode, message = socket.recv_data(control_frame=True)
+        except websocket.WebSocketTimeoutException:
+            socket.ping()
+            continue
+        if opcode == websocket.ABNF.OPCODE_CLOSE:
+            raise websocket.WebSocketConnectionClosedException
+        if opcode == websocket.ABNF.OPCODE_BINARY:
+            return bytes(message)
+    return None
+
+
+@contextmanager
+def _as_api_error() -> Iterator[None]:
+    try:
+        yield
+    except websocket.WebSocketBadStatusException as error:
+        raise refusal(error.status_code, error.resp_body or b"") from error
+    except websocket.WebSocketConnectionClosedException as error:
+        raise ApiError("the connection ended before the command did") from error
+    except (websocket.WebSocketException, OSError, *MALFORMED_OBJECT_ERRORS) as error:
+        raise ApiError(f"the connection to the pod failed: {error}") from error

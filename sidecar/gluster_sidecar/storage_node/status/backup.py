@@ -46,23 +46,11 @@ def backups(maps: Iterable[Object], now: datetime) -> Backups | None:
     return None
 
 
-def most_age(when: str) -> int:
-    """An upper bound, in seconds, on the age of a good run that is not overdue.
-
-    >>> most_age("0 2 * * *") / 3600
-    37.0
-    """
-    return schedule.period(when) * 3 // 2 + schedule.HOUR
-
-
 def _is_overdue(when: str, since: datetime, now: datetime, *, is_running: bool, needs: str = "") -> bool:
     """Whether the first run that was due after `since`, and after a run of the schedule `needs`, should have
     ended. It may take half the time to the next one."""
-    try:
-        possible = schedule.next_run(needs, since) if needs else since
-        due = possible and schedule.next_run(when, possible + CLOCK_SKEW)
-    except ModuleNotFoundError:  # `status` from a checkout, with nothing installed
-        return (now - since).total_seconds() > most_age(when) + (schedule.period(needs) if needs else 0)
+    possible = schedule.next_run(needs, since) if needs else since
+    due = possible and schedule.next_run(when, possible + CLOCK_SKEW)
     if due is None:
         return False
     allowed = ((schedule.next_run(when, due) or due) - due) / 2

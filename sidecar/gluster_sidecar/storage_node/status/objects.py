@@ -26,5 +26,7 @@ class Objects:
     events: tuple[Object, ...] = ()
     missing: Mapping[str, str] = field(default_factory=dict)
     """Maps a field of this class to the reason why it could not be read."""
+    absent: tuple[str, ...] = ()
+    """Those of `missing` that do not exist."""
     elsewhere: tuple[str, ...] = ()
     """Namespaces that have a storage cluster; looked up only if this one has none."""

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from http import HTTPStatus
 from typing import Final
 
 from gluster_sidecar.codec import decode
@@ -91,13 +92,15 @@ class Reader:
             "kube_nodes": ("/api/v1/nodes", {}),
             "lease": (self._lease, {}),
         }
-        found, missing = dict[str, Object](), dict[str, str]()
+        found, missing, absent = dict[str, Object](), dict[str, str](), set[str]()
 
         def read(name: str) -> None:
             try:
                 found[name] = self.source.get(*wanted[name])
             except SidecarError as error:
                 missing[name] = f"{name}: {error}"
+                if isinstance(error, Unavailable) and error.status == HTTPStatus.NOT_FOUND:
+                    absent.add(name)
 
         with ThreadPoolExecutor(len(wanted)) as pool:
             list(pool.map(read, wanted))
@@ -111,6 +114,7 @@ class Reader:
             kube_nodes=kube_nodes,
             events=events,
             missing=dict(sorted(missing.items())),
+            absent=tuple(sorted(absent)),
             elsewhere=() if maps or "maps" in missing else self.elsewhere(),
         )
 

@@ -1,14 +1,11 @@
-"""Leads the product's two ways to Kubernetes, kubectl and HTTP, to the stand-in."""
+"""Leads the product's two clients of Kubernetes to the stand-in."""
 
-import json
 import time
 from functools import partial
 from urllib.parse import parse_qsl
 
 from gluster_sidecar.common.kube import access, client
 from gluster_sidecar.errors import ApiError, Conflict
-
-_METHODS = {"get": "GET", "create": "POST", "replace": "PUT", "delete": "DELETE"}
 
 
 class Api(client.Api):
@@ -30,33 +27,33 @@ def install(ask):
         return Api(partial(ask, "request"))
 
     client.Api.in_cluster = in_cluster
-    access.run_kubectl = partial(_kubectl, ask)
-    access.Kubectl._raw = lambda _, path: ("--raw", path)
-    access.Kubectl.watch = lambda _, path, query: _follow_log(ask, path)
+    access.Kubectl.of = lambda namespace, *_: access.Kubectl(namespace, Connection(ask))
+    access.Kubectl.execute = staticmethod(partial(_execute, ask))
 
 
-def _kubectl(ask, command, seconds, error_type, *, stdin=None):
-    verb, *words = [word for word in command[1:] if not word.startswith("-")]
-    flags = dict(word.split("=", 1) for word in command if word.startswith("--") and "=" in word)
-    if verb == "exec":
-        is_passed = "--stdin" in command or "-i" in command
-        number = ask("exec", words[0], command[command.index("-m") + 1 :], stdin if is_passed else "")
-        while (output := ask("output", number)) is None:
-            time.sleep(0.1)
-        return output
-    if verb == "patch":
-        path = f"/api/v1/namespaces/{flags['--namespace']}/{words[0].partition('.')[0]}/{words[1]}"
-        status, answer = ask("request", "PATCH", path, {}, json.loads(flags.get("--patch") or stdin))
-    else:
-        path, _, query = words[0].partition("?")
-        if path.endswith("/log"):
-            return ask("log", path.split("/")[-2])[0]
-        status, answer = ask(
-            "request", _METHODS[verb], path, dict(parse_qsl(query)), json.loads(stdin or "{}")
-        )
-    if status >= 400:
-        raise error_type(f"kubectl: Error from server ({answer}): {path}")
-    return json.dumps(answer)
+class Connection:
+    def __init__(self, ask):
+        self._ask = ask
+
+    def request(self, method, path, query, seconds, body=None):
+        path, _, more = path.partition("?")
+        status, answer = self._ask("request", method, path, {**dict(parse_qsl(more)), **query}, body or {})
+        if status >= 400:
+            raise (Conflict if status == 409 else ApiError)(f"{answer}: {path}", status)
+        return answer
+
+    def text(self, method, path, query, seconds):
+        return self._ask("log", path.split("/")[-2])[0]
+
+    def lines(self, path, query, seconds):
+        return _follow_log(self._ask, path)
+
+
+def _execute(ask, pod, container, command, seconds=0, stdin=""):
+    number = ask("exec", pod, command[command.index("-m") + 1 :], stdin)
+    while (output := ask("output", number)) is None:
+        time.sleep(0.1)
+    return output
 
 
 def _follow_log(ask, path):

@@ -12,7 +12,6 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from http.client import HTTPConnection, HTTPResponse
-from pathlib import Path
 
 import pytest
 from gluster_sidecar.cli.page.server import requested_path, server
@@ -105,13 +104,10 @@ def test_nothing_can_be_changed(port: int) -> None:
     assert ask(port, "/key/", "HEAD")[1] == b""
 
 
-def test_the_command_serves_what_kubectl_reads_and_ends_with_ctrl_c(kubectl: Path) -> None:
-    publish(kubectl)
-    program = (kubectl / "kubectl").read_text()
-    claims = json.dumps({"items": [volume("web", "uploads", driver="storage.gluster-stack.dev")]})
-    (kubectl / "volumes").write_text(claims)
-    more = f'*persistentvolumes*) cat {kubectl}/volumes ;;\n*"/namespaces/web/pods"*) echo "{{}}" ;;\n'
-    (kubectl / "kubectl").write_text(program.replace("*leases*)", f"{more}*leases*)"))
+def test_the_command_serves_what_it_reads_and_ends_with_ctrl_c(http_api) -> None:
+    publish(http_api)
+    claims = {"items": [volume("web", "uploads", driver="storage.gluster-stack.dev")]}
+    http_api.routes |= {"persistentvolumes": claims, "/namespaces/web/pods": {}}
     # A background job of a shell starts with SIGINT ignored.
     code = (
         "import signal, sys; signal.signal(signal.SIGINT, signal.default_int_handler);"
@@ -130,31 +126,32 @@ def test_the_command_serves_what_kubectl_reads_and_ends_with_ctrl_c(kubectl: Pat
     assert (serves.returncode, errors) == (0, b"")
 
 
-def test_the_command_opens_the_page_that_a_pod_serves_and_stays_with_its_successor(kubectl: Path) -> None:
-    """The address stays the same. Once it is printed, a failed port-forward is retried."""
-    publish(kubectl)
-    program = (kubectl / "kubectl").read_text()
-    more = """
-*port-forward*)
-    echo "$*" >> "$0.calls"
-    if [ "$(wc -l < "$0.calls")" = 2 ]; then echo "error: the pod is not running"; exit 1; fi
-    echo "Forwarding from 127.0.0.1:4711 -> 9809"; sleep 0.1 ;;
-*deployments/gluster-page*) echo '{"status": {"readyReplicas": 1}}' ;;
-"""
-    (kubectl / "kubectl").write_text(program.replace("*leases*)", f"{more.strip()}\n*leases*)"))
-    code = (
-        "import signal, sys; signal.signal(signal.SIGINT, signal.default_int_handler);"
-        "from gluster_sidecar.cli.commands import page; page.AGAIN_SECONDS = 0.01;"
-        "from gluster_sidecar.cli.__main__ import main; sys.exit(main(['page', '--no-browser']))"
-    )
+def test_the_command_opens_the_page_that_a_pod_serves_and_stays_with_its_successor(http_api) -> None:
+    def run(name):
+        pods = [{"metadata": {"name": "starts"}, "status": {}}]
+        pods += [
+            {"metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+        ]
+        http_api.routes[r"pods\?labelSelector=app=page"] = {"items": pods}
+
+    def tunnel(request):
+        request.upgrade(*(channel + (9809).to_bytes(2, "little") for channel in (b"\x00", b"\x01")))
+        if request.receive().startswith(b"\x00GET / "):
+            name = request.path.split("/")[-2].encode()
+            request.send(b"\x00HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n" + name)
+            request.receive()
+
+    deployment = {"spec": {"selector": {"matchLabels": {"app": "page"}}}, "status": {"readyReplicas": 1}}
+    http_api.routes |= {"deployments/gluster-page": deployment, r"/portforward\?ports=9809": tunnel}
+    run("old")
+    command = [sys.executable, "-m", "gluster_sidecar.cli", "page", "--no-browser"]
     env = {**os.environ, "PYTHONPATH": ":".join(sys.path)}
-    calls = kubectl / "kubectl.calls"
-    with subprocess.Popen([sys.executable, "-c", code], env=env, stdout=subprocess.PIPE) as opens:
-        wait_for(
-            "it was opened three times", lambda: calls.exists() and calls.read_text().count("\n") > 2, 60
-        )
-        opens.send_signal(signal.SIGINT)
-        output, _ = opens.communicate(timeout=60)
-    assert output.decode().count("The page is at http://127.0.0.1:4711/\n") == 1
-    wanted = [line.split()[-1] for line in calls.read_text().splitlines()]
-    assert wanted[:3] == [":9809", "4711:9809", "4711:9809"]
+    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE) as opens:
+        try:
+            port = int(opens.stdout.readline().split(b":")[-1].strip(b"/\n"))
+            assert ask(port, "/")[1] == b"old"
+            run("new")
+            assert ask(port, "/")[1] == b"new"
+        finally:
+            opens.send_signal(signal.SIGINT)
+    assert opens.returncode == 0

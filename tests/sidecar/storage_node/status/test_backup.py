@@ -1,6 +1,5 @@
 """The ages of backups in `status`, on the page and in the metrics."""
 
-import sys
 from dataclasses import replace
 from datetime import timedelta
 
@@ -82,11 +81,6 @@ def test_overdue_counts_from_the_run_that_was_due(schedule, hours, more):
 
 def test_a_day_that_never_comes_is_never_overdue():
     assert not is_overdue("0 0 31 2 *", 100_000)
-
-
-def test_a_checkout_without_the_library_still_has_a_status(monkeypatch):
-    monkeypatch.setitem(sys.modules, "cronsim", None)
-    assert [is_overdue("0 2 * * *", hours) for hours in (36, 38)] == [False, True]
 
 
 def test_a_run_that_is_being_retried_is_not_given_up():

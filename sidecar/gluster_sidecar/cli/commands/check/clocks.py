@@ -16,7 +16,7 @@ ATTEMPTS: Final = 10
 
 
 def server_time(api: Kubectl) -> float:
-    """Returns whole seconds, rounded down. kubectl shows no headers, so this asks with a dry run."""
+    """Returns whole seconds, rounded down. It asks with a dry run, since a proxy may set `Date`."""
     path = f"/api/v1/namespaces/{api.namespace}/configmaps?dryRun=All"
     created = api.post(path, {"metadata": {"generateName": "gluster-check-"}})
     return datetime.fromisoformat(created["metadata"]["creationTimestamp"]).timestamp()

@@ -87,7 +87,7 @@ def execute(options: argparse.Namespace) -> int:
 
 def _stages(options: argparse.Namespace) -> Iterator[list[Result]]:
     if not isinstance(source := common.connect(options).source, Kubectl):
-        raise UsageError("a pod of the storage may not create objects: run this where kubectl is")
+        raise UsageError("a pod of the storage may not create objects: run this on a workstation")
     api = replace(source, answer_seconds=REQUEST_SECONDS)
     reader = Reader(api)
     yield [version := attempt(Check.KUBERNETES, partial(requirements.kubernetes, api))]

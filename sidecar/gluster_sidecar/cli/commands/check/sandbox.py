@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from http import HTTPStatus
 from typing import Final, TypeVar
 
 from gluster_sidecar.cli.commands.job_runner import warning
@@ -143,7 +144,7 @@ class Sandbox:
             try:
                 self.api.merge(self._name, {"spec": {"activeDeadlineSeconds": deadline}}, "jobs")
             except Unavailable as error:
-                if "(NotFound)" in str(error):
+                if error.status == HTTPStatus.NOT_FOUND:
                     self._released.set()
                 else:
                     self._renewal_error = f"its deadline could not be moved: {error}"
@@ -158,7 +159,7 @@ def poll(condition: Callable[[], T], seconds: float, stop: threading.Event | Non
             if value := condition():
                 return value
         except Unavailable as error:
-            if "(Forbidden)" in str(error):
+            if error.status == HTTPStatus.FORBIDDEN:
                 raise
         if stop.wait(POLL_SECONDS):
             raise Unavailable("The check was stopped.")
