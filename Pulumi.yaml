@@ -19,25 +19,21 @@ template:
     nodeCount:
       description: Number of storage nodes, a multiple of replication; each needs its own Kubernetes node
       default: "3"
+# Numbers and switches have no `type`, with which Pulumi would refuse `100Gi` and `True`. The program checks them.
 config:
   nodeCount:
-    type: integer
     default: 2
     description: Number of storage nodes with data, a multiple of replication; each needs a Kubernetes node of its own. Raise it to grow, lower it to shrink
   spareCount:
-    type: integer
     default: 0
     description: Number of spare storage nodes beyond nodeCount, each with its own Kubernetes node and disk. A spare replaces a storage node that stays down
   replication:
-    type: integer
     default: 2
     description: Copies of every file, 2 or more; storage nodes are added and removed in replica sets of this size. With 2, each set also gets a witness, which stores only names and attributes. Can later go only from 2 to 3
   arbiter:
-    type: boolean
     default: false
     description: With replication 3, keep only metadata on the third storage node of each replica set; it breaks ties and uses little of its disk
   graceSeconds:
-    type: integer
     default: 1800
     description: Seconds that a storage node may be down before a spare replaces it. Allow enough time to upgrade a Kubernetes node
   environment:
@@ -49,7 +45,6 @@ config:
     default: ""
     description: Kubernetes namespace of everything, one storage cluster each. Empty means gluster, which the stack creates. One that you name must exist unless createNamespace is set
   createNamespace:
-    type: boolean
     default: false
     description: Whether a namespace that you name is the cluster's own - `pulumi up` creates it, and `pulumi destroy` deletes it with all that is in it. Cannot be changed later
   clusterName:
@@ -57,7 +52,6 @@ config:
     default: glusterfs-cluster
     description: Name of the Service by which clients find the volume
   clusterPort:
-    type: integer
     default: 1
     description: Port of the clients' Service; any will do, GlusterFS itself uses 24007
   access:
@@ -97,14 +91,13 @@ config:
     default: {}
     description: >-
       Options of the GlusterFS volume; they win over those of the profile. Set one by `pulumi config set --path 'volumeOptions["network.ping-timeout"]' 10`.
-      cluster.nufa, cluster.switch, cluster.use-anonymous-inode and storage.gfid2path keep their defaults, which the image's patches rely on; other values are ignored with a warning
+      features.shard, cluster.nufa, cluster.switch, cluster.use-anonymous-inode and storage.gfid2path must keep their defaults
   durability:
     type: string
     default: synced
     description: >-
       What survives a power cut: synced (what was synced) or acknowledged (also every acknowledged change of directory entries and attributes; files are then created, renamed and deleted much more slowly, see docs/performance.md)
   diskSizeGb:
-    type: integer
     default: 1000
     description: Size of each storage node's disk in GB; it can be raised later, never lowered
   witnessSizeGb:
@@ -120,11 +113,9 @@ config:
     default: pd-balanced
     description: Google's type of new disks, such as pd-balanced, pd-ssd or hyperdisk-balanced; not every VM type supports each (docs/google.md). Disks that exist keep theirs
   diskIops:
-    type: integer
     default: 0
     description: Operations per second that new disks of a hyperdisk type are provisioned with; 0 for Google's default
   diskThroughput:
-    type: integer
     default: 0
     description: MB per second that new disks of a hyperdisk type are provisioned with; 0 for Google's default
   diskKey:
@@ -144,19 +135,15 @@ config:
     default: ext4
     description: File system made on a new disk, ext4 or xfs
   protectDisks:
-    type: boolean
     default: true
     description: Refuse to delete storage nodes and their disks. Set it to false and run "pulumi up" before a shrink or destroy. The stack "dev" sets it to false
   retainDisks:
-    type: boolean
     default: false
     description: Leave the disks at Google when a shrink or a destroy removes their storage nodes. Run "pulumi up" after setting it
   snapshotHours:
-    type: integer
     default: 0
     description: Hours between two snapshots of each disk, 1 to 24; 0 for none. Restoring is described in docs/how-to/snapshots.md
   snapshotDays:
-    type: integer
     default: 14
     description: Days that a snapshot is kept
   image:
@@ -164,7 +151,6 @@ config:
     default: gluster-stack:dev
     description: The image made from sidecar/Dockerfile, as the cluster's Kubernetes nodes can pull it
   holdOpVersion:
-    type: boolean
     default: false
     description: Keep the operating version of GlusterFS after an upgrade, so that you can return to the old image (docs/how-to/upgrade.md)
   imagePullPolicy:
@@ -184,15 +170,12 @@ config:
     default: []
     description: Architectures of the Kubernetes nodes that can run the image, such as amd64; empty where all Kubernetes nodes can
   sleepSeconds:
-    type: integer
     default: 5
     description: Seconds that a sidecar sleeps between two reconciliations when nothing happens
   unhealthySeconds:
-    type: integer
     default: 15
     description: Seconds that a sidecar waits after a failed reconciliation
   provisioning:
-    type: boolean
     default: true
     description: Whether to declare a StorageClass, and the Deployment gluster-controller that gives each of its PVCs a folder with a quota
   claimClass:
@@ -200,7 +183,6 @@ config:
     default: ""
     description: Name of the StorageClass for PVCs; empty for `<namespace>-shared`. After a change, PVCs of the former class cannot grow
   defaultClaimClass:
-    type: boolean
     default: false
     description: Whether PVCs that name no StorageClass get claimClass. Of several default classes, Kubernetes takes the newest
   claimParameters:
@@ -208,23 +190,18 @@ config:
     default: {}
     description: Parameters of the StorageClass, for new PVCs - owner, group, mode, onDelete, holdSeconds and multiAttach (docs/claims.md)
   trashDays:
-    type: integer
     default: 7
     description: Days for which the files of a deleted PVC can be restored
   keepTrash:
-    type: boolean
     default: false
     description: Has no effect, because a deleted PVC always stays for all its trashDays
   overcommitPercent:
-    type: integer
     default: 100
     description: How much PVCs and snapshots may request in total, in percent of the volume's size; 0 for no limit
   copyRate:
-    type: integer
     default: 100
     description: MB per second that snapshots, clones and restores may copy together
   evictBrokenPods:
-    type: boolean
     default: true
     description: Whether the controller evicts a pod that a restarted client has left with a dead mount. It respects disruption budgets
   csiRegistry:
@@ -232,11 +209,9 @@ config:
     default: registry.k8s.io/sig-storage
     description: Where the images csi-provisioner, csi-resizer and csi-snapshotter are, or a mirror that keeps their digests
   sampleApp:
-    type: boolean
     default: false
     description: Whether to run the Deployment gluster-sample-app, which mounts the volume at /mnt/glusterfs. The stack "dev" sets it
   statusPage:
-    type: boolean
     default: false
     description: Whether to run the Deployment gluster-page, which serves the status page for `kubectl gluster page` and keeps the charts of the last day
   scrubSchedule:
@@ -244,7 +219,6 @@ config:
     default: ""
     description: When the CronJob gluster-scrub compares all copies, as a cron schedule in UTC such as `0 2 * * 6`; empty for never. It reports differences and repairs nothing
   scrubRate:
-    type: integer
     default: 50
     description: MB per second that each storage node may read during a scheduled scrub
   backup:
@@ -263,6 +237,9 @@ config:
     type: object
     default: {}
     description: Labels that a Kubernetes node must have for its pods to be able to mount the volume; empty for all Kubernetes nodes
+  checkCluster:
+    default: true
+    description: Whether the preview refuses a StorageClass that does not exist, a selector that matches too few Kubernetes nodes, and a policy that forbids privileged pods. Turn it off if an autoscaler adds the nodes
   clusterDomain:
     type: string
     default: cluster.local
@@ -313,7 +290,6 @@ config:
     default: {}
     description: Labels by which Prometheus selects the objects that `monitoring` creates, such as release with the name of the Helm release
   measureLatency:
-    type: boolean
     default: false
     description: Whether bricks time their clients' requests with GlusterFS's own profile, for the metric gluster_brick_request_seconds
   runbookUrl:

@@ -5,7 +5,6 @@ The defaults are defined here. Pulumi.yaml repeats them, and a test keeps the tw
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import MISSING, dataclass, field, fields
 from types import MappingProxyType
@@ -15,15 +14,13 @@ import pulumi
 from gluster_sidecar.contract import AUTHORITY, CLUSTER_DOMAIN, KUBELET_FOLDER
 from gluster_sidecar.contract.scrub import RATE
 from gluster_sidecar.contract.settings import KUBE_NODES, Settings
-from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES, UNSUPPORTED
+from gluster_sidecar.contract.volume_options import DURABILITY, LATENCY, PROFILES
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 
 from gluster_stack import layout
 from gluster_stack.values import spelling
 
 OWN_NAMESPACE: Final = "gluster"
-EXAMPLES: Final = {"project": "my-project", "zone": "us-central1-b", "namespace": OWN_NAMESPACE}
-"""Example values for fields whose default is empty."""
 MAX_NODES: Final = FIRST_WITNESS - 1
 WITNESS_SHARE: Final = 8
 """A witness needs an inode and a block for each file. With ext4, an eighth of a disk has as many inodes as
@@ -160,6 +157,8 @@ class GlusterClusterArgs:
     """Labels that a machine must have to get a GlusterFS node."""
     client_node_selector: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels that a machine must have for its pods to be able to mount the volume."""
+    check_cluster: bool = True
+    """Makes `deploy` refuse a missing StorageClass, too few nodes, and a policy that forbids our pods."""
     cluster_domain: str = CLUSTER_DOMAIN
     """DNS suffix of the Services in this Kubernetes cluster."""
     kubelet_folder: str = KUBELET_FOLDER
@@ -258,24 +257,9 @@ class GlusterClusterArgs:
 
     def options(self) -> dict[str, str]:
         """Returns the options that the settings imply as strings, overridden by `volume_options`."""
-        ignored = self.ignored_options()
-        given = {key: _option(value) for key, value in self.volume_options.items() if key not in ignored}
+        given = {key: _option(value) for key, value in self.volume_options.items()}
         latency = LATENCY if self.measure_latency else {}
         return {**DURABILITY[self.durability], **PROFILES[self.profile], **latency, **given}
-
-    def ignored_options(self) -> list[str]:
-        """Returns the keys of `volume_options` with a value that the image does not support. Release 0.1.0
-        accepted them, so they are not an error."""
-        return [
-            key
-            for key, value in self.volume_options.items()
-            if key in UNSUPPORTED and _switch(value) in (UNSUPPORTED[key][0], None)
-        ]
-
-
-def _switch(value: object) -> bool | None:
-    """Reads a boolean of GlusterFS, which also knows `enable` and `disable`."""
-    return spelling.boolean(re.sub("(?i)able$", "abled", str(value)))
 
 
 def _option(value: object) -> str:

@@ -202,6 +202,4 @@ def _say(problem: Problem) -> str:
     >>> _say(Problem("node_count", 3, "must be even", 4))
     'node_count=3: must be even; 4 would do'
     """
-    return (
-        f"{problem.field}={format_value(problem.value)}: {problem.why}; {format_value(problem.mend)} would do"
-    )
+    return f"{problem.field}={format_value(problem.value)}: {problem.explanation()}"

@@ -126,7 +126,7 @@ def host() -> Host:
 
 
 def _details(problem: Problem) -> InputPropertyErrorDetails:
-    reason = f"is {format_value(problem.value)}: {problem.why}; {format_value(problem.mend)} would do"
+    reason = f"is {format_value(problem.value)}: {problem.explanation()}"
     return {"property_path": camel_case(problem.field), "reason": reason}
 
 

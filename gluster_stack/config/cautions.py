@@ -6,11 +6,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from gluster_sidecar.contract import backup_settings
-from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.values.outputs import known_part
-from gluster_stack.values.validators import format_value
 
 TWO_ZONES: Final = (
     "zones has two zones, so the witnesses share {zone} with one copy of each file: the volume stops while"
@@ -24,6 +22,10 @@ UNFILTERED_PODS: Final = (
 SHARED_NAMESPACE: Final = (
     "namespace is default: whoever may read Secrets, exec into pods or run privileged pods there can read and"
     " change all files. A cluster keeps its namespace, but a new one gets its own without this setting."
+)
+EVERY_NETWORK: Final = (
+    "clientNetworks has a network with /0, which is every address: the storage filters nobody, not even pods."
+    " List only the networks of your clients."
 )
 UNUSED_RETENTION: Final = (
     "backup.appendOnly is true, so backup.keepDaily and the other keep settings have no effect. Remove them,"
@@ -41,10 +43,5 @@ def cautions(args: GlusterClusterArgs) -> Iterator[str]:
     backup = backup_settings.parse(known_part(args.backup))
     if backup.append_only and backup.keep != backup_settings.KEEP:
         yield UNUSED_RETENTION
-    for key in args.ignored_options():
-        unsupported, why = UNSUPPORTED[key]
-        yield (
-            f"volumeOptions has {key} {format_value(args.volume_options[key])},"
-            f" which is not applied: it must stay"
-            f" {'off' if unsupported else 'on'}, because {why}. Remove it from volumeOptions."
-        )
+    if any(network.endswith("/0") for network in args.client_networks):
+        yield EVERY_NETWORK

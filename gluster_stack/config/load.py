@@ -18,9 +18,9 @@ import pulumi
 from gluster_sidecar.codec import camel_case, folded
 from pulumi.runtime import config as runtime_config
 
-from gluster_stack.args import EXAMPLES, GlusterClusterArgs, default
+from gluster_stack.args import GlusterClusterArgs, default
 from gluster_stack.config import stack_file
-from gluster_stack.config.validation import problems
+from gluster_stack.config.validation import fallback, problems
 from gluster_stack.connection import target
 from gluster_stack.values import spelling
 from gluster_stack.values.problems import Problem
@@ -47,7 +47,7 @@ class StackConfig:
         values: dict[str, Any] = {}
         for item in fields(GlusterClusterArgs):
             if (text := _text(item.name, own)) is not None:
-                values[item.name] = _parse(text, default(item.name))
+                values[item.name] = _parse(item.name, text.strip())
         args = GlusterClusterArgs(**values)
         wrong = {problem.field: line(problem) for problem in problems(args)} | dict(_misread(own))
         lines = [wrong[item.name] for item in fields(GlusterClusterArgs) if item.name in wrong]
@@ -85,15 +85,18 @@ def _text(name: str, own: pulumi.Config) -> str | None:
     return source.get(name if name in _GOOGLE else camel_case(name))
 
 
-def _parse(text: str, like: object) -> Any:
-    """Parses `text` as the type of `like`. Otherwise it stays a text, for the checks to refuse."""
+def _parse(name: str, text: str) -> Any:
+    """Parses `text` as the type of the field. Otherwise it stays a text, for the checks to refuse."""
+    like = default(name)
     if isinstance(like, bool):
         return text if (found := spelling.boolean(text)) is None else found
     if isinstance(like, int):
-        return int(text) if re.fullmatch(r" *[-+]?[0-9]{1,18} *", text) else text
+        if re.fullmatch(r"[-+]?[0-9]{1,18}", text):
+            return int(text)
+        return text if (number := spelling.number(name, text)) is None else number
     if isinstance(like, Mapping | tuple):
         try:
-            parsed = json.loads(text)
+            parsed = spelling.stripped(json.loads(text))
         except (ValueError, RecursionError):
             return text
         return tuple(parsed) if isinstance(parsed, list) and isinstance(like, tuple) else parsed
@@ -104,10 +107,12 @@ def line(problem: Problem) -> str:
     """Describes what is wrong with a stack setting, with the command that fixes it."""
     key, value, mend = _key(problem.field, pulumi.Config()), problem.value, problem.mend
     if _hidden(key) and isinstance(value, str | Mapping):  # a guess would give the secret away
-        mend = EXAMPLES.get(problem.field, default(problem.field))
+        mend = fallback(problem.field)
     if isinstance(mend, Mapping):
         given = value if isinstance(value, Mapping) and mend != default(problem.field) else {}
-        changed = [item for item in mend if item in given and mend[item] != given[item]]
+        changed = [
+            item for item in mend if item in given and (mend[item] is None or mend[item] != given[item])
+        ]
         command = " && ".join(_set(key, mend[item], item) for item in changed) or _set(key, "VALUE", "KEY")
     elif isinstance(mend, Sequence) and not isinstance(mend, str):
         command = _set(key, "VALUE", 0)

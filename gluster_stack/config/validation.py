@@ -16,10 +16,11 @@ from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.settings import OPEN, Settings
 
 from gluster_stack import disks, layout
-from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs, default
+from gluster_stack.args import MAX_NODES, GlusterClusterArgs, default
+from gluster_stack.config.immutable import KEPT
 from gluster_stack.values import spelling, validators
 from gluster_stack.values.outputs import contains_output, known_part
-from gluster_stack.values.problems import Problem
+from gluster_stack.values.problems import ANY_VALUE, Problem
 from gluster_stack.values.validators import Check, between, each, like
 
 LONGEST_SOCKET: Final = 107
@@ -29,6 +30,13 @@ _EVERYWHERE = re.compile("default|kube-.*")
 """Namespaces that Kubernetes creates or reserves."""
 LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Input[" in str(item.type))
 """Fields that accept Outputs, in place of a string or of items in a list or mapping."""
+ONE_WAY: Final = frozenset(
+    (
+        *(*KEPT, "zone", "disk_size_gb", "disk_type", "disk_key", "hold_op_version", "image"),
+        *("node_count", "spare_count", "retain_disks", "trash_days", "snapshot_days"),
+    )
+)
+"""Fields whose default may do what cannot be taken back, so no hint falls back on it."""
 
 
 def problems(args: GlusterClusterArgs) -> list[Problem]:
@@ -76,9 +84,16 @@ def _schedule(text: str) -> str | None:
 
 
 def suggest_value(args: GlusterClusterArgs, name: str, value: object) -> object:
-    """Returns the valid value that an invalid one probably meant, or else the default or an example."""
-    valid = (guess for guess in spelling.guesses(name, value) if not _why(args, name, guess))
-    return next(valid, EXAMPLES.get(name, default(name)))
+    """Returns the valid value that an invalid one probably meant, or else `fallback`."""
+    otherwise = fallback(name)
+    if isinstance(value, Mapping) and isinstance(default(name), Mapping):
+        otherwise = {key: None if _why(args, name, {key: item}) else item for key, item in value.items()}
+    return next((guess for guess in spelling.guesses(name, value) if not _why(args, name, guess)), otherwise)
+
+
+def fallback(name: str) -> object:
+    is_single = isinstance(default(name), str | int)
+    return ANY_VALUE if name in ONE_WAY and is_single else default(name)
 
 
 def _why(args: GlusterClusterArgs, name: str, value: object) -> str | None:

@@ -53,6 +53,10 @@ class Kubectl:
             socket = self.connection.websocket(path, [pod_exec.V4], ANSWER_SECONDS)
             return pod_exec.output(socket, ANSWER_SECONDS)
 
+    def post(self, path: str, body: Object) -> None:
+        with _as_unreadable():
+            self.connection.request("POST", path, {}, ANSWER_SECONDS, dict(body))
+
 
 @contextmanager
 def _as_unreadable() -> Iterator[None]:

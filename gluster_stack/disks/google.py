@@ -14,10 +14,10 @@ from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.storage import v1 as storage
 
 from gluster_stack import layout
-from gluster_stack.args import EXAMPLES, MAX_NODES, GlusterClusterArgs
+from gluster_stack.args import MAX_NODES, GlusterClusterArgs
 from gluster_stack.disks.interface import Disk
 from gluster_stack.disks.snapshots import attach_schedule, declare_schedule
-from gluster_stack.values.problems import Problem
+from gluster_stack.values.problems import ANY_VALUE, Problem
 from gluster_stack.values.spelling import CHOICES
 from gluster_stack.values.validators import Check, between, each, format_value, like, one_of
 
@@ -107,8 +107,8 @@ def together(args: GlusterClusterArgs, wrong: Collection[str]) -> Iterator[Probl
         yield Problem(
             "zone",
             args.zone,
-            "must be a Google Cloud zone (none is needed with storageClass)",
-            EXAMPLES["zone"],
+            "must be a Google Cloud zone such as us-central1-b (none is needed with storageClass)",
+            ANY_VALUE,
         )
     for name, types in PROVISIONED.items():
         if getattr(args, name) and not {name, "disk_type"} & {*wrong} and args.disk_type not in types:

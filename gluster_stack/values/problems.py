@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Final
 
 import pulumi
+
+from gluster_stack.values.validators import format_value
+
+ANY_VALUE: Final = "VALUE"
+"""In place of a suggestion, where only the user can choose."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,7 +22,14 @@ class Problem:
     value: object
     why: str
     mend: object
-    """A valid value to suggest."""
+    """A valid value to suggest, or `ANY_VALUE`. In a mapping, None removes the key."""
+
+    def explanation(self) -> str:
+        """For a program's own arguments, which no command of Pulumi sets."""
+        mend = self.mend
+        if isinstance(mend, Mapping):
+            mend = {key: item for key, item in mend.items() if item is not None}
+        return self.why if mend == ANY_VALUE else f"{self.why}; {format_value(mend)} would do"
 
 
 Say = Callable[[Problem], str]

@@ -57,6 +57,15 @@ def boolean(value: object) -> bool | None:
     return _BOOLEANS.get(str(value).strip().lower()) if isinstance(value, str | int) else None
 
 
+def stripped(value: Any) -> Any:
+    """Removes the spaces around all texts in parsed JSON."""
+    if isinstance(value, dict):
+        return {key.strip(): stripped(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [*map(stripped, value)]
+    return value.strip() if isinstance(value, str) else value
+
+
 def normalize(name: str, value: Any) -> Any:
     """Returns the value of a field in the spelling that the stack uses, or as it is."""
     if name == "log_level" and isinstance(value, str) and folded(value) == "warn":
@@ -104,6 +113,8 @@ def guesses(name: str, value: Any) -> Iterator[Any]:
         yield {key: meant_amount(key, item) or item for key, item in value.items()}
     elif isinstance(value, Mapping) and name in LABELS:
         yield {key: _slug(item) if isinstance(item, str) else item for key, item in value.items()}
+    elif isinstance(value, Mapping) and name == "claim_parameters":
+        yield {key: f"0{item}" if isinstance(item, int) else item for key, item in value.items()}
     elif isinstance(value, str) and name in CHOICES:
         by_fold = {folded(choice): choice for choice in CHOICES[name]}
         yield from map(by_fold.get, difflib.get_close_matches(folded(value), by_fold, 1))
@@ -111,8 +122,8 @@ def guesses(name: str, value: Any) -> Iterator[Any]:
         if name == "encryption":  # whoever sets it wants it
             yield "tls"
     elif isinstance(value, str):
-        if (number := _number(name, value)) is not None:
-            yield number
+        if (meant := number(name, value)) is not None:
+            yield meant
         yield from (value.strip(), _slug(value))
 
 
@@ -120,17 +131,17 @@ def _slug(text: str) -> str:
     return re.sub(r"[_\s]+", "-", text.strip().lower())
 
 
-def _number(name: str, text: str) -> int | None:
+def number(name: str, text: str) -> int | None:
     """
-    >>> _number("disk_size_gb", "2 TB"), _number("grace_seconds", "30m"), _number("node_count", "4.0")
+    >>> number("disk_size_gb", "2 TB"), number("grace_seconds", "30m"), number("node_count", "4.0")
     (2000, 1800, 4)
     """
     if not (found := _MEASURE.fullmatch(text)):
         return None
     units = next((units for end, units in _UNITS.items() if name.endswith(end)), {})
     factor = {"": 1, **units}.get(found[2].lower())
-    number = Decimal(found[1]) * (factor or 0)
-    return int(number) if factor and number == int(number) else None
+    amount = Decimal(found[1]) * (factor or 0)
+    return int(amount) if factor and amount == int(amount) else None
 
 
 def is_plausible(resource: str, amount: Decimal) -> bool:

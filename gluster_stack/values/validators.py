@@ -5,12 +5,15 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence
+from difflib import get_close_matches
+from pathlib import Path
 from typing import Any, Final
 
 from gluster_sidecar import contract
 from gluster_sidecar.contract import claims
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.refusal import Refusal
+from gluster_sidecar.contract.volume_options import UNSUPPORTED
 
 from gluster_stack.values import spelling
 from gluster_stack.values.outputs import contains_output
@@ -21,6 +24,7 @@ _LABEL_KEY = re.compile(
 )
 LABEL_VALUE = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?")
 _OPTION = re.compile(r"[a-z][a-z0-9_-]*(\.[a-z][a-z0-9_-]*)+")
+KNOWN_OPTIONS: Final = Path(__file__).with_name("volume_options.txt").read_text().splitlines()[1:]
 _OPTION_VALUE = re.compile(r"[!-~]([ -~]*[!-~])?")
 WORD: Final = {str: "a text", int: "a whole number", bool: "true or false"}
 _RESOURCES: Final = ("cpu", "memory", "ephemeral-storage")
@@ -87,8 +91,18 @@ def volume_options(value: Any) -> str | None:
     for key, option in value.items():
         if not (isinstance(key, str) and _OPTION.fullmatch(key)):
             return f"has {format_value(key)}, which is not a volume option such as network.ping-timeout"
+        if key not in KNOWN_OPTIONS and not key.startswith("user."):
+            meant = "".join(
+                f" ({near} may be meant)" for near in get_close_matches(key, KNOWN_OPTIONS, 1, 0.8)
+            )
+            return f"has {format_value(key)}, which GlusterFS does not know{meant}"
         if not (isinstance(option, str | int | float) and _OPTION_VALUE.fullmatch(str(option))):
             return f"has {format_value(option)}, which is not a valid option value"
+        if key in UNSUPPORTED:
+            refused, why = UNSUPPORTED[key]
+            # GlusterFS also knows `enable` and `disable`.
+            if spelling.boolean(re.sub("(?i)able$", "abled", str(option))) in (refused, None):
+                return f"has {key}, which must stay {'off' if refused else 'on'}, because {why}"
     return None
 
 

@@ -23,6 +23,7 @@ EVERYTHING = {
     "volumeOptions": {"network.ping-timeout": 7},
     "tolerations": [{"key": "storage", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 60}],
     "nodeSelector": {"pool": "storage"},
+    "checkCluster": False,  # the API server has no such Nodes
     "glusterdRequests": {"cpu": 1, "memory": "1Gi"},
     "glusterdLimits": {"memory": "2Gi"},
     "sidecarLimits": {"cpu": "1"},

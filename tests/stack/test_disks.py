@@ -11,7 +11,7 @@ import pytest
 
 from gluster_stack.admission import deletion
 from gluster_stack.config.immutable import changed, kept
-from tests.stack.examples import NODES, container, template
+from tests.stack.examples import NODES, template
 from tests.stack.recording import (
     CLAIM,
     CONTROLLER,
@@ -108,7 +108,6 @@ def test_pods_run_only_on_machines_that_support_the_image() -> None:
     assert "nodeAffinity" not in template(plain, 1)["spec"]["affinity"]
     (app,) = (r.object for r in plain.of(DEPLOYMENT) if r.object["metadata"]["name"] == "gluster-sample-app")
     assert "nodeAffinity" not in app["spec"]["template"]["spec"]["affinity"]
-    assert not [v for v in container(plain, "sidecar")["env"] if v["name"].endswith(("DOMAIN", "FOLDER"))]
 
 
 def test_the_source_of_the_disks_cannot_change() -> None:

@@ -111,7 +111,12 @@ UNSUPPORTED: Final[Mapping[str, tuple[bool, str]]] = MappingProxyType(
         "cluster.nufa": (True, _OTHER_DISTRIBUTION),
         "cluster.switch": (True, _OTHER_DISTRIBUTION),
         "cluster.use-anonymous-inode": (False, "a heal would delete a renamed folder's files from one copy"),
+        "features.shard": (
+            True,
+            "sharding is broken. A volume that already runs with it needs it to read its large files, so"
+            " first copy those to a new storage",
+        ),
         "storage.gfid2path": (False, "a rebalance needs it to find all hard links of a file"),
     }
 )
-"""Switches that do not work with the image's patches: the position that is ignored, and why."""
+"""Switches that do not work in the image: the position that is refused, and why."""

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.config.cautions import SHARED_NAMESPACE, UNFILTERED_PODS, cautions
+from gluster_stack.config.cautions import EVERY_NETWORK, SHARED_NAMESPACE, UNFILTERED_PODS, cautions
 from gluster_stack.config.validation import problem, problems
 
 THREE = GlusterClusterArgs(project="p", zone="z", node_count=3, replication=3, namespace="storage")
@@ -34,6 +34,7 @@ def test_the_namespace_default_gets_a_warning() -> None:
 @pytest.mark.parametrize(
     ("key", "value"),
     [
+        ("features.shard", "on"),
         ("cluster.nufa", True),
         ("cluster.switch", "Enable"),
         ("cluster.switch", "*.jpg:a"),
@@ -41,19 +42,20 @@ def test_the_namespace_default_gets_a_warning() -> None:
         ("storage.gfid2path", "off"),
     ],
 )
-def test_an_option_that_the_patches_cannot_work_with_is_not_applied(key: str, value: object) -> None:
-    args = replace(THREE, volume_options={key: value, "network.ping-timeout": 5})
-    assert problem(args, "volume_options", args.volume_options) == []
-    assert args.options() == {"network.ping-timeout": "5"}
-    (warning,) = cautions(args)
-    assert warning.startswith(f"volumeOptions has {key} ")
-    assert "is not applied" in warning
+def test_an_option_that_is_broken_is_refused(key: str, value: object) -> None:
+    (found,) = problem(THREE, "volume_options", {key: value, "network.ping-timeout": 5})
+    assert found.why.startswith(f"has {key}, which must stay ")
+    assert found.mend == {key: None, "network.ping-timeout": 5}
 
 
 def test_such_an_option_may_be_set_to_its_default() -> None:
     args = replace(THREE, volume_options={"cluster.nufa": "disable", "storage.gfid2path": True})
     assert args.options() == {"cluster.nufa": "disable", "storage.gfid2path": "on"}
-    assert list(cautions(args)) == []
+    assert problem(args, "volume_options", args.volume_options) == []
+
+
+def test_a_network_of_all_addresses_gets_a_warning() -> None:
+    assert EVERY_NETWORK in cautions(replace(THREE, client_networks=("0.0.0.0/0",)))
 
 
 def test_a_retention_has_no_effect_on_append_only_backups() -> None:

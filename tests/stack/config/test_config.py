@@ -32,7 +32,7 @@ from tests.stack.recording import (
     settings,
 )
 
-KINDS = {str: "string", int: "integer", bool: "boolean", dict: "object", list: "array"}
+KINDS = {str: "string", int: None, bool: None, dict: "object", list: "array"}
 
 
 def test_pulumi_yaml_declares_every_key_with_the_codes_default() -> None:
@@ -44,7 +44,7 @@ def test_pulumi_yaml_declares_every_key_with_the_codes_default() -> None:
 @pytest.mark.parametrize("key", DECLARED)
 def test_every_key_is_typed_and_described(key: str) -> None:
     item = DECLARED[key]
-    assert item["type"] == KINDS[type(plain(keys()[key]))]
+    assert item.get("type") == KINDS[type(plain(keys()[key]))]
     assert len(item["description"]) > 20
     assert re.fullmatch(r"[a-z]+([A-Z][a-z0-9]+)*", key)
 
@@ -66,7 +66,7 @@ def test_values_are_read_in_their_types() -> None:
             nodeSelector={"pool": "storage"},
             zones=["us-east1-b", "us-east1-c"],
             durability="acknowledged",
-            volumeOptions={"a.b": 5, "c.d": True},
+            volumeOptions={"user.b": 5, "user.d": True},
             kubeContext="gke_p_z_c",
         )
     )
@@ -74,7 +74,7 @@ def test_values_are_read_in_their_types() -> None:
     assert config.cluster.protect_disks is False
     assert config.cluster.node_selector == {"pool": "storage"}
     assert config.cluster.zones == ("us-east1-b", "us-east1-c")
-    assert config.cluster.options() == {**DURABILITY["acknowledged"], "a.b": "5", "c.d": "on"}
+    assert config.cluster.options() == {**DURABILITY["acknowledged"], "user.b": "5", "user.d": "on"}
     assert config.kube_context == "gke_p_z_c"
 
 

@@ -87,7 +87,7 @@ def test_pods_and_the_plan_wait_for_a_new_image() -> None:
             {"image": "two words"},
             'image="two words": must be the name of an image; "two-words" would do',
         ),
-        ({"image": 7}, 'image=7: must be a text; "gluster-stack:dev" would do'),
+        ({"image": 7}, "image=7: must be a text"),
         ({"project": "X"}, 'project="X": must be the id of a Google Cloud project'),
         ({"disk_key": "mine"}, 'disk_key="mine": must be a key of Cloud KMS'),
         (

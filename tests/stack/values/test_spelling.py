@@ -33,6 +33,13 @@ from tests.stack.recording import DISK, arguments, record_main, settings
         ("sampleApp", "Yes", True),
         ("protectDisks", "off", False),
         ("diskSizeGb", "0100", 100),
+        ("diskSizeGb", "100Gi", 100),
+        ("diskSizeGb", "2 TB", 2000),
+        ("graceSeconds", "10m", 600),
+        ("nodeCount", " 6\n", 6),
+        ("protectDisks", "True", True),
+        ("namespace", "gluster ", "gluster"),
+        ("nodeSelector", {"pool ": " storage"}, {"pool": "storage"}),
         ("architectures", ["AMD64"], ["amd64"]),
         ("monitoringLabels", {"a": 1.5, "b": False}, {"a": "1.5", "b": "false"}),
         (
@@ -93,8 +100,7 @@ def test_what_is_no_quantity_is_not_read(text: str) -> None:
         ("profile", "small", "profile small-files"),
         ("monitoring", "prometheus", "monitoring prometheus-operator"),
         ("namespace", "My_Storage", "namespace my-storage"),
-        ("diskSizeGb", "2TB", "diskSizeGb 2000"),
-        ("graceSeconds", "10m", "graceSeconds 600"),
+        ("claimParameters", {"mode": 770}, "--path claimParameters.mode 0770"),
     ],
 )
 def test_a_mistake_is_answered_with_what_was_meant(key: str, typed: Any, mend: str) -> None:

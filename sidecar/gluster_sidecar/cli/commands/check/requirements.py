@@ -9,7 +9,7 @@ from typing import Final
 from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Kubectl, Unavailable
-from gluster_sidecar.contract import DOMAIN
+from gluster_sidecar.contract import DOMAIN, admission
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.kubelet import EVICTION_PERCENT
@@ -33,19 +33,6 @@ CLUSTER_WIDE: Final = (
     ("storage.k8s.io", "csidrivers"),
     ("storage.k8s.io", "storageclasses"),
 )
-_PRIVILEGED_POD: Final = {
-    "hostNetwork": True,
-    "hostPID": True,
-    "containers": [
-        {
-            "name": "client",
-            "image": "gluster-stack:1",
-            "securityContext": {"privileged": True},
-            "resources": {"requests": {"cpu": "10m", "memory": "64Mi"}},
-        }
-    ],
-    "volumes": [{"name": "kubelet", "hostPath": {"path": "/var/lib/kubelet"}}],
-}
 
 
 def kubernetes(api: Kubectl) -> Result:
@@ -74,26 +61,21 @@ def network(api: Kubectl, kube_nodes: Sequence[KubeNode]) -> Result:
 
 
 def pod_security(api: Kubectl, client: Object | None) -> Result:
-    """A dry run also meets the cluster's default level and its policy engines, which no label shows."""
     namespace = api.namespace
-    if client is None and find(api, "/api/v1/namespaces", namespace) is None:
-        return not_checked(
-            f"There is no namespace {namespace} yet.",
-            "The setting `createNamespace` makes one that allows privileged pods.",
-            applies=False,
-        )
-    pod = {"metadata": {"generateName": "gluster-check-"}, "spec": client or _PRIVILEGED_POD}
+    exists = client is not None or find(api, "/api/v1/namespaces", namespace) is not None
     try:
-        api.create(f"/api/v1/namespaces/{namespace}/pods?dryRun=All", pod)
-    except Unavailable as error:
-        if not re.search("PodSecurity|privileged|host.?(network|pid|path|namespace)", str(error), re.I):
+        api.create(*admission.dry_run(namespace if exists else admission.STAND_IN_NAMESPACE, client))
+    except Unavailable as refusal:
+        if not (way_out := admission.way_out(str(refusal), namespace)):
             raise
-        return failed(
-            f"Namespace {namespace} refuses privileged pods: {error}",
-            "Exempt it from that policy. For Pod Security: kubectl label --overwrite namespace"
-            f" {namespace} pod-security.kubernetes.io/enforce=privileged",
-        )
-    return passed(f"Namespace {namespace} admits privileged pods.")
+        if exists or not admission.is_pod_security(str(refusal)):
+            return failed(f"The cluster refuses privileged pods in namespace {namespace}: {refusal}", way_out)
+    if exists:
+        return passed(f"Namespace {namespace} admits privileged pods.")
+    return passed(
+        "The cluster admits privileged pods.",
+        f"There is no namespace {namespace} yet. The setting `createNamespace` makes one that allows them.",
+    )
 
 
 def permissions(api: Kubectl) -> Result:

@@ -1,0 +1,85 @@
+"""Refuses settings that the Kubernetes cluster cannot run, before any disk is declared.
+
+A storage that runs is checked only for what changes, so that a lost node never blocks a repair.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+import pulumi
+from gluster_sidecar.contract import CLUSTER_LABEL, admission
+from gluster_sidecar.contract.amounts import count, first_few
+
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.connection import Object
+from gluster_stack.connection.kubectl import Kubectl, Unreadable
+from gluster_stack.values.outputs import known_part
+
+TITLE: Final = "the Kubernetes cluster cannot run this storage:"
+OVERRIDE: Final = "If an autoscaler or this program provides what is missing, set checkCluster to false."
+NAMED_CLASSES: Final = 8
+
+
+def check_cluster(args: GlusterClusterArgs, context: str | None) -> None:
+    """Raises RunError with one line for each obstacle. Warns of each check that it cannot make."""
+    try:
+        kubectl = Kubectl.find(context)
+        path = f"/api/v1/namespaces/{args.namespace}/replicationcontrollers"
+        deployed = kubectl.items(path, {"labelSelector": f"{CLUSTER_LABEL}={args.cluster_name}"})
+    except Unreadable as error:
+        pulumi.warn(f"the settings are not checked against the Kubernetes cluster: {error}")
+        return
+    obstacles: list[str] = []
+    for check in (_storage_class, _selectors, _admission):
+        try:
+            obstacles += check(kubectl, args, deployed)
+        except Unreadable as error:
+            pulumi.warn(f"not all settings are checked against the Kubernetes cluster: {error}")
+    if obstacles:
+        raise pulumi.RunError("\n".join([TITLE, *obstacles, OVERRIDE]))
+
+
+def _grows(args: GlusterClusterArgs, deployed: Sequence[Object]) -> bool:
+    return len(args.nodes()) > len(deployed)
+
+
+def _storage_class(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Object]) -> Iterator[str]:
+    if not (args.storage_class and _grows(args, deployed)):
+        return
+    classes = kubectl.items("/apis/storage.k8s.io/v1/storageclasses", {})
+    if args.storage_class not in (names := [item["metadata"]["name"] for item in classes]):
+        yield (
+            f'storageClass is "{args.storage_class}": there is no such StorageClass, and the cluster has'
+            f" {first_few(names, NAMED_CLASSES) or 'none'}; choose or create one (docs/kubernetes.md)"
+        )
+
+
+def _selectors(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Object]) -> Iterator[str]:
+    def too_few(key: str, labels: Mapping[str, pulumi.Input[str]], needed: int) -> Iterator[str]:
+        if not (selector := ",".join(f"{label}={value}" for label, value in known_part(labels).items())):
+            return
+        if (matched := len(kubectl.items("/api/v1/nodes", {"labelSelector": selector}))) < needed:
+            yield (
+                f"{key} is {selector}: it matches {count(matched, 'Kubernetes node', 'Kubernetes nodes')},"
+                f" and the storage needs {needed}; see `kubectl get nodes --show-labels`"
+            )
+
+    before = (controller["spec"]["template"]["spec"].get("nodeSelector", {}) for controller in deployed)
+    if _grows(args, deployed) or args.node_selector not in before:
+        yield from too_few("nodeSelector", args.node_selector, len(args.nodes()))
+    yield from too_few("clientNodeSelector", args.client_node_selector, 1)
+
+
+def _admission(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Object]) -> Iterator[str]:
+    if not _grows(args, deployed):
+        return
+    exists = kubectl.items("/api/v1/namespaces", {"fieldSelector": f"metadata.name={args.namespace}"})
+    try:
+        kubectl.post(*admission.dry_run(args.namespace if exists else admission.STAND_IN_NAMESPACE))
+    except Unreadable as refusal:
+        if not (way_out := admission.way_out(str(refusal), args.namespace)):
+            raise
+        if exists or not admission.is_pod_security(str(refusal)):
+            yield f"it forbids privileged pods: {refusal}. {way_out}"
