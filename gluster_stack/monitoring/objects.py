@@ -57,18 +57,19 @@ def _of_controller(args: GlusterClusterArgs) -> list[tuple[str, str, dict[str, A
 def _objects(args: GlusterClusterArgs) -> tuple[tuple[str, str, dict[str, Any]], ...]:
     """Returns the API version, kind and spec of each object."""
     pods = {"selector": {"matchLabels": layout.storage_selector(args.cluster_name, args.environment)}}
-    alerts = {"groups": [rules.group(args.namespace, args.runbook_url)]}
+    group = rules.group(args.namespace, args.runbook_url)
     match args.monitoring:
         case "prometheus-operator":
             version = "monitoring.coreos.com/v1"
             return (
                 (version, "PodMonitor", {**pods, "podMetricsEndpoints": [dict(SCRAPED)]}),
-                (version, "PrometheusRule", alerts),
+                (version, "PrometheusRule", {"groups": [group]}),
             )
         case "google":
             version = "monitoring.googleapis.com/v1"
             return (
                 (version, "PodMonitoring", {**pods, "endpoints": [dict(SCRAPED)]}),
-                (version, "Rules", alerts),
+                # Up to release 0.15, Google's definition requires the interval.
+                (version, "Rules", {"groups": [{**group, "interval": "1m"}]}),
             )
     return ()

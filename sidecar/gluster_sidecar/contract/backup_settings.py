@@ -20,8 +20,10 @@ PERIODS: Final = ("last", "hourly", "daily", "weekly", "monthly", "yearly")
 EXAMPLE: Final = "s3:s3.amazonaws.com/BUCKET/gluster"
 HIDDEN: Final = "[hidden]"
 APPEND_ONLY_GUIDE: Final = "docs/how-to/append-only-backups.md"
+SCHEMES: Final = ("s3", "gs", "b2", "swift", "rest")
+"""Debian builds restic without `azure`."""
 _LEAST_MEMORY: Final = 256 << 20
-_REPOSITORY: Final = re.compile(r"s3:(https?://)?[^/]+/[^/].*|(gs|azure|b2|swift):[^/:]+:.*|rest:https?://.+")
+_REPOSITORY: Final = re.compile(r"s3:(https?://)?[^/]+/[^/].*|(gs|b2|swift):[^/:]+:.*|rest:https?://.+")
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,8 +89,11 @@ def _repository(key: str, text: str) -> str:
         return f"gs:{google[1]}:{google[2] or '/'}"
     if text.startswith("s3://"):  # restic would take the bucket for a host
         raise Invalid(key, text, "must name the host before the bucket", f"s3:s3.amazonaws.com/{text[5:]}")
+    if text.startswith("azure:"):
+        why = f"must begin with one of {', '.join(SCHEMES)}: the image's restic cannot use Azure Blob Storage"
+        raise Invalid(key, text, why, EXAMPLE)
     if not (_REPOSITORY.fullmatch(text) and text.isprintable()):
-        why = "must be s3:HOST/BUCKET, gs:BUCKET:/PATH, or one of restic's azure:, b2:, swift: and rest:"
+        why = "must be s3:HOST/BUCKET, gs:BUCKET:/PATH, or one of restic's b2:, swift: and rest:"
         raise Invalid(key, text, why, f"s3:{text}" if _REPOSITORY.fullmatch(f"s3:{text}") else EXAMPLE)
     return text
 

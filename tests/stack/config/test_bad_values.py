@@ -58,6 +58,11 @@ BAD: list[tuple[str, str, str, str]] = [
                 "set --path backup.repository s3:s3.amazonaws.com/b/p",
             ),
             ({"repository": "https://h/b"}, "must be s3:HOST", "set --path backup.repository s3:https://h/b"),
+            (
+                {"repository": "azure:files:/"},
+                "cannot use Azure",
+                "set --path backup.repository s3:s3.amazonaws.com/BUCKET/gluster",
+            ),
             ({"schedule": "0 24 * * *"}, "a cron schedule", "set --path backup.schedule '0 2 * * *'"),
             ({"keepDaily": 0}, "from 1 to", "set --path backup.keepDaily 7"),
             ({"memory": "512"}, "256Mi or more", "set --path backup.memory 1Gi"),

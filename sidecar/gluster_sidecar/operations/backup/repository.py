@@ -19,7 +19,7 @@ from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from . import catalog
 from .catalog import COMPLETE, INCOMPLETE, OURS, RUNS, Backup
-from .restic import PASSWORD, DeletionRefused, Failed, Locked, Restic, Say, Unusable, kind
+from .restic import PASSWORD, Crashed, DeletionRefused, Failed, Locked, Restic, Say, Unusable, kind
 
 T = TypeVar("T")
 
@@ -32,6 +32,8 @@ LOCK_PAUSE: Final = 10.0
 READERS: Final = 8
 """Files that are read at once. Each waits for the network most of the time."""
 CHECKED_DATA: Final = "256M"
+CRASHES: Final = 3
+"""restic 0.18.0 can crash if a folder is deleted while it reads it. A backup starts again this often."""
 MOST_ERRORS: Final = 1000
 MOST_IDS: Final = 500
 """In one command line."""
@@ -113,13 +115,18 @@ class Repository:
                 for message in self.restic.messages(*words, folder=folder.parent):
                     self._note(message, title, saved)
             except Failed as error:
-                if isinstance(error, Unusable) or not saved.errors:
+                if isinstance(error, Unusable | Crashed) or not saved.errors:
                     raise
                 raise Failed(f"it cannot be read: {next(iter(saved.errors.values()))}") from error
             if not saved.id:
                 raise Failed("restic has saved no snapshot")
             return saved
 
+        for _ in range(CRASHES):
+            try:
+                return self._unlocked(save)
+            except Crashed:
+                self.say(f"{title}: restic has crashed, and starts again")
         return self._unlocked(save)
 
     def _note(self, message: Any, title: str, saved: Saved) -> None:

@@ -39,11 +39,15 @@ _REFUSED_DELETION: Final = re.compile(
     r"(.*(?i:\(40[135]\)|Error 403|denied|forbidden|unauthorized).*)"
 )
 """restic exits with 0 after such a line, or keeps trying, depending on the kind of store."""
-_INCOMPLETE, _NO_REPOSITORY, _LOCKED, _WRONG_PASSWORD = 3, 10, 11, 12
+_PANIC, _INCOMPLETE, _NO_REPOSITORY, _LOCKED, _WRONG_PASSWORD = 2, 3, 10, 11, 12
 
 
 class Failed(SidecarError):
     """A backup, a restore or a rehearsal has failed."""
+
+
+class Crashed(Failed):
+    """restic has ended with a panic of Go."""
 
 
 class Unusable(Failed):
@@ -178,6 +182,8 @@ class Restic:
                 f"{PASSWORD} in Secret {secret} does not open the repository {where}: put the password there"
                 " with which it was created"
             )
+        if code == _PANIC:
+            return Crashed(f"restic has crashed: {self.hide(said)[:500]}")
         if code < 0:
             memory = f"raise backup.memory, which is {self.settings.memory}"
             return Failed(f"restic was killed by signal {-code}; if it ran out of memory, {memory}")

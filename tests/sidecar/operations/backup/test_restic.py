@@ -1,10 +1,14 @@
 """The credentials, and what a backup is said to lack. tests/integration has the real restic."""
 
+import json
+import os
+from functools import partial
+
 import pytest
 from gluster_sidecar.contract.backup_settings import BackupSettings
 from gluster_sidecar.operations.backup import save
 from gluster_sidecar.operations.backup.catalog import Description
-from gluster_sidecar.operations.backup.repository import Repository, Saved
+from gluster_sidecar.operations.backup.repository import CRASHES, Repository, Saved
 from gluster_sidecar.operations.backup.restic import Failed, Restic, credentials
 
 from tests.integration.claims.provisioned import now
@@ -87,3 +91,17 @@ def test_restic_uses_few_cores_of_a_large_machine(monkeypatch, secret, cores):
 def test_a_refused_deletion_fails_although_restic_does_not(line, advice):
     with pytest.raises(Failed, match=advice):
         Restic(BackupSettings(), {"LINE": line}, ("/bin/sh", "-c", 'echo "$LINE"')).run()
+
+
+@pytest.mark.parametrize("crashes", [CRASHES, CRASHES + 1])
+def test_a_backup_starts_again_after_a_crash_but_not_for_ever(tmp_path, crashes):
+    counts = dict.fromkeys(("data_added_packed", "total_files_processed", "total_bytes_processed"), 1)
+    summary = json.dumps({"message_type": "summary", "snapshot_id": "saved", **counts})
+    script = f"echo >> runs; [ $(wc -l < runs) -gt {crashes} ] || exit 2; echo '{summary}'"
+    repository = Repository(Restic(BackupSettings(), {"PATH": os.defpath}, ("/bin/sh", "-c", script)), print)
+    save = partial(repository.save, tmp_path / "data", "a/b", (), None, ())
+    if crashes > CRASHES:
+        with pytest.raises(Failed, match="restic has crashed"):
+            save()
+    else:
+        assert save().id == "saved"

@@ -26,7 +26,7 @@ from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
 
-from .jobs import LABEL, ImportJobs, label_of
+from .jobs import LABEL, ImportJobs, label_of, require_pull_secrets
 from .placement import node_name_for, tolerations
 from .run import ImportRun
 
@@ -72,6 +72,7 @@ def execute(options: argparse.Namespace) -> int:
     node_name = node_name_for(reader.source, namespace, [claim for claim in mounted if claim])
     tolerated = tolerations(reader.source, options.tolerate)
     jobs = ImportJobs(source, name, client["spec"]["template"]["spec"], node_name, tolerated)
+    require_pull_secrets(there, jobs.client, reader.source.namespace)
     return exit_code(Import(reader.source, there, jobs, options).run)
 
 

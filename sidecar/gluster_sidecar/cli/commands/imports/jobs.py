@@ -5,10 +5,12 @@ from __future__ import annotations
 import hashlib
 import secrets
 from dataclasses import dataclass
+from http import HTTPStatus
 from typing import Final
 
 from gluster_sidecar.cli.commands.job_runner import KEPT_SECONDS
 from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.jobs import POD_ANNOTATIONS, POD_LABELS
 from gluster_sidecar.operations.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER, Kind, Verb, parse_share
@@ -19,6 +21,24 @@ LABEL: Final = f"{DOMAIN}/import"
 def label_of(claim: str) -> str:
     """A PVC's name may be too long for a label."""
     return hashlib.sha256(claim.encode()).hexdigest()[:16]
+
+
+def require_pull_secrets(there: Source, client: Object, storage_namespace: str) -> None:
+    """From Kubernetes 1.35 on, a pod needs them even if its node has the image. Raises Unavailable."""
+    for name in (secret["name"] for secret in client.get("imagePullSecrets") or ()):
+        try:
+            there.get(f"/api/v1/namespaces/{there.namespace}/secrets/{name}", {})
+        except Unavailable as error:
+            if error.status == HTTPStatus.NOT_FOUND:
+                login = "'{{index .data \".dockerconfigjson\" | base64decode}}'"
+                raise Unavailable(
+                    f"namespace {there.namespace} lacks the Secret {name}, with which the Jobs pull the"
+                    f" image: kubectl get secret {name} -n {storage_namespace} --template={login} |"
+                    f" kubectl create secret docker-registry {name} -n {there.namespace}"
+                    " --from-file=.dockerconfigjson=/dev/stdin"
+                ) from error
+            if error.status != HTTPStatus.FORBIDDEN:  # the kubelet may still read it
+                raise
 
 
 @dataclass(frozen=True, slots=True)
