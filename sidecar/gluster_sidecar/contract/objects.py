@@ -101,6 +101,9 @@ write them, or `*` for all."""
 BORROW_ANNOTATION: Final = f"{DOMAIN}/borrow-from"
 """On a new PVC, written by its owner: `NAMESPACE/NAME` of the PVC whose files it shows. It has no effect once
 the PVC is bound."""
+WITHDRAWN_ANNOTATION: Final = f"{DOMAIN}/withdrawn"
+"""On a borrower's PersistentVolume, written by the controller: why new pods cannot mount it. It outlasts the
+owner's PVC."""
 RESTORING_ANNOTATION: Final = f"{DOMAIN}/restoring"
 """On a PVC that is half changed or damaged, and is therefore not backed up: the ID of the backup that it is
 being restored from, or what else has not finished."""

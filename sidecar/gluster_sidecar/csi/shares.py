@@ -43,6 +43,17 @@ def admits(annotations: Mapping[str, str], namespace: str, *, to_write: bool) ->
     return any({namespace, EVERYBODY} & namespaces(key, annotations.get(key, "")) for key in keys)
 
 
+def withdrawal(owner: str, annotations: Mapping[str, str], namespace: str, *, to_write: bool) -> str:
+    """Says why a borrower in `namespace` may no longer use the files; empty if it may."""
+    try:
+        if admits(annotations, namespace, to_write=to_write):
+            return ""
+    except Refusal as unreadable:
+        return f"PVC {owner} is not shared while {unreadable}"
+    key = WRITERS_ANNOTATION if to_write else READERS_ANNOTATION
+    return f"PVC {owner} has withdrawn the share: its annotation {key} does not list namespace {namespace}"
+
+
 def named_owner(annotations: Mapping[str, str], namespace: str) -> str:
     """Returns `NAMESPACE/NAME` of the PVC that one in `namespace` asks to borrow; empty if it asks for none.
     Raises Refusal.

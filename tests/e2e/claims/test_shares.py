@@ -1,10 +1,12 @@
 """One PVC's files in two namespaces, with Kubernetes' own provisioner and kubelet."""
 
+from functools import partial
+
 import pytest
 from gluster_sidecar.contract import BORROW_ANNOTATION, READERS_ANNOTATION, WRITERS_ANNOTATION
 
 from tests.e2e.backup.backups import backup, give_secret, switched_on
-from tests.e2e.claims.teams import claim, snapshot
+from tests.e2e.claims.teams import claim, pod, snapshot
 from tests.e2e.harness import wait_for
 
 pytestmark = pytest.mark.lab
@@ -32,6 +34,39 @@ def test_a_borrower_binds_on_consent_and_keeps_the_files_of_its_deleted_owner(te
     assert other_team.shell("app", "rm /writer/big; echo kept > /writer/file; cat /reader/file") == "kept"
     other_team.kubectl("delete", "pod/app", "pvc/writer", "pvc/reader")
     wait_for("it is in the trash", lambda: team.listed("trash")[identity]["state"] == "trashed")
+
+
+@pytest.mark.thorough
+def test_a_withdrawn_share_stops_new_pods_and_copies_also_after_the_owner_is_deleted(team, other_team):
+    grant, title = f"{WRITERS_ANNOTATION}={other_team.namespace}", f"{other_team.namespace}/writer"
+    team.apply(claim("files"))
+    team.kubectl("annotate", "pvc/files", grant)
+    other_team.apply(borrower("writer", "ReadWriteMany", f"{team.namespace}/files"))
+    other_team.run("old", "writer")
+
+    def is_refused(name):
+        other_team.apply(pod(name, "writer"))
+        events = f"events --field-selector=involvedObject.name={name}"
+        wait_for("it says why", lambda: "has withdrawn" in other_team.field(events, ".items[*].message"))
+        return other_team.field(f"pod/{name}", ".status.phase") == "Pending"
+
+    team.kubectl("annotate", "pvc/files", f"{WRITERS_ANNOTATION}-")
+    assert is_refused("new")
+    wait_for("`claims` names the old pod", lambda: team.listed()[title]["withdrawnFrom"] == ["old"])
+    assert other_team.shell("old", "echo still > /writer/file; cat /writer/file") == "still"
+    other_team.apply(snapshot("copy", "writer"))
+    error = partial(other_team.field, "volumesnapshot/copy", ".status.error.message")
+    wait_for("the snapshot is refused", lambda: "has withdrawn" in error())
+    other_team.kubectl("delete", "volumesnapshot/copy", "--wait=false")
+
+    team.kubectl("annotate", "pvc/files", grant)
+    other_team.kubectl("wait", "--for=condition=Ready", "pod/new", "--timeout=300s")
+    wait_for("`claims` has noticed", lambda: team.listed()[title]["withdrawnFrom"] is None)
+
+    team.kubectl("annotate", "pvc/files", f"{WRITERS_ANNOTATION}-")
+    wait_for("`claims` names both", lambda: team.listed()[title]["withdrawnFrom"] == ["new", "old"])
+    team.kubectl("delete", "pvc/files")
+    assert is_refused("late")
 
 
 @pytest.mark.thorough

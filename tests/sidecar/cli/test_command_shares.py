@@ -11,6 +11,7 @@ from gluster_sidecar.cli.commands.change.writers import bound_claims, writers
 from gluster_sidecar.cli.commands.claims import changes
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.contract import WITHDRAWN_ANNOTATION
 from gluster_sidecar.contract.claims import Entry, SetAside, State, directory
 from gluster_sidecar.csi.controller.report import samples
 from gluster_sidecar.operations.imports import Measured
@@ -122,3 +123,14 @@ def test_an_import_with_acls_keeps_the_mount_options_of_all_sharers_equal(teams)
     assert {call.args[0] for call in teams.merge.call_args_list} == {
         teams.pvcs[title]["spec"]["volumeName"] for title in (OWNER, WRITER, READER)
     }
+
+
+def test_the_list_names_the_pods_that_still_mount_a_withdrawn_share(teams, claims):
+    volume = teams.volumes[teams.pvcs[READER]["spec"]["volumeName"]]
+    volume["metadata"]["annotations"] = {WITHDRAWN_ANNOTATION: "withdrawn"}
+    teams.run_pod(READER)
+    waiting = {"metadata": {"namespace": "web", "name": "new"}, "status": {"phase": "Pending"}}
+    teams.pods.append(teams.pods[0] | waiting)
+    (line,) = (line for line in claims() if "withdrawn" in line)
+    assert line.startswith(READER)
+    assert "the share is withdrawn, but still mounted by app;" in line

@@ -19,7 +19,7 @@ from gluster_sidecar.common.system import exposition, logs, signals
 from gluster_sidecar.common.system.http_server import serve_text
 from gluster_sidecar.contract import CONTROLLER_PORT, claims, driver_name
 from gluster_sidecar.contract.settings import Settings
-from gluster_sidecar.csi import grpc_server, rpc
+from gluster_sidecar.csi import grpc_server, rpc, withdrawals
 from gluster_sidecar.csi.messages import Identity
 from gluster_sidecar.errors import ApiError, SettingsError
 
@@ -56,6 +56,7 @@ def main() -> int:
             leader.is_ready,
             leader.is_ephemeral,
             Loans(api, driver_name(namespace)).resolve,
+            partial(withdrawals.require_consent, api),
         ).methods(),
     }
     server = grpc_server.server(Path(claims.CSI_SOCKET), services, WORKERS)

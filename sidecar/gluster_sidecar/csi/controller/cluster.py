@@ -10,10 +10,17 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.kube.parse.claims import marks
-from gluster_sidecar.contract import MULTI_ATTACH_ANNOTATION, driver_name
-from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, SNAPSHOTS_API
+from gluster_sidecar.contract import (
+    MULTI_ATTACH_ANNOTATION,
+    READERS_ANNOTATION,
+    WITHDRAWN_ANNOTATION,
+    WRITERS_ANNOTATION,
+    driver_name,
+)
+from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, SNAPSHOTS_API
 from gluster_sidecar.contract.pvc_metadata import Metadata, lasting
 from gluster_sidecar.contract.refusal import Code, Refusal
+from gluster_sidecar.csi import shares
 from gluster_sidecar.errors import ApiError
 
 _VOLUMES: Final = "/api/v1/persistentvolumes"
@@ -90,6 +97,17 @@ class Cluster:
                 change = {"metadata": {"annotations": {MULTI_ATTACH_ANNOTATION: "true"}}}
                 self._api.merge(f"{_VOLUMES}/{volume['metadata']['name']}", change)
 
+    def note_withdrawals(self) -> None:
+        """Keeps each borrower's volume annotated with what its owner's PVC says. Raises ApiError."""
+        owners = self._bound()
+        for volume in self._volumes.known() or ():
+            if volume["handle"] and (owner := owners.get(volume["owner"])):
+                namespace, to_write = volume["title"].partition("/")[0], not volume["is_read_only"]
+                why = shares.withdrawal(owner["title"], owner["lists"], namespace, to_write=to_write)
+                if why != volume["withdrawn"]:
+                    change = {"metadata": {"annotations": {WITHDRAWN_ANNOTATION: why or None}}}
+                    self._api.merge(f"{_VOLUMES}/{volume['metadata']['name']}", change)
+
     def has_snapshots_api(self) -> bool:
         """Raises ApiError."""
         return find(self._api, SNAPSHOTS_API) is not None
@@ -140,6 +158,8 @@ class Cluster:
         attributes, annotations = csi.get("volumeAttributes") or {}, item["metadata"].get("annotations") or {}
         return _reduced(item, handle, item["spec"].get("claimRef")) | {
             "owner": attributes.get(OWNER_ATTRIBUTE, ""),
+            "is_read_only": READ_ONLY_ATTRIBUTE in attributes,
+            "withdrawn": annotations.get(WITHDRAWN_ANNOTATION, ""),
             "says_multi_attach": MULTI_ATTACH_ANNOTATION in attributes | annotations,
         }
 
@@ -189,10 +209,12 @@ def _users(mirror: Informer) -> dict[str, User] | None:
 
 
 def _claim(item: Object) -> Object:
+    annotations = item["metadata"].get("annotations") or {}
     return {
         "metadata": {"name": item["metadata"]["name"]},
         "title": "{namespace}/{name}".format_map(item["metadata"]),
         "volume": item["spec"].get("volumeName"),
+        "lists": {key: annotations.get(key, "") for key in (READERS_ANNOTATION, WRITERS_ANNOTATION)},
         "marks": marks([item]),
         "lasting": lasting(item["metadata"]),
     }

@@ -123,6 +123,7 @@ class Leader:
         self._every(stop, "traffic", INTERVAL_SECONDS, self._collect_traffic, always=True)
         self._every(stop, "deferred deletions", 10.0, self._replay_deletions)
         self._every(stop, "shared claims", 2.0, self._settle_loans)
+        self._every(stop, "withdrawals", 0.5, self._cluster.note_withdrawals)
         self._every(stop, "mount", 1.0, lambda: self._restart_on_new_mount(stop))
         self._every(stop, "marks", 1.0, self._note_marks)
         self._every(stop, "metadata", 1.0, self._note_metadata)

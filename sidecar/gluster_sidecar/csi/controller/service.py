@@ -82,6 +82,8 @@ class Controller:
     """Whether that claim belongs to a pod. Raises Refusal."""
     resolve_loan: Callable[[Record], Record] = lambda wanted: wanted
     """Makes a borrower of a new claim that asks for it. Raises Refusal."""
+    require_consent: Callable[[str], None] = lambda borrower: None
+    """Raises Refusal if the owner has withdrawn the share from the borrower with that ID."""
 
     def methods(self) -> dict[str, tuple[Any, Callable[[Any], Any]]]:
         guarded: Mapping[str, Callable[[Any], Any]] = {
@@ -214,7 +216,11 @@ class Controller:
         return csi.ListSnapshotsResponse(entries=entries, next_token=token)
 
     def _size_of(self, source: str, *, is_snapshot: bool) -> int:
-        return self.provisioner.with_files(self.provisioner.ready(source, is_snapshot=is_snapshot)).size
+        """Of the source of a new clone or snapshot. Raises Refusal if it may not be copied."""
+        record = self.provisioner.ready(source, is_snapshot=is_snapshot)
+        if record.lender:
+            self.require_consent(record.id)
+        return self.provisioner.with_files(record).size
 
     def _ready(self, *, is_snapshot: bool) -> list[Record]:
         known = (record for record in self.provisioner.store.all() if not record.aside)

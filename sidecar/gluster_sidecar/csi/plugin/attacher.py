@@ -20,6 +20,7 @@ from gluster_sidecar.common.kube.client import Api, find
 from gluster_sidecar.contract.attachments import is_exclusive, is_single_node
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
+from gluster_sidecar.csi import withdrawals
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError, Conflict
 
@@ -84,13 +85,21 @@ class Attacher:
             if _is_attachable(volume, use):
                 path = "/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}"
                 claim = self._api.get(path.format_map(volume["spec"]["claimRef"]))
-                # A restarted kubelet publishes the volumes of running pods again.
-                self._ping()
-                known = Record(self._record).get(target)
-                self._join(volume, alone=not (known and known.pod) and is_exclusive(volume, claim))
+                self._join(volume, alone=not self._is_mounted(target) and is_exclusive(volume, claim))
         except (ApiError, OSError) as error:
             message = f"cannot tell whether another node uses this PVC: {error}"
             raise Refusal(Code.UNAVAILABLE, message) from error
+
+    def require_consent(self, target: str) -> None:
+        """For a borrower. Raises Refusal for a new pod if the share is withdrawn."""
+        if not self._is_mounted(target):
+            withdrawals.require_consent(self._api, volume_of(target))
+
+    def _is_mounted(self, target: str) -> bool:
+        """A restarted kubelet publishes the volumes of running pods again."""
+        self._ping()
+        known = Record(self._record).get(target)
+        return bool(known and known.pod)
 
     def _join(self, volume: Object, *, alone: bool) -> None:
         for attempts_left in reversed(range(ATTEMPTS)):

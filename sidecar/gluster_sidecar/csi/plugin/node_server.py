@@ -81,6 +81,8 @@ class Node:
         pod = volume_attributes.pod_of(asked.volume_context)
         attacher = self.attacher if needs_attachment(modes, use) else None
         try:
+            if self.attacher and claims.OWNER_ATTRIBUTE in asked.volume_context:
+                self.attacher.require_consent(asked.target_path)
             with attacher.attached(asked.target_path, use) if attacher else contextlib.nullcontext():
                 if is_unshared and use.group is not None and not use.read_only:
                     self.ask("regroup", target=asked.target_path, use=use.to_json())

@@ -167,9 +167,14 @@ class Listed:
     """Its `RESTORING_ANNOTATION`."""
     owner: str = ""
     """The ID of the PVC whose files it borrows."""
+    withdrawn_from: tuple[str, ...] | None = None
+    """The pods that still run with a share that is withdrawn; None unless it is."""
 
     @property
     def warning(self) -> str:
+        if self.withdrawn_from is not None:
+            pods = ", ".join(self.withdrawn_from)
+            return "the share is withdrawn" + (f", but still mounted by {pods}" if pods else "")
         return f"half changed or damaged ({self.mark})" if self.mark else ""
 
     @property
@@ -188,8 +193,11 @@ def listed(
     """Returns the provisioned claims, also those in the making, and then the static ones."""
     entries = report.entries if report else ()
     pods, snapshots = dict[str, list[str]](), dict[str, list[str]]()
+    withdrawn = {claim.title: tuple[str, ...]() for claim in known if claim.is_withdrawn}
     for user in using:
-        pods.setdefault(user.claim.title, []).append(user.pod.partition("/")[2])
+        pods.setdefault(user.claim.title, []).append(name := user.pod.partition("/")[2])
+        if user.claim.is_withdrawn and user.has_started:
+            withdrawn[user.claim.title] += (name,)
     for one in entries:
         if one.is_snapshot and one.state in (State.READY, State.CREATING):
             name = one.title.partition("/")[2] or one.id
@@ -222,7 +230,10 @@ def listed(
         for claim in known
         if claim.title not in reported
     ]
-    rows = [replace(row, mark=(marks or {}).get(row.claim, "")) for row in rows]
+    rows = [
+        replace(row, mark=(marks or {}).get(row.claim, ""), withdrawn_from=withdrawn.get(row.claim))
+        for row in rows
+    ]
     return sorted(rows, key=lambda row: (not row.id, row.claim))
 
 

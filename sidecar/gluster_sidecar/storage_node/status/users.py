@@ -31,6 +31,8 @@ class User:
     claim: Claim
     client: str | None = None
     """The pod that runs its FUSE process. Empty if none runs on its Kubernetes node; None if not known."""
+    has_started: bool = True
+    """False until it has an address, which it gets after its mounts."""
 
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
@@ -43,7 +45,8 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
                 named = claims_of(item).values()
                 if claim.name in named and phase not in ("Succeeded", "Failed"):
                     pod = f"{claim.namespace}/{item['metadata']['name']}"
-                    found.append(User(pod, str(spec.get("nodeName") or ""), claim))
+                    has_started = phase != "Pending" or "podIP" in item["status"]
+                    found.append(User(pod, str(spec.get("nodeName") or ""), claim, has_started=has_started))
             except MALFORMED_OBJECT_ERRORS:
                 continue
     return tuple(found)

@@ -2,6 +2,7 @@
 
 import itertools
 from copy import deepcopy
+from functools import partial
 
 from gluster_sidecar.contract import BORROW_ANNOTATION, READERS_ANNOTATION, WRITERS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE
@@ -12,6 +13,7 @@ from gluster_sidecar.csi.controller.cluster import User
 from gluster_sidecar.csi.controller.loans import Loans
 from gluster_sidecar.csi.controller.service import Controller
 from gluster_sidecar.csi.proto import csi_pb2 as csi
+from gluster_sidecar.csi.withdrawals import require_consent
 from gluster_sidecar.errors import ApiError
 
 from tests.integration.claims.provisioned import MIB
@@ -70,7 +72,11 @@ class Namespaces:
     # -- what Kubernetes and the controller do
 
     def call(self, name, /, **fields):
-        controller = Controller(self.provisioner, lambda: True, resolve_loan=Loans(self, DRIVER).resolve)
+        loans = {
+            "resolve_loan": Loans(self, DRIVER).resolve,
+            "require_consent": partial(require_consent, self),
+        }
+        controller = Controller(self.provisioner, lambda: True, **loans)
         request, method = controller.methods()[name]
         return method(request(**fields))
 

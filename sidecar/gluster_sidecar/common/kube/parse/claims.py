@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from gluster_sidecar.contract import BACKUP, RESTORING_ANNOTATION, driver_name
+from gluster_sidecar.contract import BACKUP, RESTORING_ANNOTATION, WITHDRAWN_ANNOTATION, driver_name
 from gluster_sidecar.contract.changes import MAINTENANCE
 from gluster_sidecar.contract.claims import FOLDER, OWNER_ATTRIBUTE, is_provisioned
 from gluster_sidecar.contract.quantity import quantity
@@ -29,6 +29,8 @@ class Claim:
     """The volume handle of a provisioned claim; empty for a static one, which has no limit."""
     owner_id: str = ""
     """The ID of the claim whose files it borrows; empty for none."""
+    is_withdrawn: bool = False
+    """Whether that claim no longer shares them with it."""
 
     @property
     def title(self) -> str:
@@ -62,8 +64,11 @@ def claims(volumes: Iterable[dict[str, Any]], namespace: str) -> tuple[Claim, ..
                 handle = str(csi.get("volumeHandle") or "")
                 identity = handle if is_provisioned(folder) and "/" not in handle else ""
                 named = str(owner["namespace"]), str(owner["name"])
+                is_withdrawn = WITHDRAWN_ANNOTATION in (item.get("metadata", {}).get("annotations") or ())
                 if folder != FOLDER and named not in ((namespace, BACKUP), (namespace, MAINTENANCE)):
-                    found.append(Claim(*named, str(folder), uid, capacity, identity, str(lender)))
+                    found.append(
+                        Claim(*named, str(folder), uid, capacity, identity, str(lender), is_withdrawn)
+                    )
         except MALFORMED_OBJECT_ERRORS:
             continue
     return tuple(sorted(found, key=lambda claim: claim.title))
