@@ -68,6 +68,7 @@ nav:
       - docs/clients.md
       - docs/how-to/import.md
       - docs/how-to/share.md
+      - docs/how-to/teams.md
       - docs/how-to/claim-folder.md
       - docs/how-to/mount-outside.md
   - Operate:

@@ -22,12 +22,13 @@ spec:
     metadata:
       labels: {app: files}
     spec:
-      securityContext: {runAsUser: 1000, runAsGroup: 1000}
+      securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       terminationGracePeriodSeconds: 1
       containers:
         - name: app
           image: gluster-stack:dev  # any image with a shell
           command: [sh, -c, 'echo "hello from $HOSTNAME" >> /data/hello; exec sleep infinity']
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: files, mountPath: /data}
       volumes:

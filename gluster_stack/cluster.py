@@ -39,6 +39,7 @@ from gluster_stack.resources.scrub_job import declare_scrub
 from gluster_stack.resources.service import declare_client_entry, on_ipv4
 from gluster_stack.resources.status_page import declare_page
 from gluster_stack.resources.tls_secrets import declare_keys
+from gluster_stack.resources.viewer import declare_viewer
 from gluster_stack.values.outputs import checked
 from gluster_stack.values.problems import Problem, Say, refuse
 from gluster_stack.values.validators import format_value
@@ -173,6 +174,7 @@ class GlusterCluster(pulumi.ComponentResource):
         last.append(declare_maintenance(name, args, self.reference, child))
         if args.backup:
             last += declare_backup(name, args, self.reference, child)
+        last += declare_viewer(name, args, child)
         last += declare_monitoring(name, args, [settled], child)
         last += [*storage.shared, *shared]
         if args.provisioning:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLAIMS_NAME, CLIENT, CONTROLLER, CONTROLLER_PORT, claims
+from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CLIENT, CONTROLLER, CONTROLLER_PORT, claims
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -16,7 +16,7 @@ from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import pod
 from gluster_stack.resources.rbac import NAME as SIDECARS
-from gluster_stack.resources.rbac import Rules, allow_everywhere, declare_lease, grant, policy_rules
+from gluster_stack.resources.rbac import Rules, allow, allow_everywhere, declare_lease, grant, policy_rules
 from gluster_stack.resources.scheduling import mounting, non_preempting_class
 from gluster_stack.resources.traffic_report import declare_traffic_report
 from gluster_stack.values.outputs import when_known
@@ -69,6 +69,7 @@ CLUSTER_RULES: Final[Rules] = (
     # The controller creates a class once the CRDs are there, and makes the driver its owner.
     (_SNAPSHOTS, "volumesnapshotclasses", (*_READ, "create")),
     ("storage.k8s.io", "csidrivers", ("get",)),
+    ("", "persistentvolumeclaims", ("patch",)),  # to show their usage to their own namespaces
     # Whether a Kubernetes node that has a ReadWriteOnce claim is gone, with its pods.
     ("", "nodes", ("list", "watch")),
     ("", "pods", ("list",)),
@@ -118,10 +119,14 @@ def _declare_rights(
     labels, own = layout.cluster_labels(args.cluster_name), f"{name}-controller"
     rules = policy_rules((*CLUSTER_RULES, *(EVICTION_RULES if args.evict_broken_pods else ())))
     events = layout.events_role(args.namespace)
+    backups = rbac.PolicyRuleArgs(
+        api_groups=[""], resources=["configmaps"], verbs=["get"], resource_names=[BACKUP]
+    )
     return (
         declare_lease(own, CONTROLLER, args, opts),
         *grant(own, CONTROLLER, RULES, args, opts, {"configmaps": CLAIMS_NAME}),
         *declare_traffic_report(name, args, opts),
+        *allow(f"{name}-last-backups", "gluster-last-backups", CONTROLLER, [backups], args, opts),
         *allow_everywhere(
             own, layout.controller_role(args.namespace), CONTROLLER, args.namespace, rules, labels, opts
         ),

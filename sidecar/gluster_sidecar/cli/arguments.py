@@ -28,6 +28,7 @@ from .commands import (
     status,
     take_as_right,
     top,
+    usage,
     version,
     who,
 )
@@ -40,6 +41,7 @@ COMMANDS: Final = {
     "who": who,
     "top": top,
     "claims": claims,
+    "usage": usage,
     "backup": backup,
     "import": imports,
     "recover": recover,

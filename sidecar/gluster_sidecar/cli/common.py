@@ -46,9 +46,9 @@ def _taint_key(text: str) -> str:
     return taint[1]
 
 
-def connection_flags(default: str | None = None) -> argparse.ArgumentParser:
+def connection_flags(default: str | None = None, whose: str = "the storage") -> argparse.ArgumentParser:
     shared = argparse.ArgumentParser(add_help=False, argument_default=default)
-    shared.add_argument("-n", "--namespace", help="namespace of the storage (default: the context's)")
+    shared.add_argument("-n", "--namespace", help=f"namespace of {whose} (default: the context's)")
     shared.add_argument("--context", help="kubeconfig context to use")
     shared.add_argument("--kubeconfig", help="kubeconfig file to use")
     return shared

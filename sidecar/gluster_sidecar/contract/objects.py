@@ -104,6 +104,9 @@ the PVC is bound."""
 WITHDRAWN_ANNOTATION: Final = f"{DOMAIN}/withdrawn"
 """On a borrower's PersistentVolume, written by the controller: why new pods cannot mount it. It outlasts the
 owner's PVC."""
+USAGE_ANNOTATION: Final = f"{DOMAIN}/usage"
+"""On a PVC, written by the controller: its usage, snapshots and last backup as JSON, for `kubectl gluster
+usage`."""
 RESTORING_ANNOTATION: Final = f"{DOMAIN}/restoring"
 """On a PVC that is half changed or damaged, and is therefore not backed up: the ID of the backup that it is
 being restored from, or what else has not finished."""

@@ -13,6 +13,7 @@ from . import (
     IMPORTED_ANNOTATION,
     IMPORTED_FILES_ANNOTATION,
     RESTORING_ANNOTATION,
+    USAGE_ANNOTATION,
 )
 
 COMMAND_ANNOTATIONS: Final = (
@@ -21,6 +22,7 @@ COMMAND_ANNOTATIONS: Final = (
     CHANGED_BY_ANNOTATION,
     IMPORTED_ANNOTATION,
     IMPORTED_FILES_ANNOTATION,
+    USAGE_ANNOTATION,
 )
 """These would be wrong on a restored PVC. A backup of 0.3.0 may have recorded one."""
 LONGEST_ANNOTATION: Final = 4096

@@ -24,7 +24,7 @@ ON_THE_LAB = {
     "storageClass NAME": f"storageClass {classes.LOCAL}",
     # The lab has its own state and image.
     "pulumi login --local": "",
-    "image: nginx": f"image: {PRODUCT}\n          args: [sleep, infinity]",
+    "image: nginxinc/nginx-unprivileged": f"image: {PRODUCT}\n          args: [sleep, infinity]",
     # The reader waits.
     "kubectl gluster status\n": f"{HEALTHY}\n",
     "kubectl gluster status -w": HEALTHY,

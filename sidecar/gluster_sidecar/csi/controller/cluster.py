@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import Final
 
 from gluster_sidecar.common.kube import Object
@@ -13,6 +14,7 @@ from gluster_sidecar.common.kube.parse.claims import marks
 from gluster_sidecar.contract import (
     MULTI_ATTACH_ANNOTATION,
     READERS_ANNOTATION,
+    USAGE_ANNOTATION,
     WITHDRAWN_ANNOTATION,
     WRITERS_ANNOTATION,
     driver_name,
@@ -40,6 +42,16 @@ class User:
     """False for a static claim."""
     owner: str = ""
     """The ID of the claim whose files it borrows."""
+
+
+@dataclass(frozen=True, slots=True)
+class BoundClaim:
+    title: str
+    uid: str
+    created: datetime
+    usage: str = ""
+    """Its `USAGE_ANNOTATION`."""
+    is_withdrawn: bool = False
 
 
 class Cluster:
@@ -71,6 +83,14 @@ class Cluster:
 
     def metadata_by_handle(self) -> dict[str, Metadata]:
         return {handle: claim["lasting"] for handle, claim in self._bound().items()}
+
+    def claims_by_handle(self) -> dict[str, BoundClaim]:
+        withdrawn = {volume["handle"] for volume in self._volumes.known() or () if volume["withdrawn"]}
+        return {
+            handle: replace(claim["bound"], is_withdrawn=handle in withdrawn)
+            for handle, claim in self._bound().items()
+            if handle
+        }
 
     def _bound(self) -> dict[str, Object]:
         bound = {(claim["title"], claim["volume"]): claim for claim in self._claims.known() or ()}
@@ -210,9 +230,12 @@ def _users(mirror: Informer) -> dict[str, User] | None:
 
 def _claim(item: Object) -> Object:
     annotations = item["metadata"].get("annotations") or {}
+    title = "{namespace}/{name}".format_map(item["metadata"])
+    created = datetime.fromisoformat(item["metadata"]["creationTimestamp"])
     return {
         "metadata": {"name": item["metadata"]["name"]},
-        "title": "{namespace}/{name}".format_map(item["metadata"]),
+        "title": title,
+        "bound": BoundClaim(title, item["metadata"]["uid"], created, annotations.get(USAGE_ANNOTATION, "")),
         "volume": item["spec"].get("volumeName"),
         "lists": {key: annotations.get(key, "") for key in (READERS_ANNOTATION, WRITERS_ANNOTATION)},
         "marks": marks([item]),

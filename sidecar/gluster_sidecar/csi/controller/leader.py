@@ -38,7 +38,7 @@ from gluster_sidecar.csi.claims.removal import Removals
 from gluster_sidecar.csi.claims.store import Store
 from gluster_sidecar.errors import ApiError, SidecarError
 
-from . import report
+from . import report, usage_notes
 from .cluster import Cluster
 from .deferred import DeferredDeletions
 from .detacher import Detacher
@@ -97,6 +97,7 @@ class Leader:
         self.traffic = Collector(api, namespace, self._cluster.volumes, _now)
         self._device: int | None = None
         self._publisher = Publisher(api, namespace)
+        self._usage_notes = usage_notes.UsageNotes(api, namespace)
         self.report: Report | None = None
         """The latest, with all entries."""
 
@@ -129,6 +130,7 @@ class Leader:
         self._every(stop, "metadata", 1.0, self._note_metadata)
         self._every(stop, "multi-attach", 5.0, self._allow_several_nodes)
         self._every(stop, "report", 2.0, self._publish)
+        self._every(stop, "usage notes", usage_notes.ROUND_SECONDS, self._note_usage)
         self._every(stop, "snapshot class", 5.0, self._offer_snapshots)
         if self._options.evict:
             self._every(stop, "evictions", 3.0, self._evict)
@@ -210,6 +212,10 @@ class Leader:
                 with suppress(OSError, Damaged, Refusal), store.locked(known.id) as record:
                     if record is not None and record.state is State.READY:
                         store.write(replace(record, metadata=metadata))
+
+    def _note_usage(self) -> None:
+        if self.report:
+            self._usage_notes.round(self.report, self._cluster.claims_by_handle())
 
     def _allow_several_nodes(self) -> None:
         records = self.provisioner.store.all()

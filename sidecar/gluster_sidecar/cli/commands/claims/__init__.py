@@ -6,6 +6,7 @@ import argparse
 import json
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
+from http import HTTPStatus
 from typing import Final
 
 from gluster_sidecar.cli import common
@@ -123,7 +124,12 @@ def _check_arguments(options: argparse.Namespace) -> None:
 
 def overview(reader: Reader, *, as_json: bool) -> Iterator[str]:
     """Raises Unavailable."""
-    (report, sums), (known, using, hidden) = reader.provisioned(), reader.users()
+    try:
+        (report, sums), (known, using, hidden) = reader.provisioned(), reader.users()
+    except Unavailable as error:
+        if error.status != HTTPStatus.FORBIDDEN:
+            raise
+        raise Unavailable(f"{error}; `kubectl gluster usage` shows your own namespace's PVCs") from error
     try:
         marks, unread = reader.marks(), ""
     except SidecarError as error:
