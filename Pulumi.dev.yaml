@@ -6,6 +6,7 @@ config:
   gluster-stack:sampleApp: "true"
   gluster-stack:statusPage: "true"
   gluster-stack:protectDisks: "false"
+  gluster-stack:image: gluster-stack:dev
   gcp:project: gluster-lab
   gcp:zone: us-central1-b
 # On Google Cloud change, by `pulumi config set KEY VALUE`:

@@ -148,8 +148,8 @@ config:
     description: Days that a snapshot is kept
   image:
     type: string
-    default: gluster-stack:dev
-    description: The image made from sidecar/Dockerfile, as the cluster's Kubernetes nodes can pull it
+    default: ""
+    description: The image made from sidecar/Dockerfile, as the cluster's Kubernetes nodes can pull it. Required, unless a released wheel names its own (docs/how-to/verify-release.md)
   holdOpVersion:
     default: false
     description: Keep the operating version of GlusterFS after an upgrade, so that you can return to the old image (docs/how-to/upgrade.md)

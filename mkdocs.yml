@@ -57,6 +57,7 @@ nav:
       - docs/google.md
       - docs/requirements.md
       - docs/how-to/check.md
+      - docs/how-to/verify-release.md
       - docs/how-to/new-project.md
       - examples/README.md
       - docs/how-to/uninstall.md

@@ -69,6 +69,7 @@ def _product(folder: Path, home: Path, bin_: Path, nodes: int) -> Bench:
         (folder / name).symlink_to(ROOT / name)
     bench.run("stack", "init", "large").ok()
     config = {"gcp:project": "gluster-lab", "gcp:zone": "us-central1-b", "gluster-stack:nodeCount": nodes}
+    config["gluster-stack:image"] = "gluster-stack:dev"
     (folder / "Pulumi.large.yaml").write_text(yaml.safe_dump({"config": config}))
     return bench
 

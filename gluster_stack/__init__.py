@@ -5,7 +5,7 @@ from gluster_stack import _checkout  # noqa: F401
 # isort: split
 from gluster_sidecar import __version__
 
-from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
+from gluster_stack.args import RELEASED_IMAGE, ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import GlusterClaim
 from gluster_stack.cluster import GlusterCluster
 from gluster_stack.connection.placement import read_placements
@@ -14,6 +14,7 @@ from gluster_stack.connection.upgrade_path import check_upgrade
 from gluster_stack.program import deploy
 
 __all__ = [
+    "RELEASED_IMAGE",
     "ClusterReference",
     "GlusterClaim",
     "GlusterClaimArgs",

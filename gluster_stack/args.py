@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import MISSING, dataclass, field, fields
+from pathlib import Path
 from types import MappingProxyType
 from typing import Any, Final
 
@@ -20,6 +21,9 @@ from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 from gluster_stack import layout
 from gluster_stack.values import spelling
 
+_IMAGE_FILE: Final = Path(__file__).with_name("released_image.txt")
+RELEASED_IMAGE: Final = _IMAGE_FILE.read_text().strip() if _IMAGE_FILE.exists() else ""
+"""The signed image of this release, by digest. Only the wheel of `python -m release` has it."""
 OWN_NAMESPACE: Final = "gluster"
 MAX_NODES: Final = FIRST_WITNESS - 1
 WITNESS_SHARE: Final = 8
@@ -112,7 +116,8 @@ class GlusterClusterArgs:
     """Hours between two snapshots of each disk, 24 at most; 0 for none."""
     snapshot_days: int = 14
     """Days that a snapshot is kept."""
-    image: pulumi.Input[str] = "gluster-stack:dev"
+    image: pulumi.Input[str] = RELEASED_IMAGE
+    """The image, as the machines can pull it. Only a released package has a default."""
     hold_op_version: bool = False
     """Keeps the operating version of GlusterFS after an upgrade, so that the old image still works."""
     image_pull_policy: str = "IfNotPresent"

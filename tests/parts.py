@@ -54,7 +54,7 @@ def e2e(folder):
 
 SIDE_BY_SIDE = ("-m", "lab", "-n", "4", "--dist", "loadfile")
 # Each of these is long enough for a part of its own.
-README = files("e2e/install/test_readme.py")
+README = files("e2e/install/test_readme.py", "e2e/install/test_release.py")
 REBOOTS = files("e2e/maintenance/test_reboots.py")
 STORAGE_SUITE = files("e2e/claims/test_storage_suite.py")
 STORM = files("engine/test_storm.py")

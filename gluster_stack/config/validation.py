@@ -83,6 +83,16 @@ def _schedule(text: str) -> str | None:
     return None
 
 
+def _image(name: str) -> str | None:
+    if not name:
+        return (
+            "must name an image that the cluster can pull, which only a released package brings. Build one"
+            " with `kubectl gluster image-context | docker build --platform linux/amd64 -t IMAGE -` and"
+            " `docker push IMAGE`"
+        )
+    return like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image")(name)
+
+
 def suggest_value(args: GlusterClusterArgs, name: str, value: object) -> object:
     """Returns the valid value that an invalid one probably meant, or else `fallback`."""
     otherwise = fallback(name)
@@ -209,7 +219,7 @@ _OWN: Final[Mapping[str, Check]] = {
     "csi_registry": like(r"[A-Za-z0-9][A-Za-z0-9._/:-]{0,300}", "a registry and a path, without https://"),
     "scrub_schedule": _schedule,
     "scrub_rate": between(1, 10_000),
-    "image": like(r"[A-Za-z0-9][A-Za-z0-9._/:@-]{0,500}", "the name of an image"),
+    "image": _image,
     "image_pull_secrets": each(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?", "name of a Secret"),
     "architectures": each(r"[a-z0-9]+", "value of the label kubernetes.io/arch, such as amd64"),
     "tolerations": validators.tolerations,

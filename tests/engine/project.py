@@ -46,6 +46,7 @@ class Project(Bench):
         self.run("stack", "init", "dev").ok()
         self.configure(
             **{"gcp:project": PROJECT, "gcp:zone": ZONE, "diskSizeGb": 10, "namespace": self.namespace},
+            image="gluster-stack:dev",
             sampleApp=True,
             protectDisks=False,
         )

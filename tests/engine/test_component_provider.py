@@ -35,7 +35,7 @@ INPUTS = {"project": PROJECT, "zone": ZONE, "diskSizeGb": 10, "nodeCount": 2, "p
 
 
 def program(project: Project, **inputs: object) -> None:
-    whole = json.dumps({**INPUTS, "namespace": project.namespace, **inputs})
+    whole = json.dumps({**INPUTS, "image": "gluster-stack:dev", "namespace": project.namespace, **inputs})
     text = PROGRAM.format(version=VERSION, token=CLUSTER, inputs=whole)
     (project.folder / "__main__.py").write_text(text)
 

@@ -40,6 +40,7 @@ logging.getLogger("asyncio").setLevel(logging.CRITICAL)
 resource._get_stack_trace = StackTrace
 
 ROOT = Path(__file__).resolve().parents[2]
+IMAGE = "gluster-stack:dev"
 PROJECT, ZONE = "gluster-lab", "us-central1-b"
 
 CLUSTER = "gluster-stack:index:GlusterCluster"
@@ -201,7 +202,7 @@ class _Engine(mocks.MockEngine):
 
 
 def arguments(**values: Any) -> GlusterClusterArgs:
-    return GlusterClusterArgs(**{"project": PROJECT, "zone": ZONE, **values})
+    return GlusterClusterArgs(**{"project": PROJECT, "zone": ZONE, "image": IMAGE, **values})
 
 
 def run(
@@ -295,7 +296,7 @@ def record_main(config: Mapping[str, str], *, preview: bool = False) -> Recordin
 
 def settings(**config: Any) -> dict[str, str]:
     """Returns these settings and the required ones, as qualified keys and strings."""
-    texts = {"gcp:project": PROJECT, "gcp:zone": ZONE}
+    texts = {"gcp:project": PROJECT, "gcp:zone": ZONE, "gluster-stack:image": IMAGE}
     for key, value in config.items():
         texts[f"gluster-stack:{key}"] = value if isinstance(value, str) else json.dumps(value)
     return texts

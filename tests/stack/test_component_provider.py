@@ -51,6 +51,7 @@ def test_outputs_are_those_of_the_program(resource: dict[str, Any]) -> None:
 
 def test_float_inputs_become_integers() -> None:
     values = {"project": "my-project", "zone": "us-east1-b", "volume_options": {"network.ping-timeout": 7.0}}
+    values["image"] = "mine"
     recording = run(lambda: GlusterCluster("gluster", values, pulumi.ResourceOptions()))
     assert not recording.refusal, recording.refusal
     assert len(recording.of(CONTROLLER)) == 3

@@ -137,7 +137,7 @@ def test_googles_package_is_imported_for_its_disks_alone() -> None:
         import sys
         import gluster_stack, gluster_stack.config.load, gluster_stack.config.validation as checks
         for words in ({"storage_class": "standard"}, {}):
-            found = checks.problems(gluster_stack.GlusterClusterArgs(**words))
+            found = checks.problems(gluster_stack.GlusterClusterArgs(image="mine", **words))
             print([problem.field for problem in found], "pulumi_gcp" in sys.modules)
     """
     done = subprocess.run(

@@ -1,30 +1,16 @@
 """Follows the README's "Install it" word for word, with Docker's BuildKit and a registry."""
 
 import os
-import re
 import subprocess
 
 import pytest
 
 from lab import classes, docker, image_registry
-from tests.e2e.harness import ROOT, Stack
+from tests.e2e.harness import Stack
+from tests.e2e.install.readme import script
 from tests.package import installing
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
-
-FILES = {"yaml": "Pulumi.yaml", "python": "__main__.py"}
-
-
-def script(placeholders):
-    """Returns the section's commands, and between them those that write its files."""
-    section = (ROOT / "README.md").read_text().partition("## Install it\n")[2].partition("\n## ")[0]
-    for word in (*placeholders, *FILES.values()):
-        assert word in section
-    section = re.sub("|".join(map(re.escape, placeholders)), lambda match: placeholders[match[0]], section)
-    steps = re.findall(r"^```(\w+)\n(.*?)^```|^    ([^\n]+)", section, re.MULTILINE | re.DOTALL)
-    return "\n".join(
-        command or f"cat > {FILES[language]} <<'END'\n{text}END" for language, text, command in steps
-    )
 
 
 def test_the_installation_works_as_written(stack, tmp_path_factory):

@@ -103,7 +103,7 @@ BAD: list[tuple[str, str, str, str]] = [
     ("holdOpVersion", "maybe", "must be true or false", "pulumi config set holdOpVersion VALUE"),
     ("retainDisks", "maybe", "must be true or false", "pulumi config set retainDisks VALUE"),
     ("protectDisks", "maybe", "must be true or false", "pulumi config set protectDisks true"),
-    ("image", "", "must be the name of an image", "pulumi config set image VALUE"),
+    ("image", "", "image-context | docker build", "pulumi config set image VALUE"),
     ("image", "my image", "must be the name of an image", "pulumi config set image my-image"),
     ("imagePullPolicy", "daily", "must be IfNotPresent or", "pulumi config set imagePullPolicy IfNotPresent"),
     (

@@ -10,7 +10,7 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.config.cautions import EVERY_NETWORK, SHARED_NAMESPACE, UNFILTERED_PODS, cautions
 from gluster_stack.config.validation import problem, problems
 
-THREE = GlusterClusterArgs(project="p", zone="z", node_count=3, replication=3, namespace="storage")
+THREE = GlusterClusterArgs(project="p", zone="z", image="i", node_count=3, replication=3, namespace="storage")
 
 
 @pytest.mark.parametrize("outside", [{"client_networks": ("10.1.0.0/16",)}, {"access": "open"}])

@@ -22,6 +22,7 @@ from tests.stack.recording import (
     CLAIM,
     CLUSTER,
     DEPLOYMENT,
+    IMAGE,
     PROJECT,
     PROVIDER,
     ROOT,
@@ -51,7 +52,7 @@ def test_every_key_is_typed_and_described(key: str) -> None:
 
 def test_the_defaults_are_valid() -> None:
     config = load(settings())
-    assert config.cluster == GlusterClusterArgs(project=PROJECT, zone=ZONE)
+    assert config.cluster == GlusterClusterArgs(project=PROJECT, zone=ZONE, image=IMAGE)
     assert config.kube_context is None
     assert validation.problems(config.cluster) == []
 
@@ -112,6 +113,7 @@ def test_all_errors_are_reported_together_in_key_order() -> None:
         "gluster-stack:nodeCount",
         "gluster-stack:diskSizeGb",
         "gluster-stack:fileSystem",
+        "gluster-stack:image",
         "gluster-stack:colour",
     ]
 
@@ -127,6 +129,7 @@ def test_google_keys_are_checked_too(key: str, value: str) -> None:
 
 def test_a_storage_class_needs_no_google_settings() -> None:
     config = {"gluster-stack:storageClass": "local-path", "gluster-stack:diskSizeGb": "1"}
+    config["gluster-stack:image"] = IMAGE
     assert load(config).cluster.storage_class == "local-path"
     assert load({**config, "gcp:project": "Our Project"}), "it may be another program's"
     lines = complaints({**config, "gluster-stack:diskType": "pd-ssd", "gluster-stack:snapshotHours": "6"})
