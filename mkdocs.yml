@@ -58,6 +58,7 @@ nav:
       - docs/requirements.md
       - docs/how-to/check.md
       - docs/how-to/verify-release.md
+      - docs/how-to/gitops.md
       - docs/how-to/new-project.md
       - examples/README.md
       - docs/how-to/uninstall.md

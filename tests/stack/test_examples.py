@@ -26,6 +26,7 @@ from tests.stack.recording import (
     SECRET,
     Recording,
     run,
+    settings,
 )
 
 with warnings.catch_warnings():
@@ -125,3 +126,15 @@ def test_a_password_adds_a_bucket_that_only_the_backups_reach_and_that_outlives_
         pod["volumes"][1]["secret"]["secretName"],
     )
     assert is_rpc_secret(secret.object["stringData"])
+
+
+def test_the_gitops_program_takes_the_settings_of_its_stack_and_a_prune_destroys_nothing(monkeypatch) -> None:
+    folder = ROOT / "examples/gitops"
+    spec = yaml.safe_load((folder / "stack.yaml").read_text())["spec"]
+    project = yaml.safe_load((folder / "program/Pulumi.yaml").read_text())
+    given = {key.removeprefix(f"{project['name']}:"): value for key, value in spec["config"].items()}
+    monkeypatch.setattr("gluster_stack.program._stop_quietly", lambda: None)
+    found = run(lambda: runpy.run_path(str(folder / "program" / project["main"])), settings(**given))
+    assert not found.refusal
+    assert len(found.of(CONTROLLER)) == 3
+    assert (spec["destroyOnFinalize"], spec["refresh"]) == (False, True)

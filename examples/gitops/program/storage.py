@@ -1,0 +1,3 @@
+from gluster_stack import deploy
+
+deploy()
