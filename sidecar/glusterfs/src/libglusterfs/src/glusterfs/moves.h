@@ -27,6 +27,8 @@
 #define GF_DEPARTED_REACH "glusterfs.departed-reach"
 /* In that reply: how many sets the volume has, without those that leave. */
 #define GF_STAYING_SETS "glusterfs.staying-sets"
+/* In an unlink: the name departs, because a file on another set has got it. */
+#define GF_NAME_DEPARTS "glusterfs.name-departs"
 
 /* -- modes */
 

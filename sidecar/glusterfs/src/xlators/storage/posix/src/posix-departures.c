@@ -7,8 +7,9 @@
   cases as published by the Free Software Foundation.
 */
 
-/* The names whose files have lately left this brick for another set. A listing
- * that was under way may have found them on neither: see dht-listing.c. */
+/* The names that have lately left this brick for another set, by a move of
+ * their file or by a rename that has replaced it. A listing that was under way
+ * may have found them on neither: see dht-listing.c. */
 
 #include <glusterfs/moves.h>
 #include <glusterfs/syscall.h>
