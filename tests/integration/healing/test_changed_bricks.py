@@ -1,0 +1,35 @@
+"""The heal daemon outlives a change of the bricks in the middle of its heals (afr-retired-graphs.patch)."""
+
+import os
+
+import pytest
+
+from tests.integration.bare import await_bricks, bricks_away, heal, slow_disk
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, shared_volume
+from tests.simulation.pool import host
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+NODES, CLIENT, SINK = (1, 2, 3), CLIENTS[0], 1
+DAEMON = "$(cat /var/run/gluster/shd/data/data-shd.pid)"
+FILES = 40
+
+
+def healers(pool, node):
+    return int(pool.shell(node, f"cat /proc/{DAEMON}/task/*/comm | grep -c shdheal || true"))
+
+
+def test_it_ends_its_old_healers_and_goes_on(tmp_path):
+    with shared_volume(tmp_path, "1x3", slow_disk("read", 1)) as pool:
+        pool.shell(CLIENT, f"cd /m; touch $(seq {FILES})")
+        with bricks_away(pool, CLIENT, (SINK,), "brick"):
+            pool.shell(CLIENT, f"cd /m; for file in $(seq {FILES}); do head -c 3M /dev/urandom > $file; done")
+        daemons = [pool.shell(node, f"echo {DAEMON}") for node in NODES]
+        copies = [pool.files(SINK) / f"data/brick/{file + 1}" for file in range(FILES)]
+        wait_for("the heals have begun", lambda: any(map(os.path.getsize, copies)))
+        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/more" for n in NODES), "force")
+        await_bricks(pool, CLIENT, 6)
+        pool.gluster(1, "volume", "set", "data", "delay-gen.delay-duration", "1")
+        heal(pool, *NODES)
+        assert [pool.shell(node, f"cd /proc/{DAEMON} && basename $PWD") for node in NODES] == daemons
+        wait_for("each has one healer for each set", lambda: {healers(pool, node) for node in NODES} == {2})
