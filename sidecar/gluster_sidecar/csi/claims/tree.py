@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import errno
 import os
+import secrets
 import stat
 from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, contextmanager
@@ -25,6 +26,8 @@ GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
 """The errors of a name that has been removed or replaced."""
 UNSURE: Final = 1
 """The stamp of a file of which the client cannot tell whether it has changed."""
+MOST_LEVELS: Final = 32
+"""A removal moves deeper folders to the top. Each level takes a descriptor, and the bricks reach only 2,048."""
 _FORCE_SYNC_ON_HANDLE, _BASIC_STATS = 0x3000, 0x7FF
 
 
@@ -137,6 +140,10 @@ def unlink_below(top: Path) -> Generator[bool, None, None]:
             with unless_gone():
                 if level.files:
                     os.unlink(level.files.pop(), dir_fd=level.handle)
+                elif level.folders and len(levels) == MOST_LEVELS:
+                    name, top_level = secrets.token_hex(16), levels[0]
+                    os.rename(level.folders.pop(), name, src_dir_fd=level.handle, dst_dir_fd=top_level.handle)
+                    top_level.folders.append(name)
                 elif level.folders:
                     levels.append(_open_level(level.folders.pop(), level.handle))
                 else:
