@@ -261,6 +261,35 @@ def rename_until_it_exists(folder, name):
     return renames
 
 
+_KEPT = {}
+
+
+def keep_querying(name, sql):
+    """The database stays open. Returns the rows, or SQLite's error."""
+    if name not in _KEPT:
+        _KEPT[name] = sqlite3.connect(name, timeout=600, isolation_level=None)
+    try:
+        return _KEPT[name].execute(sql).fetchall()
+    except sqlite3.OperationalError as error:
+        return str(error)
+
+
+def try_byte(fd):
+    fcntl.lockf(fd, fcntl.LOCK_EX | fcntl.LOCK_NB, 1)
+
+
+def join_lmdb(fd):
+    with contextlib.suppress(BlockingIOError):
+        try_byte(fd)
+    fcntl.lockf(fd, fcntl.LOCK_SH, 1)
+
+
+def visit_lmdb(name, times):
+    for _ in range(times):
+        with open(name, "a+") as file:
+            join_lmdb(file)
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

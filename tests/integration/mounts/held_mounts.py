@@ -24,7 +24,7 @@ def mount(options, place):
     global client
     client = Client(place[1:], "data", options, Path("/"), Path("/var/log/glusterfs"))
     client.on_loss = lambda loss: losses.append([loss.is_lock, loss.name])
-    client.on_limit = lambda limit: reached.append([limit.option, limit.value, limit.claim])
+    client.on_limit = reached.append
     return replace()
 
 def replace():
@@ -53,7 +53,10 @@ def reported():
     return losses
 
 def limits():
-    return reached
+    return [[limit.option, limit.value, limit.claim] for limit in reached if hasattr(limit, "option")]
+
+def databases_in_use():
+    return [[use.host, use.name] for use in reached if hasattr(use, "host")]
 
 def has_waiting_write():
     def writes():

@@ -35,6 +35,21 @@ class Limit:
     claim: str
 
 
+@dataclass(frozen=True, slots=True)
+class InUse:
+    """A database that shares memory through a file was refused, because another mount uses it."""
+
+    pid: int
+    claim: str
+    host: str
+    """The host name of the node that has that mount."""
+    name: str
+    """Of the file with the shared memory."""
+
+
+Denial = Limit | InUse
+
+
 class Reports:
     """One thread at a time calls `read`."""
 
@@ -42,7 +57,7 @@ class Reports:
         self,
         connection: socket.socket,
         on_loss: Callable[[Loss], None],
-        on_limit: Callable[[Limit], None] = lambda limit: None,
+        on_limit: Callable[[Denial], None] = lambda limit: None,
     ) -> None:
         self._connection, self._on_loss, self._on_limit = connection, on_loss, on_limit
         self.serves = False
@@ -67,6 +82,9 @@ class Reports:
             case "limit":
                 option, value, pid, claim = details.split("/", 3)
                 self._on_limit(Limit(option, int(value), int(pid), claim))
+            case "in-use":
+                pid, claim, host, name = details.split("/", 3)
+                self._on_limit(InUse(int(pid), claim, host, name))
             case "":
                 time.sleep(0.01)  # the process is ending
         return bool(kind)

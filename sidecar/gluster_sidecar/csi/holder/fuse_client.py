@@ -19,7 +19,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.csi import session
 
 from . import mounts, traffic
-from .client_reports import Limit, Loss, Reports
+from .client_reports import Denial, Loss, Reports
 from .fuse_mount import FuseMount
 from .zones import NearHosts, near_arguments
 
@@ -72,7 +72,7 @@ class Client:
         """The process, running or exited unexpectedly; None after a deliberate stop."""
         self.mount: FuseMount | None = None
         self.on_loss: Callable[[Loss], None] = lambda loss: None
-        self.on_limit: Callable[[Limit], None] = lambda limit: None
+        self.on_limit: Callable[[Denial], None] = lambda limit: None
         self.near_hosts: NearHosts = tuple
         self.traffic_socket: socket.socket | None = None
         """Where the process sends its counts of requests."""

@@ -13,7 +13,7 @@ from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
 
-from .client_reports import Limit, Loss
+from .client_reports import Denial, InUse, Loss
 from .subpaths import SubPath
 
 FEW_PODS: Final = 10
@@ -35,9 +35,15 @@ LIMITS: Final = {
     "listed-mib": "has open folders on this node whose names take {} MiB, so listings fail with ENOMEM",
 }
 RAISE_LIMIT: Final = ": close some, or raise the limit with the mount option xlator-option=fuse.{}=NUMBER"
+IN_USE_REASON: Final = "StorageDatabaseInUse"
+IN_USE: Final = (
+    "the database of the file {!r} is open on the node {}, and only one mount can share its memory: run all"
+    " its pods on that node, with the same mountOptions and readOnly, or use journal_mode=DELETE for SQLite"
+    " and MDB_NOLOCK for an LMDB that nobody writes"
+)
 
 
-def affected_pods(uses: Collection[Use], loss: Loss | Limit, proc: Path = Path("/proc")) -> set[str]:
+def affected_pods(uses: Collection[Use], loss: Loss | Denial, proc: Path = Path("/proc")) -> set[str]:
     """Returns the pod of the process that opened the file. If that has ended: all pods that may have it."""
     pods = {
         use.pod
@@ -76,10 +82,14 @@ class PodEventRecorder:
         for pod in sorted(affected_pods(uses, loss)):
             self._put(pod, reason, message.format(loss.name) + BROKEN, warning=True)
 
-    def limit_reached(self, uses: Collection[Use], limit: Limit) -> None:
-        message = "the PVC " + LIMITS[limit.option].format(limit.value) + RAISE_LIMIT.format(limit.option)
+    def limit_reached(self, uses: Collection[Use], limit: Denial) -> None:
+        if isinstance(limit, InUse):
+            reason, message = IN_USE_REASON, IN_USE.format(limit.name, limit.host)
+        else:
+            reason = LIMIT_REASON
+            message = "the PVC " + LIMITS[limit.option].format(limit.value) + RAISE_LIMIT.format(limit.option)
         for pod in sorted(affected_pods(uses, limit)):
-            self._put(pod, LIMIT_REASON, message, warning=True)
+            self._put(pod, reason, message, warning=True)
 
     def refresh(self) -> None:
         """Emits Events if the state that the leader reports has changed. The first call only records the

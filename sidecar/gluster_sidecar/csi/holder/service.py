@@ -26,7 +26,7 @@ from gluster_sidecar.csi.call_limits import SHORT_SECONDS, CallLimiter
 from gluster_sidecar.csi.target_store import Record
 
 from . import containers, mounts
-from .client_reports import Limit, Loss
+from .client_reports import Denial, Loss
 from .fuse_client import LOOK_SECONDS, Client, Servers
 from .regroup import Walks
 from .subpaths import SubPath, SubPaths
@@ -62,7 +62,7 @@ class Holder:
         self._targets = Targets(record, folder, remounted)
         self._clients = Clients(place, logs, self._targets, servers, near_hosts)
         self._clients.on_loss = on_loss
-        self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
+        self.on_limit: Callable[[Collection[Use], Denial], None] = lambda uses, limit: None
         self._clients.on_limit = lambda uses, limit: self.on_limit(uses, limit)
         self.traffic = TrafficCounter(record)
         self._clients.traffic_socket = self.traffic.sender

@@ -22,7 +22,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import rpc
 
-from .client_reports import Limit, Loss
+from .client_reports import Denial, Loss
 from .fuse_client import LOOK_SECONDS, START_SECONDS, STOP_SECONDS, Client, Servers
 from .targets import Targets, client_key, client_options
 from .zones import NearHosts
@@ -56,7 +56,7 @@ class Clients:
         self.is_paused = False
         """During a hand-over, and in a pod that is not the holder: no client starts or stops by itself."""
         self.on_loss: Callable[[Collection[Use], Loss], None] = lambda uses, loss: None
-        self.on_limit: Callable[[Collection[Use], Limit], None] = lambda uses, limit: None
+        self.on_limit: Callable[[Collection[Use], Denial], None] = lambda uses, limit: None
         self.traffic_socket: socket.socket | None = None
 
     def of(self, use: Use) -> Client:
@@ -80,7 +80,7 @@ class Clients:
     def _report_loss(self, key: str, loss: Loss) -> None:
         self.on_loss(self._targets.of(key).values(), loss)
 
-    def _report_limit(self, key: str, limit: Limit) -> None:
+    def _report_limit(self, key: str, limit: Denial) -> None:
         self.on_limit(self._targets.of(key).values(), limit)
 
     def with_device(self, device: str) -> Client | None:

@@ -14,7 +14,7 @@ from gluster_sidecar.common.kube.event_recorder import Event, EventRecorder
 from gluster_sidecar.contract import DATA_ANNOTATION, STATUS_NAME, StatusKey
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.volume_attributes import Use
-from gluster_sidecar.csi.holder.client_reports import Limit
+from gluster_sidecar.csi.holder.client_reports import InUse, Limit
 from gluster_sidecar.csi.holder.pod_events import FEW_PODS, PodEventRecorder
 from gluster_sidecar.csi.target_store import Record
 from gluster_sidecar.errors import ApiError
@@ -201,6 +201,16 @@ def test_only_the_pods_of_a_claim_at_its_limit_are_told_how_to_raise_it(tmp_path
     assert (event.name, event.reason) == ("b", "StorageLimitReached")
     assert "has 50 files" in event.message
     assert "xlator-option=fuse.open-files=NUMBER" in event.message
+
+
+def test_a_pod_whose_database_is_refused_is_told_the_other_node_and_the_way_out(tmp_path: Path) -> None:
+    box = Box()
+    told = PodEventRecorder(Record(tmp_path / "published.json"), box, list)
+    told.limit_reached([Use("v", "data", pod="web/shop/uid")], InUse(0, "", "first-node", "db-shm"))
+    (event,) = box.events
+    assert (event.name, event.reason) == ("shop", "StorageDatabaseInUse")
+    assert "'db-shm' is open on the node first-node" in event.message
+    assert "journal_mode=DELETE" in event.message
 
 
 def test_a_pod_gets_an_event_after_a_remount(tmp_path: Path) -> None:

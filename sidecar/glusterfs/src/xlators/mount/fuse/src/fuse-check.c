@@ -189,6 +189,25 @@ fuse_check(fuse_state_t *state, fuse_resume_fn_t done)
     fuse_check_wind(state);
 }
 
+/* Returns a state for a check that the kernel has not asked for, or NULL. It
+ * has no loc.inode if the file is yet to be reopened. Waits for a graph switch.
+ */
+fuse_state_t *
+fuse_own_request(xlator_t *this, inode_t *inode)
+{
+    fuse_in_header_t *finh = GF_CALLOC(1, sizeof(*finh), gf_fuse_mt_iov_base);
+    fuse_state_t *state = finh ? get_fuse_state(this, finh) : NULL;
+
+    if (!state) {
+        GF_FREE(finh);
+        return NULL;
+    }
+    finh->nodeid = inode_to_fuse_nodeid(inode);
+    state->inode = inode_ref(inode);
+    state->loc.inode = inode_find(state->itable, inode->gfid);
+    return state;
+}
+
 /* Whether a GETATTR must check the file, for those who keep it open. */
 gf_boolean_t
 fuse_check_is_due(fuse_state_t *state)

@@ -140,6 +140,8 @@ uint64_t
 fuse_version_base(fuse_node_t *node, inode_t *inode);
 void
 fuse_check(fuse_state_t *state, fuse_resume_fn_t done);
+fuse_state_t *
+fuse_own_request(xlator_t *this, inode_t *inode);
 gf_boolean_t
 fuse_check_is_due(fuse_state_t *state);
 gf_boolean_t
@@ -160,6 +162,8 @@ void
 fuse_settle_size(fuse_state_t *state, fuse_resume_fn_t done);
 void
 fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done);
+void
+fuse_refresh_file(xlator_t *this, inode_t *inode);
 void
 fuse_settle_reader(fuse_state_t *state, fuse_resume_fn_t done);
 void

@@ -141,6 +141,30 @@ fuse_holds_range(fuse_state_t *state)
     return holds;
 }
 
+/* The same for any owner, without the locks that are lost. */
+gf_boolean_t
+fuse_mount_holds_range(fuse_state_t *state)
+{
+    gf_boolean_t holds = _gf_false;
+    gf_file_lock_t *lock = NULL;
+    gf_file_lock_t range;
+    fd_t *fd = NULL;
+
+    fuse_range_of(state, &range);
+    pthread_mutex_lock(&mutex);
+    for (lock = gf_lock_table_from(&locks, range.file, NULL, NULL);
+         !holds && lock && lock->file == range.file;
+         lock = gf_lock_table_next(&locks, lock)) {
+        if (lock->start > range.end || lock->end < range.start)
+            continue;
+        fd = fuse_active_fd(lock->fd);
+        holds = !fd->lk_ctx->is_lost;
+        fd_unref(fd);
+    }
+    pthread_mutex_unlock(&mutex);
+    return holds;
+}
+
 /* Whether the call would add a lock to a claim that has too many. */
 gf_boolean_t
 fuse_exceeds_lock_limit(fuse_state_t *state)

@@ -20,6 +20,13 @@
 typedef int (*fuse_handle_fn_t)(xlator_t *this, fd_t *base);
 typedef int (*fuse_number_fn_t)(xlator_t *this, uint32_t number);
 
+/* Who has a database open. Handles record it, and the highest counts. */
+typedef enum {
+    FUSE_USERS_NONE,
+    FUSE_USERS_HERE,
+    FUSE_USERS_ELSEWHERE,
+} fuse_users_t;
+
 /* fuse-write-errors.c */
 void
 fuse_write_lost(xlator_t *this, inode_t *inode, int error);
@@ -95,6 +102,8 @@ fuse_listing_inherit(xlator_t *this, fd_t *base);
 gf_boolean_t
 fuse_holds_range(fuse_state_t *state);
 gf_boolean_t
+fuse_mount_holds_range(fuse_state_t *state);
+gf_boolean_t
 fuse_exceeds_lock_limit(fuse_state_t *state);
 void
 fuse_record_lock(fuse_state_t *state, short type);
@@ -116,6 +125,22 @@ int
 fuse_locks_offer(void);
 int
 fuse_locks_inherit(xlator_t *this);
+
+/* fuse-databases.c */
+gf_boolean_t
+fuse_locks_database(fuse_state_t *state);
+fuse_users_t
+fuse_probed_users(fuse_state_t *state);
+void
+fuse_note_probe(fuse_state_t *state, fuse_users_t users);
+fuse_users_t
+fuse_database_users(fuse_state_t *state);
+void
+fuse_report_database(fuse_state_t *state);
+void
+fuse_refresh_database(fuse_state_t *state);
+gf_boolean_t
+fuse_leaves_database(fuse_state_t *state);
 
 /* fuse-lock-calls.c */
 void

@@ -19,6 +19,7 @@
 
 /* The request to end a wait can overtake the call. */
 #define CANCEL_AGAIN (50 * MILLISECOND)
+#define MOST_PROBES 16
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list_head calls = {&calls, &calls};
@@ -46,6 +47,20 @@ fuse_lock_answer(fuse_state_t *state, int error)
     fuse_lock_unlist(state);
     send_fuse_err(state->this, state->finh, error);
     free_fuse_state(state);
+}
+
+static void
+fuse_answer_test(fuse_state_t *state)
+{
+    call_frame_t *frame = get_call_frame_for_req(state, GF_FOP_LK);
+
+    if (!frame) {
+        fuse_lock_answer(state, ENOMEM);
+        return;
+    }
+    frame->root->state = state;
+    fuse_lock_unlist(state);
+    fuse_getlk_cbk(frame, NULL, state->this, 0, 0, &state->call.found, NULL);
 }
 
 static void
@@ -102,6 +117,13 @@ fuse_lock_failed(fuse_state_t *state, int error)
 }
 
 static void
+fuse_first_user_done(fuse_state_t *state)
+{
+    fuse_refresh_database(state);
+    fuse_finish_lock(state);
+}
+
+static void
 fuse_lock_done(fuse_state_t *state)
 {
     /* An unlock, too: it may have followed the lock of another thread. */
@@ -114,25 +136,95 @@ fuse_lock_done(fuse_state_t *state)
         return;
     }
     fuse_lock_unlist(state);
-    if (fuse_is_about_file(state))
+    if (state->call.role == FUSE_PROBES)
+        fuse_in_thread(state, fuse_first_user_done);
+    else if (fuse_is_about_file(state))
         fuse_finish_lock(state);
     else
         fuse_send_success(state);
 }
+
+/* -- the byte of a database's users: see fuse-databases.c */
+
+static fuse_role_t
+fuse_role_of(fuse_state_t *state)
+{
+    if (!fuse_locks_database(state) || fuse_holds_range(state))
+        return FUSE_PLAIN;
+    if (state->lk_lock.l_type == F_WRLCK)
+        return FUSE_PROBES;
+    return state->lk_lock.l_type == F_RDLCK && fuse_probed_users(state) &&
+                   state->finh->opcode != FUSE_GETLK
+               ? FUSE_JOINS
+               : FUSE_PLAIN;
+}
+
+/* If the user that it has met is gone, nobody can tell where that was. */
+static void
+fuse_probe_met_user(fuse_state_t *state)
+{
+    fuse_users_t users = fuse_database_users(state);
+
+    if (!users && state->call.probes++ < MOST_PROBES) {
+        fuse_lock_send(state);
+        return;
+    }
+    fuse_note_probe(state, users ?: FUSE_USERS_ELSEWHERE);
+    if (state->finh->opcode == FUSE_GETLK)
+        fuse_answer_test(state);
+    else
+        fuse_lock_answer(state, EAGAIN);
+}
+
+static void
+fuse_refuse_join(fuse_state_t *state)
+{
+    fuse_report_database(state);
+    fuse_note_probe(state, FUSE_USERS_NONE);
+    fuse_lock_answer(state, EAGAIN);
+}
+
+/* This mount's last user may have left since the probe, and another mount's may
+ * have come. The call then gives its lock back, begins again and is refused. */
+static void
+fuse_join_granted(fuse_state_t *state)
+{
+    if (fuse_database_users(state) == FUSE_USERS_HERE) {
+        fuse_note_probe(state, FUSE_USERS_NONE);
+        fuse_lock_done(state);
+    } else {
+        fuse_note_probe(state, FUSE_USERS_ELSEWHERE);
+        state->lk_lock.l_type = F_UNLCK;
+        fuse_lock_send(state);
+    }
+}
+
+/* -- requests to the bricks */
 
 static int
 fuse_lock_cbk(call_frame_t *frame, void *cookie, xlator_t *this, int32_t op_ret,
               int32_t op_errno, struct gf_flock *lock, dict_t *xdata)
 {
     fuse_state_t *state = frame->root->state;
+    gf_boolean_t is_tested = op_ret >= 0 && state->finh->opcode == FUSE_GETLK;
+    gf_boolean_t is_taken = is_tested ? lock->l_type != F_UNLCK
+                                      : op_ret < 0 && op_errno == EAGAIN &&
+                                            state->finh->opcode == FUSE_SETLK;
 
-    if (op_ret >= 0 && state->finh->opcode == FUSE_GETLK) {
-        fuse_lock_unlist(state);
-        return fuse_getlk_cbk(frame, cookie, this, 0, 0, lock, xdata);
-    }
+    if (is_tested)
+        gf_flock_copy(&state->call.found, lock);
     STACK_DESTROY(frame->root);
-    if (op_ret < 0)
+    if (state->call.role == FUSE_PROBES)
+        fuse_note_probe(state, FUSE_USERS_NONE);
+
+    if (state->call.role == FUSE_PROBES && is_taken)
+        fuse_in_thread(state, fuse_probe_met_user);
+    else if (is_tested)
+        fuse_answer_test(state);
+    else if (op_ret < 0)
         fuse_lock_failed(state, op_errno);
+    else if (state->call.role == FUSE_JOINS && state->lk_lock.l_type != F_UNLCK)
+        fuse_in_thread(state, fuse_join_granted);
     else
         fuse_lock_done(state);
     return 0;
@@ -164,6 +256,9 @@ fuse_lock_send(fuse_state_t *state)
 void
 fuse_lock_resume(fuse_state_t *state)
 {
+    if (state->lk_lock.l_type == F_UNLCK && fuse_leaves_database(state))
+        return;
+    state->call.role = fuse_role_of(state);
     pthread_mutex_lock(&mutex);
     list_add(&state->call.list, &calls);
     pthread_mutex_unlock(&mutex);
@@ -173,6 +268,9 @@ fuse_lock_resume(fuse_state_t *state)
     else if (!(state->xdata = dict_new()) ||
              dict_set_int32_sizen(state->xdata, GF_LOCK_KIND, GF_LOCK_ASKED))
         fuse_lock_answer(state, ENOMEM);
+    else if (state->call.role == FUSE_JOINS &&
+             fuse_probed_users(state) == FUSE_USERS_ELSEWHERE)
+        fuse_in_thread(state, fuse_refuse_join);
     else
         fuse_lock_send(state);
 }

@@ -130,6 +130,9 @@ typedef struct fuse_node {
     /* -- fuse-xattr-lists.c */
     uint64_t no_xattrs_time; /* when a listing found none */
 
+    /* -- fuse-databases.c */
+    uint64_t next_report;
+
     /* -- fuse-opens.c */
     uint64_t create_time; /* if this client has created the file */
     int opens;

@@ -120,16 +120,11 @@ fuse_reader_checked(fuse_state_t *state)
 static gf_boolean_t
 fuse_reader_check(xlator_t *this, inode_t *inode)
 {
-    fuse_in_header_t *finh = GF_CALLOC(1, sizeof(*finh), gf_fuse_mt_iov_base);
-    fuse_state_t *state = finh ? get_fuse_state(this, finh) : NULL;
+    fuse_state_t *state = fuse_own_request(this, inode);
 
-    if (!state) {
-        GF_FREE(finh);
+    if (!state)
         return _gf_false;
-    }
-    finh->nodeid = inode_to_fuse_nodeid(inode);
-    state->inode = inode_ref(inode);
-    if ((state->loc.inode = inode_find(state->itable, inode->gfid))) {
+    if (state->loc.inode) {
         fuse_count_check(1);
         fuse_check(state, fuse_reader_checked);
     } else {

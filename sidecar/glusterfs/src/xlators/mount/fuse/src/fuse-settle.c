@@ -218,6 +218,37 @@ fuse_settle_lock(fuse_state_t *state, fuse_resume_fn_t done)
     fuse_settle_pages(state, stale, done);
 }
 
+static void
+fuse_refresh_settled(fuse_state_t *state)
+{
+    syncbarrier_wake(state->check.barrier);
+}
+
+static void
+fuse_refresh_checked(fuse_state_t *state)
+{
+    fuse_settle_lock(state, fuse_refresh_settled);
+}
+
+/* Makes an open file current, as a lock on it would. It blocks. */
+void
+fuse_refresh_file(xlator_t *this, inode_t *inode)
+{
+    fuse_state_t *state = fuse_own_request(this, inode);
+    syncbarrier_t barrier;
+
+    if (state && state->loc.inode && !syncbarrier_init(&barrier)) {
+        state->check.barrier = &barrier;
+        fuse_check(state, fuse_refresh_checked);
+        syncbarrier_wait(&barrier, 1);
+        syncbarrier_destroy(&barrier);
+    } else {
+        fuse_drop_inode(this, inode_to_fuse_nodeid(inode), 0);
+    }
+    if (state)
+        free_fuse_state(state);
+}
+
 /* After a check that no request waits for. A file that cannot be reached keeps
  * its pages: a program that has mapped them would die. */
 void
