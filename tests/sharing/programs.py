@@ -290,6 +290,14 @@ def visit_lmdb(name, times):
             join_lmdb(file)
 
 
+def fill_mapping(name, size):
+    """It stays mapped."""
+    fd = os.open(name, os.O_RDWR | os.O_CREAT)
+    os.ftruncate(fd, size)
+    _KEPT[name] = mmap.mmap(fd, size)
+    _KEPT[name].write(b"x" * size)
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

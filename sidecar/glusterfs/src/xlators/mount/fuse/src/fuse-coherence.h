@@ -192,6 +192,8 @@ void
 fuse_open_has_returned(xlator_t *this, fd_t *fd);
 gf_boolean_t
 fuse_is_open(fuse_state_t *state);
+gf_boolean_t
+fuse_may_have_filled_holes(fuse_state_t *state);
 void
 fuse_note_lock(fuse_state_t *state);
 gf_boolean_t

@@ -137,6 +137,7 @@ typedef struct fuse_node {
     uint64_t create_time; /* if this client has created the file */
     int opens;
     int readers; /* the opens that read through the page cache */
+    int mappers; /* the opens that allow a shared mapping to write */
     gf_boolean_t was_locked;
     /* Until the last close. The kernel then keeps no attributes, or a read at
      * the end of the file would return nothing instead of EIO. */
@@ -144,6 +145,7 @@ typedef struct fuse_node {
 
     /* -- fuse-readers.c */
     struct list_head reads;  /* the READs under way */
+    gf_boolean_t was_read;   /* the kernel may have the pages of a hole */
     gf_boolean_t has_shrunk; /* one has ended before i_size: */
     uint64_t short_read_end;
     struct {

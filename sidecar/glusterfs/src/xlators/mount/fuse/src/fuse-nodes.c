@@ -332,7 +332,7 @@ fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
         gf_uuid_copy(node->pargfid, record->pargfid);
         node->entry_expiry = now + fuse_nanoseconds(priv->entry_timeout);
         node->attr_expiry = now + fuse_nanoseconds(priv->attribute_timeout);
-        node->has_pages = _gf_true;
+        node->has_pages = node->was_read = _gf_true;
     }
     inode_unref(inode);
     inode_unref(blank);

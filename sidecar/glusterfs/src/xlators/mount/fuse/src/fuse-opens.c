@@ -27,6 +27,8 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         node->readers += fdctx->reads_pages;
         if (fdctx->reads_pages)
             fuse_watch_reader(node, inode);
+        fdctx->may_map = (fd->flags & O_ACCMODE) == O_RDWR;
+        node->mappers += fdctx->may_map;
         node->opens++;
         fuse_claim_count_open(this, &node->member, 1);
         if (created && !node->check_start)
@@ -48,6 +50,7 @@ fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
     WITH_NODE(node, this, fdctx->opened)
     {
         node->readers -= fdctx->reads_pages;
+        node->mappers -= fdctx->may_map;
         if (--node->opens == 0)
             node->has_broken_handle = _gf_false;
         fuse_claim_count_open(this, &node->member, -1);
@@ -84,6 +87,20 @@ fuse_is_open(fuse_state_t *state)
         }
     }
     return is_open;
+}
+
+/* Whether a mapping may have filled a hole. The kernel tells of neither the
+ * mapping nor its dirty pages, but it must read a page before it maps it. */
+gf_boolean_t
+fuse_may_have_filled_holes(fuse_state_t *state)
+{
+    gf_boolean_t may_have = _gf_true;
+
+    WITH_NODE(node, state->this, fuse_kernel_inode(state))
+    {
+        may_have = node->mappers && node->was_read;
+    }
+    return may_have;
 }
 
 void

@@ -236,6 +236,8 @@ fuse_list_read(fuse_state_t *state)
     WITH_NODE(node, state->this, state->resolve.fd->inode)
     {
         list_add(&state->reads, &node->reads);
+        /* Only direct I/O names its owner. */
+        node->was_read |= !state->lk_owner;
     }
 }
 

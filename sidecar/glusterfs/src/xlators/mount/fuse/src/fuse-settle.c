@@ -121,8 +121,10 @@ fuse_settle_open(fuse_state_t *state)
     WITH_NODE(node, state->this, fdctx->opened)
     {
         fuse_settle_attr(state, node);
-        if (fuse_can_store(state, node))
+        if (fuse_can_store(state, node)) {
             fuse_store(state->this, state->finh->nodeid, check->contents);
+            node->was_read = _gf_true;
+        }
         if (!node->has_pages)
             fuse_pages_dropped(node, check->began, check->version);
         node->has_pages = _gf_true;
