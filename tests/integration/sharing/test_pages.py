@@ -30,3 +30,10 @@ def test_a_closed_file_shows_its_holes_again(start):  # noqa: F811
     application.each([("pwrite", fd, "end", MIB), ("pread", fd, 1), ("call", "close", fd)])
     fd = application.call("open", "f", os.O_RDONLY)
     wait_for("the release arrives", lambda: application.call("lseek", fd, 0, os.SEEK_DATA) == MIB)
+
+
+def test_inode_numbers_fit_a_signed_integer(pool, start):  # noqa: F811
+    start(0).write("f", "")
+    numbers = "import os; print(next(os.scandir()).inode(), os.stat('f').st_ino)"
+    listed, found = pool.shell(B, f'cd /m/{start.name}; python3 -c "{numbers}"').split()
+    assert int(listed) == int(found) < 1 << 63

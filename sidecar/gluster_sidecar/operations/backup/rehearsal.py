@@ -15,6 +15,7 @@ from typing import Any, Final
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.csi.claims import tree
 from gluster_sidecar.csi.claims.copy_engine import files
+from gluster_sidecar.csi.claims.copy_engine.manifest import key
 from gluster_sidecar.csi.claims.volume import Volume
 
 from . import catalog, marks
@@ -109,7 +110,7 @@ class Rehearsal:
             with files.read(name, theirs) as again:
                 if not _is_unchanged(again, copy, backup):
                     return False
-            if live.found.st_ino != inode and self._may_have_moved_in(folder, above, backup):
+            if key(live.found.st_ino) != key(inode) and self._may_have_moved_in(folder, above, backup):
                 return False
         raise Failed(
             f"/{path} differs from the PVC's file, whose times show no change: run `kubectl gluster backup"

@@ -19,6 +19,7 @@ from itertools import compress, islice
 from pathlib import Path
 from typing import Any, Final
 
+from gluster_sidecar.csi.claims.copy_engine.manifest import key
 from gluster_sidecar.operations.changes.change import Portion
 from gluster_sidecar.operations.changes.comparison import LOADED, READERS, Action, Comparison
 from gluster_sidecar.operations.changes.entries import Entry, are_equal, names_of, scan
@@ -53,7 +54,7 @@ class BackupSource:
 
     def equals(self, entry: Entry, present: Entry) -> bool | None:
         """A file that is too large to compare is judged as a backup judges it."""
-        is_unchanged = (entry.inode, entry.changed) == (present.inode, present.changed)
+        is_unchanged = (key(entry.inode), entry.changed) == (key(present.inode), present.changed)
         return True if is_unchanged and entry.size > self.most_compared else None
 
     def portions(self, comparison: Comparison, most_bytes: int) -> Iterator[Portion]:

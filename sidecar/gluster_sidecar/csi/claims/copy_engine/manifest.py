@@ -29,7 +29,7 @@ create table if not exists listed (folder integer, name, value, primary key (fol
 
 
 def key(number: int) -> int:
-    """SQLite's integers have a sign."""
+    """SQLite's integers have a sign. Mounts differ in that bit of an inode number, too."""
     return number & (2**63 - 1)
 
 

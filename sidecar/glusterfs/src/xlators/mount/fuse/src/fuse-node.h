@@ -208,6 +208,8 @@ void
 fuse_node_resolved(xlator_t *this, inode_t *inode);
 void
 fuse_node_forgotten(uint64_t id, uint64_t lookups);
+uint64_t
+fuse_inode_number(uint64_t number);
 char *
 fuse_node_path(uint64_t parent, const char *name, char *buffer, size_t size);
 gf_boolean_t

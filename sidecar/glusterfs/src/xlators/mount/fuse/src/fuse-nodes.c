@@ -242,6 +242,20 @@ fuse_node_forgotten(uint64_t id, uint64_t lookups)
     fuse_node_set_inode(node, NULL);
 }
 
+/* GlusterFS's numbers all have the top bit, which programs that store them as
+ * signed integers refuse. A mount keeps the numbers that it began with, and the
+ * controller's has them as they are: its batches derive them from GFIDs. */
+uint64_t
+fuse_inode_number(uint64_t number)
+{
+    fuse_private_t *priv = ((xlator_t *)THIS->ctx->root)->private;
+
+    return fuse_session->has_signed_inodes &&
+                   priv->claims != FUSE_CLAIMS_MANAGED
+               ? number & INT64_MAX
+               : number;
+}
+
 /* Returns the path under which the kernel knows a name, at the end of the
  * buffer; NULL if it does not fit, or the folder is forgotten. */
 char *

@@ -59,6 +59,7 @@ fuse_session_format(fuse_session_t *session)
     pthread_mutexattr_destroy(&attr);
     session->request_end = session->handle_end = FUSE_FIRST_RECORD;
     session->node_end = FUSE_FIRST_RECORD;
+    session->has_signed_inodes = 1;
     session->version = FUSE_SESSION_VERSION;
 }
 

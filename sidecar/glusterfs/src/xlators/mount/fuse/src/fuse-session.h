@@ -123,6 +123,8 @@ typedef struct {
         uint32_t flags2;
     } init;
     struct fuse_init_out agreed;
+    /* See fuse_inode_number(). A mount from 0.4.0 has 0. */
+    uint8_t has_signed_inodes;
 
     _Alignas(4096) fuse_request_record_t requests[FUSE_MOST_REQUESTS];
     fuse_handle_record_t handles[FUSE_MOST_HANDLES];
