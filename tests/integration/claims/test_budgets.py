@@ -59,6 +59,19 @@ def test_a_claim_with_too_many_open_files_opens_no_more_and_others_do(claims):
     assert (claims.path(greedy, B) / "0").read_bytes() == b"written" * 2
 
 
+def test_listings_that_would_pass_the_limit_together_are_all_whole(claims):
+    claim, names = claims.new(16 * MIB), {f"{number:0250}" for number in range(600)}
+    with client_with(claims, "fuse.listed-mib=1") as (holder, folder), ExitStack() as handles:
+        for name in names:
+            (folder(claim) / name).touch()
+        listings = [handles.enter_context(os.scandir(folder(claim))) for _ in range(24)]
+        halves = [{next(listing).name for _ in range(300)} for listing in listings]
+        assert holder.replace() is None
+        for half, listing in zip(halves, listings, strict=True):
+            assert sorted([*half, *(entry.name for entry in listing)]) == sorted(names)
+        assert holder.limits() == []
+
+
 def test_a_listing_past_the_limit_fails_and_is_never_cut_short(claims):
     greedy, other = claims.new(16 * MIB), claims.new(16 * MIB)
     names = {f"{number:0250}" for number in range(400)}
@@ -73,9 +86,9 @@ def test_a_listing_past_the_limit_fails_and_is_never_cut_short(claims):
             entries = handles.enter_context(os.scandir(handle))
             assert {next(entries).name for _ in names} == names
 
-        errors = [error_of(list_and_keep) for _ in range(12)]
-        # A listing takes an eighth to a ninth of the limit, and the last answer may pass it.
-        assert (errors[:8], errors[9:]) == ([0] * 8, [errno.ENOMEM] * 3)
+        errors = [error_of(list_and_keep) for _ in range(320)]
+        # A listing takes an eighth to a fourth of the limit, and files take 32 times the limit.
+        assert (errors[:128], errors[-3:]) == ([0] * 128, [errno.ENOMEM] * 3)
         assert os.listdir(folder(other)) == []
         assert holder.limits() == [["listed-mib", 1, greedy.id]]
         handles.close()

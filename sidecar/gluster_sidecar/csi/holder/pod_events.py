@@ -32,7 +32,10 @@ BROKEN: Final = ": reads and writes through that descriptor fail with EIO until 
 LIMIT_REASON: Final = "StorageLimitReached"
 LIMITS: Final = {
     "open-files": "has {} files and folders open on this node, so further opens fail with ENFILE",
-    "listed-mib": "has open folders on this node whose names take {} MiB, so listings fail with ENOMEM",
+    "listed-mib": (
+        "has open folders on this node whose names fill their room on disk and {} MiB of memory, so listings"
+        " fail with ENOMEM"
+    ),
 }
 RAISE_LIMIT: Final = ": close some, or raise the limit with the mount option xlator-option=fuse.{}=NUMBER"
 IN_USE_REASON: Final = "StorageDatabaseInUse"

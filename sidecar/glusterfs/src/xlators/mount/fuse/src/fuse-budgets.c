@@ -12,6 +12,10 @@
 #include "fuse-claims.h"
 
 #define REPORT_TIME (60 * (uint64_t)GF_SEC_IN_NS)
+/* Multiples of listed-mib: the most that files take, and the least that gets
+ * one. Their ratio bounds the number of mappings, which the kernel limits. */
+#define MOST_SPILLED(limit) ((limit) * 32)
+#define LEAST_SPILLED(limit) ((limit) / 256)
 
 typedef struct {
     const char *option;
@@ -77,4 +81,16 @@ fuse_budget_allows_names(fuse_budget_t *budget, uint32_t pid)
         return _gf_true;
     fuse_budget_report(budget, &listed_mib, pid);
     return _gf_false;
+}
+
+/* Whether a listing's new area goes to a file. Half of the memory is kept for
+ * the small ones. */
+gf_boolean_t
+fuse_budget_spills(fuse_budget_t *budget, size_t bytes)
+{
+    int64_t limit = listed_mib.value * (int64_t)GF_UNIT_MB;
+
+    return budget && bytes >= LEAST_SPILLED(limit) &&
+           budget->listed + bytes > limit / 2 &&
+           budget->spilled + bytes <= MOST_SPILLED(limit);
 }

@@ -70,9 +70,17 @@ typedef struct {
 typedef struct fuse_budget {
     const char *claim;
     _Atomic int64_t handles;
-    _Atomic int64_t listed; /* bytes */
+    _Atomic int64_t listed;  /* bytes */
+    _Atomic int64_t spilled; /* the same in files */
     _Atomic uint64_t reported_at;
 } fuse_budget_t;
+
+typedef struct {
+    void *start;
+    size_t size;
+    gf_boolean_t is_spilled;
+    fuse_budget_t *budget;
+} fuse_area_t;
 
 /* fuse-traffic.c, under the mutex of the claims */
 void
@@ -161,5 +169,13 @@ int
 fuse_budget_error(fuse_state_t *state);
 gf_boolean_t
 fuse_budget_allows_names(fuse_budget_t *budget, uint32_t pid);
+gf_boolean_t
+fuse_budget_spills(fuse_budget_t *budget, size_t bytes);
+
+/* fuse-spill.c */
+fuse_area_t
+fuse_area_new(fuse_budget_t *budget, size_t size);
+void
+fuse_area_free(fuse_area_t *area);
 
 #endif /* _GF_FUSE_CLAIMS_H_ */

@@ -21,7 +21,6 @@
 typedef struct fuse_listing {
     char *entries; /* as struct fuse_dirent, one after the other */
     size_t size;
-    size_t room;
     size_t *starts; /* a hash table by offset: where each begins, plus 1 */
     size_t count;
     size_t buckets;
@@ -30,7 +29,8 @@ typedef struct fuse_listing {
     gf_boolean_t is_complete;
     fop_readdir_cbk_t reply;
     fuse_budget_t *budget; /* or NULL */
-    size_t charged;
+    fuse_area_t entry_area;
+    fuse_area_t start_area;
 } fuse_listing_t;
 
 static _Atomic size_t offered; /* bytes */
@@ -47,21 +47,12 @@ fuse_listing_new(fuse_fd_ctx_t *fdctx)
     return fdctx->listing;
 }
 
-static void
-fuse_listing_charge(fuse_listing_t *listing, size_t bytes)
-{
-    if (listing->budget)
-        listing->budget->listed += bytes - listing->charged;
-    listing->charged = bytes;
-}
-
 void
 fuse_listing_free(fuse_listing_t *listing)
 {
     if (listing) {
-        fuse_listing_charge(listing, 0);
-        free(listing->entries);
-        free(listing->starts);
+        fuse_area_free(&listing->entry_area);
+        fuse_area_free(&listing->start_area);
         free(listing);
     }
 }
@@ -113,22 +104,28 @@ fuse_offset_for(fuse_listing_t *listing, const char *name, size_t length)
 static int
 fuse_listing_grow(fuse_listing_t *listing, size_t bytes)
 {
-    size_t room = 2 * listing->room + 4096;
+    size_t room = listing->entry_area.size;
     size_t buckets = 2 * listing->buckets + 63;
-    void *larger = NULL;
+    fuse_area_t larger;
 
-    if (listing->size + bytes > listing->room) {
-        if (!(larger = realloc(listing->entries, room)))
+    if (listing->size + bytes > room) {
+        larger = fuse_area_new(listing->budget, 2 * room + bytes + 512);
+        if (!larger.start)
             return -ENOMEM;
-        listing->entries = larger;
-        listing->room = room;
+        if (listing->size)
+            memcpy(larger.start, listing->entries, listing->size);
+        fuse_area_free(&listing->entry_area);
+        listing->entry_area = larger;
+        listing->entries = larger.start;
     }
     if (2 * listing->count < listing->buckets)
         return 0;
-    if (!(larger = calloc(buckets, sizeof(*listing->starts))))
+    larger = fuse_area_new(listing->budget, buckets * sizeof(*listing->starts));
+    if (!larger.start)
         return -ENOMEM;
-    free(listing->starts);
-    listing->starts = larger;
+    fuse_area_free(&listing->start_area);
+    listing->start_area = larger;
+    listing->starts = larger.start;
     listing->buckets = buckets;
     EACH_ENTRY(entry, listing->entries, listing->entries + listing->size)
     {
@@ -151,9 +148,6 @@ fuse_listing_add(fuse_listing_t *listing, struct fuse_dirent *entry,
     *fuse_bucket_of(listing, entry->off) = start + 1;
     listing->size += FUSE_DIRENT_SIZE(entry);
     listing->count++;
-    /* The unused room is untouched, and takes no memory. */
-    fuse_listing_charge(
-        listing, listing->size + listing->buckets * sizeof(*listing->starts));
     return 0;
 }
 
