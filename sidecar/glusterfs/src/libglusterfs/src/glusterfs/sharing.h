@@ -103,10 +103,17 @@ typedef struct {
     uint32_t age;
 } gf_lost_name_t;
 
-/* In that request, a gf_scopes_t: where the client caches the names of folders.
- * A scope is a claim's hash. It watches those for GF_RECALL_MS from now.
- * A client of 0.3.0 cannot be recalled, and watches for GF_WATCH_MS. Its reply
- * has the scopes that others watch, and its renames wait there that long. */
+/* In the reply to a request that makes a name: another client has lately taken
+ * a name out of that folder. protocol/client passes it to mount/fuse as an
+ * event, because the translators between them merge replies. */
+#define GF_CONTENDED "glusterfs.contended"
+#define GF_EVENT_CONTENDED 0x636f6e74
+
+/* In a request for news, a gf_scopes_t: where the client caches the names of
+ * folders. A scope is a claim's hash. It watches those for GF_RECALL_MS from
+ * now. A client of 0.3.0 cannot be recalled, and watches for GF_WATCH_MS. Its
+ * reply has the scopes that others watch, and its renames wait there that long.
+ */
 #define GF_WATCHED "watched"
 #define GF_RECALL_MS 2000
 #define GF_WATCH_MS 100

@@ -134,25 +134,69 @@ fuse_await_callers(uint64_t nodeid)
     pthread_mutex_unlock(&mutex);
 }
 
-/* Whether a lookup's ESTALE is known to reach the application. The kernel
- * repeats no mkdir() or its like, and an open() only once. It blocks. */
-gf_boolean_t
-fuse_caller_cannot_retry(fuse_state_t *state)
+/* -- the system call behind a request. These functions block. */
+
+typedef struct {
+    long number; /* -1 if it is unknown */
+    unsigned long arguments[3];
+} fuse_call_t;
+
+static fuse_call_t
+fuse_call_of(fuse_state_t *state)
 {
     fuse_private_t *priv = state->this->private;
     uint64_t deadline = gf_now_ns() + SLACK;
-    char text[64];
+    fuse_call_t call = {-1};
+    char text[128];
 
     if (priv->proto_minor < LINUX_5_10)
-        return _gf_false;
+        return call;
     /* The call shows once the thread sleeps. */
     while (
         strstr(fuse_read_proc(state->finh->pid, "syscall", text, sizeof(text)),
                "running") &&
         gf_now_ns() < deadline)
         gf_nanosleep(PROGRESS);
+    sscanf(text, "%ld %lx %lx %lx", &call.number, &call.arguments[0],
+           &call.arguments[1], &call.arguments[2]);
+    return call;
+}
 
-    switch (atoi(text)) {
+/* Whether the call is known to lock no folder. */
+gf_boolean_t
+fuse_caller_only_looks(fuse_state_t *state)
+{
+    fuse_call_t call = fuse_call_of(state);
+
+    switch (call.number) {
+#ifdef SYS_open
+        case SYS_open:
+            return !(call.arguments[1] & O_CREAT);
+        case SYS_access:
+        case SYS_lstat:
+        case SYS_readlink:
+        case SYS_stat:
+#endif
+        case SYS_chdir:
+        case SYS_execve:
+        case SYS_faccessat:
+        case SYS_faccessat2:
+        case SYS_newfstatat:
+        case SYS_readlinkat:
+        case SYS_statx:
+            return _gf_true;
+        case SYS_openat:
+            return !(call.arguments[2] & O_CREAT);
+    }
+    return _gf_false;
+}
+
+/* Whether a lookup's ESTALE is known to reach the application. The kernel
+ * repeats no mkdir() or its like, and an open() only once. */
+gf_boolean_t
+fuse_caller_cannot_retry(fuse_state_t *state)
+{
+    switch (fuse_call_of(state).number) {
 #ifdef SYS_mkdir
         case SYS_link:
         case SYS_mkdir:

@@ -295,6 +295,14 @@ fuse_stamp(struct iatt *attr)
     return GF_HAS_WRITE_TIME(attr) ? fuse_digest(&more) | 2 : 1;
 }
 
+/* Whether the kernel may not cache the folder's attributes that it is about to
+ * get, so that the next walk through it sends a request. */
+gf_boolean_t
+fuse_walks_must_ask(fuse_state_t *state, uint64_t folder)
+{
+    return fuse_retry_passes(state, folder) || fuse_folder_is_guarded(folder);
+}
+
 /* Returns for how many seconds the kernel may cache the attributes. Replaces
  * them if a check has overtaken a request that only reads. */
 double
@@ -320,7 +328,7 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
         }
     }
     if (IA_ISDIR(inode->ia_type) &&
-        fuse_retry_passes(state, inode_to_fuse_nodeid(inode)))
+        fuse_walks_must_ask(state, inode_to_fuse_nodeid(inode)))
         return 0;
     if (!IA_ISREG(inode->ia_type))
         return priv->attribute_timeout;

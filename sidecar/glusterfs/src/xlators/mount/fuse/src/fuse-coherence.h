@@ -40,6 +40,10 @@ gf_boolean_t
 fuse_names_are_expired(int scope, uint64_t time, uint64_t nodeid);
 gf_scopes_t
 fuse_expiring_scopes(void);
+void
+fuse_guard_lost_names(xlator_t *this, int scope);
+gf_boolean_t
+fuse_folder_is_guarded(uint64_t nodeid);
 
 /* fuse-news.c */
 uint64_t
@@ -124,6 +128,8 @@ uint64_t
 fuse_digest(struct iatt *attr);
 uint64_t
 fuse_stamp(struct iatt *attr);
+gf_boolean_t
+fuse_walks_must_ask(fuse_state_t *state, uint64_t folder);
 double
 fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 gf_boolean_t
@@ -205,9 +211,23 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr);
 void
 fuse_note_refusal(uint32_t thread);
 gf_boolean_t
+fuse_has_news(fuse_state_t *state);
+gf_boolean_t
 fuse_checks_path(fuse_state_t *state);
 void
 fuse_finish_lock(fuse_state_t *state);
+
+/* fuse-lock-names.c */
+void
+fuse_note_contended(void);
+gf_boolean_t
+fuse_may_follow_holder(fuse_state_t *state);
+gf_boolean_t
+fuse_follow_holder(fuse_state_t *state, struct _call_stub *reply);
+gf_boolean_t
+fuse_meets_guard(fuse_state_t *state);
+gf_boolean_t
+fuse_await_guard(fuse_state_t *state, struct _call_stub *reply);
 
 /* fuse-rename-lock.c */
 gf_boolean_t

@@ -22,7 +22,8 @@ typedef struct {
     gf_boolean_t is_folder;
     int scope;
     uint64_t learned;
-    uint64_t until; /* when it expires by itself */
+    uint64_t until;   /* when it expires by itself */
+    uint64_t guarded; /* when its folder's attributes were dropped, or 0 */
     uint64_t parent;
     char name[];
 } fuse_expiry_t;
@@ -31,6 +32,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list_head expiries = {&expiries, &expiries};
 /* By gf_entry_hash(). An answer that is under way has no node yet. */
 static uint64_t lost[PLACES];
+static _Atomic int guards; /* how many expiries are guarded */
 static void (*on_folder_expired)(xlator_t *this);
 
 void
@@ -61,6 +63,7 @@ fuse_expiry_run(xlator_t *this, fuse_job_t *job)
     fuse_expire_dentry(this, expiry->parent, expiry->name);
     pthread_mutex_lock(&mutex);
     list_del(&expiry->list);
+    guards -= expiry->guarded != 0;
     pthread_mutex_unlock(&mutex);
     if (expiry->is_folder)
         on_folder_expired(this);
@@ -176,4 +179,60 @@ fuse_expiring_scopes(void)
     }
     pthread_mutex_unlock(&mutex);
     return scopes;
+}
+
+/* -- guards: see fuse-lock-names.c */
+
+/* Guards the lost names of one folder that has no guard from that time on.
+ * Returns its node ID, or 0. */
+static uint64_t
+fuse_guard_next_folder(int scope, uint64_t time)
+{
+    fuse_expiry_t *expiry = NULL;
+    uint64_t folder = 0;
+
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(expiry, &expiries, list)
+    {
+        if (expiry->scope != scope || expiry->guarded >= time ||
+            expiry->learned > time || (folder && expiry->parent != folder))
+            continue;
+        folder = expiry->parent;
+        guards += !expiry->guarded;
+        expiry->guarded = time;
+    }
+    pthread_mutex_unlock(&mutex);
+    return folder;
+}
+
+void
+fuse_guard_lost_names(xlator_t *this, int scope)
+{
+    uint64_t now = gf_now_ns();
+    uint64_t folder = 0;
+
+    while ((folder = fuse_guard_next_folder(scope, now)))
+        fuse_drop_attr(this, folder);
+}
+
+/* The kernel may not cache the attributes of such a folder. */
+gf_boolean_t
+fuse_folder_is_guarded(uint64_t nodeid)
+{
+    gf_boolean_t is_guarded = _gf_false;
+    fuse_expiry_t *expiry = NULL;
+    uint64_t now = gf_now_ns();
+
+    if (!guards)
+        return _gf_false;
+    pthread_mutex_lock(&mutex);
+    list_for_each_entry(expiry, &expiries, list)
+    {
+        is_guarded = expiry->guarded && expiry->parent == nodeid &&
+                     now < expiry->until;
+        if (is_guarded)
+            break;
+    }
+    pthread_mutex_unlock(&mutex);
+    return is_guarded;
 }

@@ -188,7 +188,8 @@ fuse_name_victim(fuse_state_t *state)
 
 /* -- requests by path */
 
-static gf_boolean_t
+/* For fuse_wait(): since state->wait.since. */
+gf_boolean_t
 fuse_has_news(fuse_state_t *state)
 {
     return fuse_news_are_from(state->this, state->wait.since);

@@ -211,6 +211,8 @@ fuse_await_callers(uint64_t nodeid);
 gf_boolean_t
 fuse_is_runnable(uint32_t thread);
 gf_boolean_t
+fuse_caller_only_looks(fuse_state_t *state);
+gf_boolean_t
 fuse_caller_cannot_retry(fuse_state_t *state);
 
 /* fuse-requests.c */

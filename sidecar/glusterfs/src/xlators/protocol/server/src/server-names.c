@@ -16,6 +16,7 @@
 #include "server-helpers.h"
 
 #define RING 8192
+#define PLACES 4096
 
 typedef struct {
     uint64_t client;
@@ -32,11 +33,21 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static loss_t ring[RING];
 static uint64_t next;
 static uint64_t overwritten; /* the time of the last loss to leave the ring */
+/* By folder: its latest loss, and the latest by another client than that. */
+static stamp_t folders[PLACES][2];
+static dict_t *only_contended; /* for replies without xdata */
+
+static stamp_t *
+server_losses_in(inode_t *folder)
+{
+    return folders[gf_entry_hash(folder->gfid, "") % PLACES];
+}
 
 /* Call it after an unlink, rmdir or rename, before the reply. */
 void
 server_names_note(call_frame_t *frame, loc_t *loc)
 {
+    stamp_t *latest = NULL;
     loss_t *loss = NULL;
     uint64_t position = 0;
 
@@ -50,11 +61,46 @@ server_names_note(call_frame_t *frame, loc_t *loc)
     gf_uuid_copy(loss->gfid, loc->inode->gfid);
     loss->name = gf_entry_hash(loc->parent->gfid, loc->name);
     loss->by = (stamp_t){server_client_of(frame), server_now_ms()};
+    latest = server_losses_in(loc->parent);
+    if (latest[0].client != loss->by.client)
+        latest[1] = latest[0];
+    latest[0] = loss->by;
     position = next;
     pthread_mutex_unlock(&mutex);
 
     if (frame->root->op == GF_FOP_RENAME && IA_ISDIR(loc->inode->ia_type))
         server_folder_renamed(frame, position);
+}
+
+static gf_boolean_t
+__server_is_contended(inode_t *folder, stamp_t asker)
+{
+    stamp_t *latest = folder ? server_losses_in(folder) : NULL;
+
+    return latest && asker.time < latest[latest->client == asker.client].time +
+                                      GF_NAMES_MOST_MS;
+}
+
+/* Returns the xdata for the reply to a request that makes a name, with
+ * GF_CONTENDED if that applies. The caller gets no reference. */
+dict_t *
+server_names_hint(call_frame_t *frame, dict_t *xdata)
+{
+    server_state_t *state = CALL_STATE(frame);
+    stamp_t asker = {server_client_of(frame), server_now_ms()};
+
+    pthread_mutex_lock(&mutex);
+    if (__server_is_contended(state->loc.parent, asker) ||
+        __server_is_contended(state->loc2.parent, asker)) {
+        if (!xdata)
+            xdata = only_contended = only_contended ?: dict_new();
+        if (!xdata || (!dict_get_sizen(xdata, GF_CONTENDED) &&
+                       dict_set_int8(xdata, GF_CONTENDED, 1)))
+            gf_log(frame->this->name, GF_LOG_WARNING,
+                   "no memory to tell a client that its names may be stale");
+    }
+    pthread_mutex_unlock(&mutex);
+    return xdata;
 }
 
 /* Adds the losses from `position` on. Returns 0, or not 0 without memory. */
