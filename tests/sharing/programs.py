@@ -298,6 +298,16 @@ def fill_mapping(name, size):
     _KEPT[name].write(b"x" * size)
 
 
+def take_jobs(queue, taken):
+    jobs = []
+    while names := os.listdir(queue):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                os.rename(f"{queue}/{name}", f"{taken}/{name}")
+                jobs.append(name)
+    return jobs
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

@@ -191,6 +191,20 @@ fuse_caller_only_looks(fuse_state_t *state)
     return _gf_false;
 }
 
+gf_boolean_t
+fuse_caller_renames(fuse_state_t *state)
+{
+    switch (fuse_call_of(state).number) {
+#ifdef SYS_rename
+        case SYS_rename:
+#endif
+        case SYS_renameat:
+        case SYS_renameat2:
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
 /* Whether a lookup's ESTALE is known to reach the application. The kernel
  * repeats no mkdir() or its like, and an open() only once. */
 gf_boolean_t

@@ -78,6 +78,9 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
 
     WITH_NODE(node, state->this, inode)
     {
+        node->name_time = now;
+        if (node->name && !fuse_node_has_name(node, parent, name))
+            node->second_name_time = now;
         if (IA_ISREG(inode->ia_type) && fuse_dentry_is_cached(node, now) &&
             !fuse_node_has_name(node, parent, name))
             continue;
@@ -132,6 +135,9 @@ fuse_name_changed(fuse_state_t *state, loc_t *old, loc_t *new)
     WITH_NODE(node, state->this, old->inode)
     {
         node->is_removed = !new && IA_ISDIR(old->inode->ia_type);
+        /* The kernel may note the new ctime and link count in the twin. */
+        if (node->had_twin)
+            fuse_drop_attr(state->this, inode_to_fuse_nodeid(old->inode));
         if (!fuse_node_has_name(node, old->parent, old->name))
             continue;
 

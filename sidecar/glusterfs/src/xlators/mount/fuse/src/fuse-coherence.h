@@ -15,6 +15,8 @@
 #include "fuse-claims.h"
 
 #define LEASE_SECONDS 300
+/* How long a walk may take, with its wait for the lock of a busy folder. */
+#define WALK_TIME (10 * (uint64_t)GF_SEC_IN_NS)
 
 typedef struct {
     uint64_t heard; /* the bricks have reported all changes before this */
@@ -228,6 +230,18 @@ gf_boolean_t
 fuse_meets_guard(fuse_state_t *state);
 gf_boolean_t
 fuse_await_guard(fuse_state_t *state, struct _call_stub *reply);
+
+/* fuse-twins.c */
+gf_boolean_t
+fuse_may_need_twin(fuse_state_t *state, struct iatt *attr);
+gf_boolean_t
+fuse_consider_twin(fuse_state_t *state, struct _call_stub *reply);
+uint64_t
+fuse_twin_looked_up(fuse_state_t *state, inode_t *inode, struct iatt *attr);
+
+/* fuse-raced-names.c */
+gf_boolean_t
+fuse_renames_to_itself(fuse_state_t *state);
 
 /* fuse-rename-lock.c */
 gf_boolean_t

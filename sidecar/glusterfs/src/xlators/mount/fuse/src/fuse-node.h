@@ -77,6 +77,11 @@ typedef struct fuse_node {
     /* Path walks that began before this may have come by a lost name. */
     uint64_t stale_entry_time;
 
+    /* -- fuse-twins.c and fuse-coherence.c */
+    uint64_t name_time;        /* when the kernel was last told any name */
+    uint64_t second_name_time; /* and another one than `name` */
+    gf_boolean_t had_twin;
+
     /* -- fuse-recalls.c: until then, the kernel caches no subfolder's name. */
     uint64_t contention_expiry;
 

@@ -17,9 +17,6 @@
 
 #include "fuse-coherence.h"
 
-/* How long a walk may take, with its wait for the lock of a busy folder. */
-#define WALK_TIME (10 * (uint64_t)GF_SEC_IN_NS)
-
 typedef struct {
     struct list_head list;
     uint32_t thread;

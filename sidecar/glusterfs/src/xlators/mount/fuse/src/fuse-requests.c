@@ -111,6 +111,7 @@ fuse_read_request(xlator_t *this, struct iovec *parts, struct iobuf **payload)
     size = sys_readv(priv->fd, places, 3);
 
     memcpy(finh, places[0].iov_base, places[0].iov_len);
+    finh->nodeid = FUSE_REAL_NODE(finh->nodeid);
     finh->padding = size > 0 && fuse_needs_answer(finh) ? number : 0;
     pthread_mutex_lock(&mutex);
     list_del(&reader.list);

@@ -31,6 +31,10 @@
 #define FUSE_MOST_LOCKS (1 << 20)
 #define FUSE_MOST_LISTED (1 << 30) /* bytes */
 
+/* The kernel's node IDs can have more bits: see fuse-twins.c. */
+#define FUSE_TWIN_SHIFT 32
+#define FUSE_REAL_NODE(id) ((id) & ((1ULL << FUSE_TWIN_SHIFT) - 1))
+
 #define FUSE_MOST_PAYLOAD (1 << 20)
 
 typedef struct {
@@ -212,6 +216,8 @@ gf_boolean_t
 fuse_is_runnable(uint32_t thread);
 gf_boolean_t
 fuse_caller_only_looks(fuse_state_t *state);
+gf_boolean_t
+fuse_caller_renames(fuse_state_t *state);
 gf_boolean_t
 fuse_caller_cannot_retry(fuse_state_t *state);
 
