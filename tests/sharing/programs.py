@@ -308,6 +308,36 @@ def take_jobs(queue, taken):
     return jobs
 
 
+def send_until(name, last):
+    """Follows a file by sendfile. Returns how many zeros it has got."""
+    fd, (source, sink), text = os.open(name, os.O_RDONLY), os.pipe(), b""
+    while not text.endswith(last.encode()) and b"\0" not in text:
+        os.fstat(fd)
+        if sent := os.sendfile(sink, fd, len(text), 32 << 10):
+            text += os.read(source, sent)
+    return text.count(0)
+
+
+def rewrite(name, sizes):
+    for size in sizes:
+        Path(name).write_bytes(b"x" * size)
+
+
+def count_padded_reads(name):
+    padded = 0
+    while not (content := Path(name).read_bytes()).startswith(b"end"):
+        padded += 0 in content
+    return padded
+
+
+def grow_until_it_exists(names, last):
+    fds = [os.open(name, os.O_WRONLY | os.O_APPEND) for name in names]
+    while not exists(last):
+        for fd in fds:
+            os.write(fd, b"x")
+            os.close(os.dup(fd))
+
+
 if __name__ == "__main__":
     os.makedirs(sys.argv[1], exist_ok=True)
     os.chdir(sys.argv[1])

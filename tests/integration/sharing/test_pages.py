@@ -5,7 +5,9 @@ import os
 import pytest
 
 from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import PLACE, held_mount
 from tests.integration.sharing.pools import CLIENTS, shared_volume, start  # noqa: F401
+from tests.sharing import remote
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 A, B = CLIENTS
@@ -37,3 +39,47 @@ def test_inode_numbers_fit_a_signed_integer(pool, start):  # noqa: F811
     numbers = "import os; print(next(os.scandir()).inode(), os.stat('f').st_ino)"
     listed, found = pool.shell(B, f'cd /m/{start.name}; python3 -c "{numbers}"').split()
     assert int(listed) == int(found) < 1 << 63
+
+
+def test_sendfile_gives_no_zeros_from_a_growing_log(start):  # noqa: F811
+    writer, readers = start(0), [start(1) for _ in range(3)]
+    log = writer.call("open", "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    writer.each([("pwrite", log, "first\n"), ("call", "fsync", log)])
+    for reader in readers:
+        reader.begin("send_until", "log", "end\n")
+    for text in [*["a line\n"] * 1500, "end\n"]:
+        writer.each([("pwrite", log, text), ("call", "close", writer.call("dup", log))])
+    assert [reader.end() for reader in readers] == [0, 0, 0]
+
+
+def test_readers_get_no_zeros_from_a_file_that_is_rewritten_again_and_again(start):  # noqa: F811
+    writer, readers = start(0), [start(1) for _ in range(3)]
+    for size in (300_000, 200_000):
+        writer.rewrite("f", [size])
+        readers[0].read("f")
+    for reader in readers:
+        reader.begin("count_padded_reads", "f")
+    writer.rewrite("f", [*(1 + turn * 77_777 % 300_000 for turn in range(400))])
+    writer.write("f", "end")
+    assert [reader.end() for reader in readers] == [0, 0, 0]
+
+
+def test_a_crash_keeps_the_length_that_the_kernel_knows(pool, start):  # noqa: F811
+    writer, names = start(0), [str(number) for number in range(10)]
+    with (
+        held_mount(pool, B) as holder,
+        remote.applications([pool.enter(B)], f"{PLACE}/{start.name}") as start_held,
+    ):
+        reader = start_held(0)
+        writer.each([("rewrite", name, [400_000]) for name in names])
+        fds = [reader.call("open", name, os.O_RDONLY) for name in names]
+        writer.each([("call", "truncate", name, 70_000) for name in names])
+        writer.begin("grow_until_it_exists", names, "stop")
+        try:
+            assert holder.crash() is None
+            for fd in fds:
+                reader.lock("flock", fd, "LOCK_SH")
+                assert reader.stat(fd)["size"] < 400_000
+        finally:
+            reader.write("stop", "")
+            writer.end()

@@ -24,7 +24,7 @@
  * another one changes it. */
 #define GF_CREATORS_VERSION 1
 
-/* In that reply: another client appends to the file. */
+/* In that reply: another client appends to the file, or truncates it. */
 #define GF_FOREIGN_APPENDS "glusterfs.foreign-appends"
 
 /* In that reply: no copy is known to be right. */

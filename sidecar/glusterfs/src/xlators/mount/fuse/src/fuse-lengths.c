@@ -126,6 +126,7 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
         node->growth.time = gf_now_ns();
     node->i_size = length;
     node->growth.length = 0;
+    fuse_node_save_size(node);
 }
 
 /* Returns whether state->drop.length must wait for a pin. The next pin raises
@@ -193,6 +194,7 @@ fuse_contents_changed(fuse_state_t *state, off_t end)
         if (end > node->i_size) {
             node->i_size = end;
             node->growth.time = gf_now_ns();
+            fuse_node_save_size(node);
         }
         node->was_changed = _gf_true;
     }

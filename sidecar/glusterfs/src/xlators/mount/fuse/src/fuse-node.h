@@ -221,6 +221,8 @@ gf_boolean_t
 fuse_name_has_other_node(uint64_t parent, const char *name, uuid_t gfid);
 void
 fuse_node_save(fuse_node_t *node);
+void
+fuse_node_save_size(fuse_node_t *node);
 int
 fuse_nodes_inherit(xlator_t *this, inode_table_t *table);
 

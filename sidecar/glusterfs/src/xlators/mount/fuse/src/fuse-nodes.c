@@ -191,6 +191,7 @@ fuse_node_looked_up(xlator_t *this, inode_t *inode)
                               FUSE_MOST_NODES);
         fuse_session->nodes[id] = (fuse_node_record_t){.type = inode->ia_type};
         gf_uuid_copy(fuse_session->nodes[id].gfid, inode->gfid);
+        fuse_session->sizes[id] = 0;
         by_id[node->index.id = id] = node;
     }
     fuse_session->nodes[id].lookups++;
@@ -319,6 +320,19 @@ fuse_node_save(fuse_node_t *node)
     pthread_mutex_unlock(&mutex);
 }
 
+/* The same for its size. A successor that lacks it would take each length for a
+ * growth, and the kernel would never learn a shorter one. */
+void
+fuse_node_save_size(fuse_node_t *node)
+{
+    pthread_mutex_lock(&mutex);
+    if (node->index.id)
+        fuse_session->sizes[node->index.id] = node->is_size_valid
+                                                  ? node->i_size + 1
+                                                  : 0;
+    pthread_mutex_unlock(&mutex);
+}
+
 /* The kernel may have cached anything about it. */
 static int
 fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
@@ -347,6 +361,8 @@ fuse_node_inherit(xlator_t *this, inode_table_t *table, uint64_t id)
         node->entry_expiry = now + fuse_nanoseconds(priv->entry_timeout);
         node->attr_expiry = now + fuse_nanoseconds(priv->attribute_timeout);
         node->has_pages = node->was_read = _gf_true;
+        node->is_size_valid = fuse_session->sizes[id] != 0;
+        node->i_size = fuse_session->sizes[id] - node->is_size_valid;
     }
     inode_unref(inode);
     inode_unref(blank);

@@ -22,8 +22,7 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
     WITH_NODE(node, this, inode)
     {
         fdctx->opened = inode_ref(inode);
-        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY &&
-                             !fdctx->is_direct;
+        fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY;
         node->readers += fdctx->reads_pages;
         if (fdctx->reads_pages)
             fuse_watch_reader(node, inode);
@@ -130,7 +129,8 @@ fuse_was_locked(fuse_state_t *state)
 
 /* Through the page cache, the kernel cuts an append at the end of a page, and
  * keeps it where the file ended as far as it knows. A reader can see the zeros
- * after that end while the kernel learns of a new one. */
+ * after that end while the kernel learns of a new one, or after a truncation.
+ */
 gf_boolean_t
 fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
 {
@@ -148,11 +148,15 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
                                  attr->ia_prot.sgid)
         return _gf_false;
 
+    fdctx->is_direct = 1;
+    /* sendfile() reads pages even through a direct descriptor. Only a lone
+     * appender is not counted, or each of its writes would drop pages. */
+    if (state->check.foreign_appends)
+        return _gf_true;
     WITH_NODE(node, state->this, fdctx->opened)
     {
         node->readers -= fdctx->reads_pages;
         fdctx->reads_pages = 0;
     }
-    fdctx->is_direct = 1;
     return _gf_true;
 }

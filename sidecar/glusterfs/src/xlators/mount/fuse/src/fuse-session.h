@@ -29,7 +29,7 @@
 #define FUSE_MOST_HANDLES (1 << 22)
 #define FUSE_MOST_NODES (1 << 23)
 #define FUSE_MOST_LOCKS (1 << 20)
-#define FUSE_MOST_LISTED (1 << 30) /* bytes */
+#define FUSE_MOST_LISTED ((1 << 30) - 8 * FUSE_MOST_NODES) /* bytes */
 
 /* The kernel's node IDs can have more bits: see fuse-twins.c. */
 #define FUSE_TWIN_SHIFT 32
@@ -136,6 +136,10 @@ typedef struct {
     /* Only in an offer. */
     fuse_lock_record_t locks[FUSE_MOST_LOCKS];
     char listings[FUSE_MOST_LISTED];
+
+    /* By node: the kernel's size plus 1, or 0 if it is unknown. To 0.4.0, this
+     * is the end of the listings. */
+    uint64_t sizes[FUSE_MOST_NODES];
 } fuse_session_t;
 
 _Static_assert(sizeof(fuse_session_t) == 4135587840,

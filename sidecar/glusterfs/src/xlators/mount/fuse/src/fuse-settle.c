@@ -167,6 +167,7 @@ fuse_settle_dropped(fuse_state_t *state)
             node->i_size = max(node->i_size, state->drop.length);
             node->short_read_end = max(node->short_read_end,
                                        state->drop.length);
+            fuse_node_save_size(node);
         }
         if (state->drop.pages_from != 0)
             continue;

@@ -95,6 +95,10 @@ posix_contents_changed(call_frame_t *frame, xlator_t *this, inode_t *inode)
     }
     version->latest = posix_next_version();
     UNLOCK(&inode->lock);
+    /* A reader's kernel would pad a file that shrinks with zeros, too. */
+    if (client != NOBODY && (frame->root->op == GF_FOP_TRUNCATE ||
+                             frame->root->op == GF_FOP_FTRUNCATE))
+        posix_note_appender(frame, this, inode);
 }
 
 void
