@@ -54,7 +54,7 @@ afr_file_unlock(afr_cached_lock_t *cached, int child, int8_t locks)
         dict_unref(xdata);
 }
 
-void
+static void
 afr_file_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
 {
     int i = 0;
@@ -66,6 +66,11 @@ afr_file_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
                             is_lent ? GF_LOCKS_OF_AFR : GF_LOCKS_OF_FILE);
     }
 }
+
+const afr_cached_kind_t afr_cached_file = {
+    .send = afr_attr_send,
+    .release = afr_file_release,
+};
 
 /* -- transactions */
 

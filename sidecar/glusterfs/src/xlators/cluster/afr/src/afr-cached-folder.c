@@ -20,6 +20,9 @@
 #define NEW (60 * (uint64_t)GF_SEC_IN_NS)
 /* The lock and the names cost as much as three lookups. */
 #define MANY_SEARCHES 4
+/* A brick takes the lock from a client that it has not heard from for seconds,
+ * and cannot tell it so. Hence all must have answered in this time. */
+#define RECENTLY (4 * (uint64_t)GF_SEC_IN_NS / 10)
 
 static gf_boolean_t
 afr_is_within(uint64_t time, uint64_t age)
@@ -52,12 +55,30 @@ afr_folder_unlock_cbk(call_frame_t *owner, void *cookie, xlator_t *this,
     return 0;
 }
 
-void
-afr_folder_release(afr_cached_lock_t *cached)
+static void
+afr_folder_release(afr_cached_lock_t *cached, gf_boolean_t is_lent)
 {
     afr_folder_wind(cached, cached->locked, ENTRYLK_UNLOCK,
                     afr_folder_unlock_cbk, NULL);
 }
+
+static void
+afr_folder_released(afr_cached_lock_t *cached)
+{
+    pthread_mutex_lock(&afr_cached_mutex);
+    __afr_names_unref(cached->names);
+    pthread_mutex_unlock(&afr_cached_mutex);
+
+    if (cached->taker) {
+        afr_folder_unreserve(cached->taker->local, cached->taker->this);
+        afr_lock(cached->taker, cached->taker->this);
+    }
+}
+
+const afr_cached_kind_t afr_cached_folder = {
+    .release = afr_folder_release,
+    .released = afr_folder_released,
+};
 
 static int
 afr_folder_lock_cbk(call_frame_t *owner, void *child, xlator_t *this,
@@ -110,7 +131,7 @@ afr_folder_lock_cbk(call_frame_t *owner, void *child, xlator_t *this,
 }
 
 /* The transaction `taker` goes on after the answers. It may be NULL. */
-void
+static void
 afr_folder_take(afr_cached_lock_t *cached, call_frame_t *taker)
 {
     xlator_t *this = cached->owner->this;
@@ -228,7 +249,7 @@ __afr_folder_is_busy(afr_inode_ctx_t *ctx, gf_boolean_t is_subfolder_busy)
 
 /* For the lookup of an unknown name. Returns a lock to take beside it, if this
  * client has made the folder. Mere readers keep nobody out. */
-afr_cached_lock_t *
+static afr_cached_lock_t *
 __afr_folder_searched(call_frame_t *frame, afr_inode_ctx_t *ctx,
                       inode_t *folder)
 {
@@ -239,7 +260,7 @@ __afr_folder_searched(call_frame_t *frame, afr_inode_ctx_t *ctx,
     ctx->cached.used = gf_now_ns();
     if (++ctx->cached.searches < MANY_SEARCHES || !afr_may_cache(frame))
         return NULL;
-    return __afr_cached_new(frame, ctx, folder);
+    return __afr_cached_new(frame, ctx, folder, &afr_cached_folder);
 }
 
 gf_boolean_t
@@ -268,7 +289,7 @@ afr_folder_lock(call_frame_t *frame)
         } else if (cached) {
             cached->must_go = _gf_true;
         } else if (suffices && __afr_folder_is_busy(ctx, has_reserved)) {
-            taken = __afr_cached_new(frame, ctx, inode);
+            taken = __afr_cached_new(frame, ctx, inode, &afr_cached_folder);
         }
         ctx->cached.used = gf_now_ns();
         if (!suffices)
@@ -285,4 +306,40 @@ afr_folder_lock(call_frame_t *frame)
     else
         afr_cached_use(frame);
     return _gf_true;
+}
+
+/* Whether no copy has the name that this lookup asks for. */
+gf_boolean_t
+afr_folder_lacks(call_frame_t *frame, xlator_t *this)
+{
+    afr_private_t *priv = this->private;
+    afr_local_t *local = frame->local;
+    afr_inode_ctx_t *ctx = afr_cached_enter(this, local->loc.parent);
+    afr_cached_lock_t *cached = NULL;
+    afr_cached_lock_t *taken = NULL;
+    afr_names_t *fresh = NULL;
+    gf_boolean_t lacks = _gf_false;
+
+    if (!ctx)
+        return _gf_false;
+
+    cached = __afr_cached_holds(ctx->cached.lock) ? ctx->cached.lock : NULL;
+    if (cached && cached->names) {
+        /* A brick has another error for a name that is too long. */
+        lacks = gf_now_ns() < priv->cached.answered + RECENTLY &&
+                strlen(local->loc.name) <= NAME_MAX &&
+                !__afr_names_may_have(cached->names,
+                                      gf_name_hash(local->loc.name));
+    } else if (cached && gf_uuid_is_null(local->inode->gfid)) {
+        fresh = cached->names = __afr_names_new(cached, priv->child_count);
+    } else if (!ctx->cached.lock && gf_uuid_is_null(local->inode->gfid)) {
+        taken = __afr_folder_searched(frame, ctx, local->loc.parent);
+    }
+    afr_cached_leave(NULL);
+
+    if (taken)
+        afr_folder_take(taken, NULL);
+    if (fresh)
+        afr_names_ask(this, fresh, local->loc.parent);
+    return lacks;
 }

@@ -69,13 +69,10 @@ afr_cached_release_answered(afr_cached_lock_t *cached)
     pthread_mutex_lock(&afr_cached_mutex);
     list_del(&cached->list);
     cached->ctx->cached.lock = NULL;
-    __afr_names_unref(cached->names);
     pthread_mutex_unlock(&afr_cached_mutex);
 
-    if (cached->taker) {
-        afr_folder_unreserve(cached->taker->local, cached->taker->this);
-        afr_lock(cached->taker, cached->taker->this);
-    }
+    if (cached->kind->released)
+        cached->kind->released(cached);
     afr_resume_all(&cached->waiters);
     cached->owner->local = NULL;
     STACK_DESTROY(cached->owner->root);
@@ -108,13 +105,10 @@ afr_cached_leave(afr_cached_lock_t *cached)
     pthread_mutex_unlock(&afr_cached_mutex);
 
     if (valid)
-        afr_attr_send(cached, valid);
+        cached->kind->send(cached, valid);
     if (!releases)
         return;
-    if (cached->fd)
-        afr_file_release(cached, is_lent);
-    else
-        afr_folder_release(cached);
+    cached->kind->release(cached, is_lent);
     afr_cached_release_answered(cached);
 }
 
@@ -243,7 +237,8 @@ afr_may_cache(call_frame_t *frame)
 }
 
 afr_cached_lock_t *
-__afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode)
+__afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode,
+                 const afr_cached_kind_t *kind)
 {
     afr_private_t *priv = frame->this->private;
     afr_local_t *local = frame->local;
@@ -260,6 +255,7 @@ __afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode)
     INIT_LIST_HEAD(&cached->waiters);
     cached->owner->local = cached;
     cached->event_generation = local->event_generation;
+    cached->kind = kind;
     cached->ctx = ctx;
     cached->loc.inode = inode_ref(inode);
     gf_uuid_copy(cached->loc.gfid, inode->gfid);
@@ -267,76 +263,7 @@ __afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode)
     return ctx->cached.lock = cached;
 }
 
-/* Without optimistic-change-log, a close syncs the file and clears its mark. */
-static gf_boolean_t
-afr_keeps_new_entry(call_frame_t *frame)
-{
-    afr_private_t *priv = frame->this->private;
-    afr_local_t *local = frame->local;
-
-    return afr_may_cache(frame) && frame->root->pid >= 0 &&
-           priv->cached.new_entries_in == local->event_generation &&
-           (local->op == GF_FOP_MKDIR ||
-            (local->op == GF_FOP_CREATE && priv->optimistic_change_log &&
-             local->pre_op_compat && (local->cont.create.flags & O_EXCL) &&
-             (local->cont.create.flags & O_ACCMODE) != O_RDONLY));
-}
-
-/* Asks the bricks to lock what the transaction creates. */
-static void
-afr_keep_new_entry(call_frame_t *frame)
-{
-    xlator_t *this = frame->this;
-    afr_local_t *local = frame->local;
-    afr_inode_ctx_t *ctx = NULL;
-    afr_cached_lock_t *cached = NULL;
-    uuid_t gfid;
-
-    if (dict_get_gfuuid(local->xdata_req, "gfid-req", &gfid) ||
-        inode_is_linked(local->inode) ||
-        !(ctx = afr_cached_enter(this, local->inode)))
-        return;
-
-    if (!ctx->cached.lock &&
-        (cached = __afr_cached_new(frame, ctx, local->inode))) {
-        gf_uuid_copy(cached->loc.gfid, gfid);
-        gf_uuid_copy(cached->loc.pargfid, local->parent->gfid);
-        gf_set_cached_owner(&cached->owner->root->lk_owner, gfid);
-        if (local->op == GF_FOP_CREATE)
-            cached->fd = fd_ref(local->cont.create.fd);
-        cached->must_go = dict_set_str(local->xdata_req, GF_LOCK_NEW,
-                                       this->name);
-        local->transaction.new_entry = cached;
-    }
-    afr_cached_leave(cached);
-}
-
-static void
-afr_new_entry_answered(afr_local_t *local, afr_private_t *priv)
-{
-    afr_cached_lock_t *cached = local->transaction.new_entry;
-    int i = 0;
-
-    local->transaction.new_entry = NULL;
-    for (i = 0; i < priv->child_count; i++) {
-        if (local->replies[i].valid && local->replies[i].xdata &&
-            dict_get_sizen(local->replies[i].xdata, GF_LOCK_NEW))
-            cached->locked |= 1ULL << i;
-    }
-
-    pthread_mutex_lock(&afr_cached_mutex);
-    cached->state = AFR_HELD;
-    cached->must_go |= local->op_ret < 0 ||
-                       cached->locked != AFR_ALL_CHILDREN(priv);
-    cached->ctx->cached.used = cached->ctx->cached.created = gf_now_ns();
-    if (cached->fd)
-        __afr_file_created(cached, local);
-    else
-        cached->names = __afr_names_new(cached, 0);
-    afr_cached_leave(cached);
-}
-
-/* -- transactions */
+/* -- using */
 
 void
 __afr_cached_add_user(afr_cached_lock_t *cached, afr_local_t *local)
@@ -355,79 +282,4 @@ afr_cached_use(call_frame_t *frame)
     memcpy(local->internal_lock.lockee[0].locked_nodes, local->child_up,
            priv->child_count);
     afr_changelog_pre_op(frame, frame->this);
-}
-
-/* Returns whether it has taken the transaction over. Otherwise the transaction
- * takes its own locks, and those that are in its way are going. */
-gf_boolean_t
-afr_cached_lock(call_frame_t *frame)
-{
-    afr_local_t *local = frame->local;
-
-    local->transaction.began = gf_now_ns();
-    afr_set_lk_owner(frame, frame->this, frame->root);
-    if (local->transaction.type == AFR_DATA_TRANSACTION ||
-        local->transaction.type == AFR_METADATA_TRANSACTION)
-        return afr_file_lock(frame);
-
-    if (afr_file_delays_names(frame))
-        return _gf_true;
-    if (afr_keeps_new_entry(frame))
-        afr_keep_new_entry(frame);
-    return afr_folder_lock(frame);
-}
-
-/* Call it before a transaction's answer, which the next request may follow. */
-void
-afr_cached_answered(afr_local_t *local, xlator_t *this)
-{
-    afr_private_t *priv = this->private;
-    afr_cached_lock_t *cached = local->transaction.cached;
-
-    if (local->transaction.is_answered ||
-        (!cached && !local->transaction.new_entry))
-        return;
-
-    pthread_mutex_lock(&afr_cached_mutex);
-    local->transaction.is_answered = _gf_true;
-    if (local->op_ret >= 0 && !AFR_TXN_MISSED_A_COPY(local, priv))
-        priv->cached.answered = max(priv->cached.answered,
-                                    local->transaction.began);
-    if (cached)
-        cached->ctx->cached.used = gf_now_ns();
-    if (cached && cached->fd)
-        __afr_attr_changed(cached, local);
-    pthread_mutex_unlock(&afr_cached_mutex);
-
-    if (local->transaction.new_entry)
-        afr_new_entry_answered(local, priv);
-}
-
-/* Call it when a transaction ends. */
-void
-afr_cached_unlock(afr_local_t *local, xlator_t *this)
-{
-    afr_private_t *priv = this->private;
-    afr_cached_lock_t *cached = local->transaction.cached;
-    int i = 0;
-
-    if (!cached)
-        return;
-    afr_folder_unreserve(local, this);
-
-    /* After a failure, only the marks say that the copies may differ. */
-    pthread_mutex_lock(&afr_cached_mutex);
-    for (i = 0; cached->fd && i < priv->child_count; i++) {
-        if (local->transaction.failed_subvols[i])
-            cached->failed |= local->op_ret < 0 ? cached->locked : 1ULL << i;
-    }
-    cached->must_go |= cached->failed != 0;
-    pthread_mutex_unlock(&afr_cached_mutex);
-
-    afr_cached_answered(local, this);
-
-    pthread_mutex_lock(&afr_cached_mutex);
-    list_del(&local->transaction.cached_user);
-    local->transaction.cached = NULL;
-    afr_cached_leave(cached);
 }

@@ -24,8 +24,18 @@
 
 #define AFR_ALL_CHILDREN(priv) ((1ULL << (priv)->child_count) - 1)
 
+struct afr_cached;
+
+/* What differs between the lock of a file and that of a folder. */
+typedef struct {
+    void (*send)(struct afr_cached *cached, int32_t valid); /* of attr */
+    void (*release)(struct afr_cached *cached, gf_boolean_t is_lent);
+    void (*released)(struct afr_cached *cached); /* or NULL */
+} afr_cached_kind_t;
+
 typedef struct afr_cached {
     struct list_head list; /* in priv->cached */
+    const afr_cached_kind_t *kind;
     enum { AFR_TAKING, AFR_HELD, AFR_RELEASING } state;
     gf_boolean_t must_go; /* after the last user */
     unsigned int event_generation;
@@ -60,6 +70,8 @@ typedef struct afr_cached {
 /* Guards all cached locks. Functions that begin with __ need it. */
 extern pthread_mutex_t afr_cached_mutex;
 
+/* Each of these files calls only those before it. */
+
 /* afr-cached-lock.c */
 
 afr_inode_ctx_t *
@@ -69,7 +81,8 @@ afr_cached_leave(afr_cached_lock_t *cached);
 gf_boolean_t
 afr_may_cache(call_frame_t *frame);
 afr_cached_lock_t *
-__afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode);
+__afr_cached_new(call_frame_t *frame, afr_inode_ctx_t *ctx, inode_t *inode,
+                 const afr_cached_kind_t *kind);
 gf_boolean_t
 __afr_cached_holds(afr_cached_lock_t *cached);
 void
@@ -81,29 +94,11 @@ afr_cached_release_answered(afr_cached_lock_t *cached);
 void
 afr_resume_all(struct list_head *stubs);
 gf_boolean_t
-afr_cached_lock(call_frame_t *frame);
-void
-afr_cached_answered(afr_local_t *local, xlator_t *this);
-void
-afr_cached_unlock(afr_local_t *local, xlator_t *this);
+afr_cached_wait(afr_cached_lock_t *cached, call_stub_t *stub);
 void
 afr_cached_yield(xlator_t *this, inode_t *inode);
 void
 afr_cached_contended(xlator_t *this, uuid_t gfid, gf_boolean_t is_folder);
-
-/* afr-cached-folder.c */
-
-gf_boolean_t
-afr_folder_lock(call_frame_t *frame);
-void
-afr_folder_unreserve(afr_local_t *local, xlator_t *this);
-afr_cached_lock_t *
-__afr_folder_searched(call_frame_t *frame, afr_inode_ctx_t *ctx,
-                      inode_t *folder);
-void
-afr_folder_take(afr_cached_lock_t *cached, call_frame_t *taker);
-void
-afr_folder_release(afr_cached_lock_t *cached);
 
 /* afr-cached-names.c */
 
@@ -116,21 +111,18 @@ __afr_names_unref(struct afr_names *names);
 void
 afr_names_ask(xlator_t *this, struct afr_names *names, inode_t *folder);
 gf_boolean_t
+__afr_names_may_have(struct afr_names *names, uint32_t hash);
+
+/* afr-cached-folder.c */
+
+extern const afr_cached_kind_t afr_cached_folder;
+
+gf_boolean_t
+afr_folder_lock(call_frame_t *frame);
+void
+afr_folder_unreserve(afr_local_t *local, xlator_t *this);
+gf_boolean_t
 afr_folder_lacks(call_frame_t *frame, xlator_t *this);
-
-/* afr-cached-file.c */
-
-void
-__afr_file_created(afr_cached_lock_t *cached, afr_local_t *local);
-gf_boolean_t
-afr_file_lock(call_frame_t *frame);
-gf_boolean_t
-afr_file_delays_names(call_frame_t *frame);
-void
-afr_file_release(afr_cached_lock_t *cached, gf_boolean_t is_lent);
-gf_boolean_t
-afr_file_lends_lock(call_frame_t *frame, const char *domain, loc_t *loc,
-                    struct gf_flock *flock);
 
 /* afr-cached-attributes.c */
 
@@ -150,14 +142,35 @@ afr_attr_distrust(xlator_t *this, inode_t *inode);
 afr_cached_lock_t *
 afr_attr_deferred(xlator_t *this, inode_t *inode);
 gf_boolean_t
-afr_cached_wait(afr_cached_lock_t *cached, call_stub_t *stub);
-gf_boolean_t
 afr_attr_delay_listing(call_frame_t *frame, fd_t *fd, size_t size, off_t offset,
                        dict_t *xdata);
 gf_boolean_t
 afr_attr_end_flush(call_frame_t *frame, fd_t *fd, dict_t *xdata);
 int
 afr_attr_error(xlator_t *this, fd_t *fd);
+
+/* afr-cached-file.c */
+
+extern const afr_cached_kind_t afr_cached_file;
+
+void
+__afr_file_created(afr_cached_lock_t *cached, afr_local_t *local);
+gf_boolean_t
+afr_file_lock(call_frame_t *frame);
+gf_boolean_t
+afr_file_delays_names(call_frame_t *frame);
+gf_boolean_t
+afr_file_lends_lock(call_frame_t *frame, const char *domain, loc_t *loc,
+                    struct gf_flock *flock);
+
+/* afr-cached-transactions.c */
+
+gf_boolean_t
+afr_cached_lock(call_frame_t *frame);
+void
+afr_cached_answered(afr_local_t *local, xlator_t *this);
+void
+afr_cached_unlock(afr_local_t *local, xlator_t *this);
 
 /* At the start of a fop that could show or overtake deferred attributes:
  * returns, and calls it again once they have arrived. */

@@ -13,10 +13,6 @@
 
 #include "afr-cached-lock.h"
 
-/* A brick takes the lock from a client that it has not heard from for seconds,
- * and cannot tell it so. Hence all must have answered in this time. */
-#define RECENTLY (4 * (uint64_t)GF_SEC_IN_NS / 10)
-
 /* A Bloom filter of the names that any copy has, or that a user may create. */
 #define NAME_BITS 65536
 
@@ -33,8 +29,8 @@ afr_names_add(afr_names_t *names, uint32_t hash)
     names->bits[(hash >> 16) / 64] |= 1ULL << ((hash >> 16) % 64);
 }
 
-static gf_boolean_t
-afr_names_may_have(afr_names_t *names, uint32_t hash)
+gf_boolean_t
+__afr_names_may_have(afr_names_t *names, uint32_t hash)
 {
     return names->unanswered ||
            (names->bits[(hash & 0xffff) / 64] >> (hash % 64) &
@@ -121,40 +117,4 @@ afr_names_ask(xlator_t *this, afr_names_t *names, inode_t *folder)
         else
             afr_names_answered(names, NULL);
     }
-}
-
-/* Whether no copy has the name that this lookup asks for. */
-gf_boolean_t
-afr_folder_lacks(call_frame_t *frame, xlator_t *this)
-{
-    afr_private_t *priv = this->private;
-    afr_local_t *local = frame->local;
-    afr_inode_ctx_t *ctx = afr_cached_enter(this, local->loc.parent);
-    afr_cached_lock_t *cached = NULL;
-    afr_cached_lock_t *taken = NULL;
-    afr_names_t *fresh = NULL;
-    gf_boolean_t lacks = _gf_false;
-
-    if (!ctx)
-        return _gf_false;
-
-    cached = __afr_cached_holds(ctx->cached.lock) ? ctx->cached.lock : NULL;
-    if (cached && cached->names) {
-        /* A brick has another error for a name that is too long. */
-        lacks = gf_now_ns() < priv->cached.answered + RECENTLY &&
-                strlen(local->loc.name) <= NAME_MAX &&
-                !afr_names_may_have(cached->names,
-                                    gf_name_hash(local->loc.name));
-    } else if (cached && gf_uuid_is_null(local->inode->gfid)) {
-        fresh = cached->names = __afr_names_new(cached, priv->child_count);
-    } else if (!ctx->cached.lock && gf_uuid_is_null(local->inode->gfid)) {
-        taken = __afr_folder_searched(frame, ctx, local->loc.parent);
-    }
-    afr_cached_leave(NULL);
-
-    if (taken)
-        afr_folder_take(taken, NULL);
-    if (fresh)
-        afr_names_ask(this, fresh, local->loc.parent);
-    return lacks;
 }

@@ -13,14 +13,12 @@
  * keeps nothing for each client, and waits for none: clients ask. */
 
 #include <glusterfs/sharing.h>
-#include <glusterfs/monotonic.h>
 #include <glusterfs/turns.h>
 
 #include "server.h"
 #include "server-helpers.h"
 
 #define RING 4096
-#define NOBODY 0
 
 typedef struct {
     uuid_t gfid;
@@ -35,12 +33,6 @@ static uint64_t first;      /* the position of the oldest change in the ring */
 static uint64_t next;       /* and that after the latest */
 static uint64_t known_from; /* no change after this time is missing */
 static uint64_t active_until[GF_SCOPES];
-
-uint64_t
-server_now_ms(void)
-{
-    return gf_now_ns() / GF_MS_IN_NS;
-}
 
 /* A position from another run of the brick must not pass for one of this. */
 void
@@ -58,25 +50,10 @@ server_news_init(void)
     pthread_mutex_unlock(&mutex);
 }
 
-/* A heal is nobody's own change, even if a client runs it. */
-uint64_t
-server_client_of(call_frame_t *frame)
-{
-    client_t *client = frame->root->client;
-    uint64_t hash = 14695981039346656037ULL; /* FNV-1a */
-    const char *letter = NULL;
-
-    if (!client || frame->root->pid < 0)
-        return NOBODY;
-    for (letter = client->client_uid; *letter; letter++)
-        hash = (hash ^ (unsigned char)*letter) * 1099511628211ULL;
-    return hash;
-}
-
 static gf_boolean_t
 server_is_foreign(change_t *change, uint64_t client)
 {
-    return change->client != client || client == NOBODY;
+    return change->client != client || client == SERVER_NOBODY;
 }
 
 static void
