@@ -20,7 +20,7 @@
 #define GF_LOCK_KIND "glusterfs.lock-kind"
 
 typedef enum {
-    GF_LOCK_PLAIN, /* no key: a client before 0.3.0, or libgfapi */
+    GF_LOCK_PLAIN, /* no key: a stock client, or libgfapi */
     /* An application's call. It gets EXDEV while the file moves to another
      * replica set, and after that. */
     GF_LOCK_ASKED,

@@ -110,14 +110,10 @@ typedef struct {
 #define GF_EVENT_CONTENDED 0x636f6e74
 
 /* In a request for news, a gf_scopes_t: where the client caches the names of
- * folders. A scope is a claim's hash. It watches those for GF_RECALL_MS from
- * now. A client of 0.3.0 cannot be recalled, and watches for GF_WATCH_MS. Its
- * reply has the scopes that others watch, and its renames wait there that long.
- */
+ * folders. A scope is a claim's hash. It watches those for GF_RECALL_MS. */
 #define GF_WATCHED "watched"
 #define GF_RECALL_MS 2000
-#define GF_WATCH_MS 100
-/* In that request, from a client that can be recalled: the scopes in which its
+/* In that request: the scopes in which its
  * kernel may still cache a folder's name that was lost before its position. */
 #define GF_EXPIRING "expiring"
 

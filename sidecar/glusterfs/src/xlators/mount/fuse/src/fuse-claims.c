@@ -222,9 +222,7 @@ static void
 __fuse_answered(fuse_member_t *member, uint64_t weight, struct iatt *before,
                 struct iatt *after)
 {
-    /* A brick before 0.3.0 omits the length before an fallocate. */
-    int64_t growth = before->ia_type ? after->ia_size - before->ia_size
-                                     : member->reserved;
+    int64_t growth = after->ia_size - before->ia_size;
 
     /* A count does not find a deleted file, so it stays out of the meter. */
     if (member->is_deleted || (after->ia_ctime && !after->ia_nlink))

@@ -25,7 +25,7 @@ typedef struct {
     gf_boolean_t met_queue;
     uint32_t active_scopes; /* the most that one brick knew */
     gf_boolean_t are_late;
-    gf_boolean_t are_unknown; /* to a brick before 0.2.0 */
+    gf_boolean_t are_unknown; /* to a stock brick, as in an import */
 } fuse_news_t;
 
 /* fuse-names.c */

@@ -401,25 +401,9 @@ fuse_follow_locks(xlator_t *this)
         this, news.heard < since ? fuse_follow_handle : fuse_follow_if_changed);
 }
 
-/* A brick before 0.3.0 can only pass locks from one fd to another. */
-static int
-fuse_pass_locks(fd_t *from, fd_t *to)
-{
-    dict_t *token = NULL;
-    int ret = syncop_fgetxattr(from->inode->table->xl, from, &token,
-                               GF_XATTR_LOCKINFO_KEY, NULL, NULL);
-
-    if (ret >= 0 && token)
-        ret = syncop_fsetxattr(to->inode->table->xl, to, token, 0, NULL, NULL);
-    if (token)
-        dict_unref(token);
-    return min(ret, 0);
-}
-
-/* `former` has them, or is NULL if another process does. For synctasks.
- * Changes no record. */
+/* Another fd or process still has them. For synctasks. Changes no record. */
 int
-fuse_retake_locks(fd_t *base, fd_t *former)
+fuse_retake_locks(fd_t *base)
 {
     fd_t *fd = fuse_active_fd(base);
     xlator_t *top = fd->inode->table->xl;
@@ -427,11 +411,8 @@ fuse_retake_locks(fd_t *base, fd_t *former)
     int ret = 0;
 
     fuse_mark_fd(fd, _gf_true);
-    while (!ret && (lock = fuse_next_lock(base, lock))) {
+    while (!ret && (lock = fuse_next_lock(base, lock)))
         ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
-        if (ret == -EAGAIN && former && !fuse_pass_locks(former, fd))
-            ret = gf_file_lock_send(top, fd, lock, lock->type, GF_LOCK_RETAKEN);
-    }
     fd_unref(fd);
     return ret;
 }

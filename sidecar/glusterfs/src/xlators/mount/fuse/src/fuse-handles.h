@@ -118,7 +118,7 @@ fuse_review_locks(xlator_t *this);
 void
 fuse_follow_locks(xlator_t *this);
 int
-fuse_retake_locks(fd_t *base, fd_t *former);
+fuse_retake_locks(fd_t *base);
 int
 fuse_release_locks(fd_t *base, fd_t *former);
 int

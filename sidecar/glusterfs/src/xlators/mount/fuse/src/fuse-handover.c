@@ -300,7 +300,7 @@ fuse_accept_handle(xlator_t *this, fd_t *base)
 
     fuse_length_inherit(this, base);
     if (fuse_handle_record(base)->has_locks)
-        return ret ?: fuse_retake_locks(base, NULL);
+        return ret ?: fuse_retake_locks(base);
     return fuse_listing_inherit(this, base);
 }
 
@@ -326,7 +326,6 @@ fuse_check_handle(xlator_t *this, fd_t *base)
                              fuse_session->phase != FUSE_LEFT);
     fd_t *fd = NULL;
 
-    /* Also after an offer, because 0.3.0 has counted none of its losses. */
     if (record->is_dirty && !record->is_loss_counted) {
         fuse_write_lost(this, base->inode, EIO);
         has_lost = _gf_true;

@@ -27,7 +27,7 @@ fuse_move_handle(xlator_t *this, fd_t *base)
     fd_t *fd = fuse_active_fd(base);
 
     if (fuse_handle_record(base)->has_locks) {
-        ret = ret ?: fuse_retake_locks(base, former);
+        ret = ret ?: fuse_retake_locks(base);
         if (fuse_release_locks(base, former) || ret) {
             fuse_release_locks(base, fd);
             fuse_break_handle(this, base);

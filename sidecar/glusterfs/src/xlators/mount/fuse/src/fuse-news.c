@@ -105,12 +105,9 @@ fuse_news(void)
 static void
 __fuse_news_read_names(fuse_brick_t *brick, dict_t *reply)
 {
-    /* A brick of 0.3.0 does not recall. An older one knows no watch at all. */
-    gf_boolean_t is_brief = dict_get_sizen(reply, GF_WATCHED) != NULL;
     uint32_t gap = 0;
 
-    granted_term = max(granted_term,
-                       is_brief ? GF_WATCH_MS * MILLISECOND : WATCH_TERM);
+    granted_term = WATCH_TERM;
     if (dict_get_uint64(reply, GF_NAMES_POSITION, &brick->names_position))
         return;
     if (!dict_get_uint32(reply, GF_NAMES_GAP, &gap))
@@ -128,7 +125,6 @@ __fuse_news_read_load(fuse_brick_t *brick, dict_t *reply, uint64_t duration)
                                     : duration;
     brick->was_slow = duration > brick->fastest + QUEUE_DELAY;
     so_far.met_queue |= was_slow && brick->was_slow;
-    /* A brick before 0.4.0 does not count them. */
     if (!dict_get_uint32(reply, GF_ACTIVE, &count))
         so_far.active_scopes = max(so_far.active_scopes, count);
 }
@@ -148,7 +144,7 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
     if (error)
         all_answer = _gf_false;
 
-    /* An older brick logs each such question as an error. */
+    /* A stock brick logs each such question as an error. */
     if (error == EOPNOTSUPP)
         all_changed = now + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS;
     if (brick->is_down != (error == ENOTCONN) || (error && error != ENOTCONN))

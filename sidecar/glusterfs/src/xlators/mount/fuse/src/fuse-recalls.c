@@ -53,19 +53,11 @@ fuse_note_contention(xlator_t *this, inode_t *parent)
     }
 }
 
-/* If no brick recalls, as with 0.3.0, all watches are brief. */
-static gf_boolean_t
-fuse_recall_is_over(fuse_state_t *state)
-{
-    return state->recall.is_answered ||
-           gf_now_ns() > state->wait.since + GF_WATCH_MS * MILLISECOND;
-}
-
 static void
 fuse_recall_join(fuse_state_t *state)
 {
     if (!--state->recall.pending)
-        fuse_wait(state, fuse_recall_is_over, fuse_send_success);
+        fuse_send_success(state);
 }
 
 static int
@@ -74,8 +66,6 @@ fuse_recall_cbk(call_frame_t *frame, void *cookie, xlator_t *this,
 {
     fuse_state_t *state = cookie;
 
-    if (op_ret >= 0)
-        state->recall.is_answered = _gf_true;
     if (reply && dict_get_sizen(reply, GF_WATCHED)) {
         fuse_note_contention(this, state->loc.parent);
         fuse_note_contention(this, state->loc2.parent);
@@ -112,7 +102,6 @@ fuse_finish_rename(fuse_state_t *state)
         fuse_send_success(state);
         return;
     }
-    state->wait.since = gf_now_ns();
     state->recall.pending = 1;
     for (; each; each = each->next) {
         if (!strcmp(each->type, "protocol/client"))

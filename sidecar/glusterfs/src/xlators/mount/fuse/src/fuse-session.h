@@ -51,7 +51,7 @@ typedef struct {
     uuid_t claim; /* the GFID of its folder */
     uint32_t type;
     char name[NAME_MAX + 1];
-    /* See fuse-write-errors.c. To 0.3.0, these are padding. */
+    /* See fuse-write-errors.c. */
     uint16_t write_errors; /* how many; it wraps */
     uint8_t write_errno;   /* the latest */
     uint8_t is_error_unseen : 1;
@@ -63,9 +63,8 @@ typedef struct {
     int32_t flags;
     int32_t pid;
     uint16_t open_flags;
-    uint16_t seen_errors; /* of the node's; 0.3.0 writes 0, and ignores it */
+    uint16_t seen_errors; /* of the node's */
     uint8_t is_direct;
-    /* To 0.3.0, these two are one flag. */
     uint8_t is_dirty : 1;        /* has writes that no flush has confirmed */
     uint8_t is_loss_counted : 1; /* none is under way, but its close fails */
     uint8_t probed_users : 2;    /* see fuse-databases.c; 0.4.0 writes 0 */
@@ -77,7 +76,7 @@ typedef struct {
 } fuse_handle_record_t;
 
 /* In the listing_start of a file, whose listing_size is 0: the other bits lead
- * to this record, after all listings. 0.3.0 clears the bit, and ignores it. */
+ * to this record, after all listings. */
 #define FUSE_HAS_LENGTH (1U << 31)
 
 /* The kernel's size: see the fields of fuse_node_t with these names. */

@@ -69,7 +69,7 @@ server_names_note(call_frame_t *frame, loc_t *loc)
     pthread_mutex_unlock(&mutex);
 
     if (frame->root->op == GF_FOP_RENAME && IA_ISDIR(loc->inode->ia_type))
-        server_folder_renamed(frame, position);
+        server_folder_renamed(position);
 }
 
 static gf_boolean_t
@@ -156,7 +156,7 @@ server_names_reply(call_frame_t *frame, uint64_t origin, dict_t *reply)
     pthread_mutex_unlock(&mutex);
 
     /* First, so that each rename is either listed or recalled. */
-    if (server_watch(frame, position, reply))
+    if (server_watch(frame, position))
         return -1;
 
     pthread_mutex_lock(&mutex);

@@ -27,8 +27,7 @@
 typedef struct {
     struct list_head list;
     uint64_t client;
-    void *connection; /* only to compare: it may be gone */
-    gf_boolean_t acknowledges;
+    void *connection;         /* only to compare: it may be gone */
     gf_boolean_t is_prompted; /* since its last question */
     uint64_t position;
     gf_scopes_t expiring;
@@ -59,8 +58,7 @@ static gf_timer_t *timer;
 static gf_boolean_t
 server_watches(watcher_t *watcher, int scope, uint64_t time, uint64_t now)
 {
-    return now <= min(watcher->scope_times[scope], time) +
-                      (watcher->acknowledges ? GF_RECALL_MS : GF_WATCH_MS);
+    return now <= min(watcher->scope_times[scope], time) + GF_RECALL_MS;
 }
 
 /* Also frees those that have fallen silent. */
@@ -90,7 +88,7 @@ __server_prompt(xlator_t *this, watcher_t *watcher)
     server_conf_t *conf = this->private;
     rpc_transport_t *transport = NULL;
 
-    if (!watcher->acknowledges || watcher->is_prompted)
+    if (watcher->is_prompted)
         return;
     watcher->is_prompted = _gf_true;
     pthread_mutex_lock(&conf->mutex);
@@ -119,8 +117,7 @@ __server_pursue(xlator_t *this, recall_t *recall)
         recall->is_watched = _gf_true;
         if (watcher->position < recall->position)
             __server_prompt(this, watcher);
-        waits |= !watcher->acknowledges ||
-                 watcher->position < recall->position ||
+        waits |= watcher->position < recall->position ||
                  gf_scopes_have(&watcher->expiring, recall->scope);
     }
     return waits;
@@ -204,43 +201,12 @@ server_recall(call_frame_t *frame, fop_ipc_cbk_t answer)
     server_review_recalls(this);
 }
 
-/* A client of 0.3.0 sends no recall, so the others are prompted here. */
 void
-server_folder_renamed(call_frame_t *frame, uint64_t position)
+server_folder_renamed(uint64_t position)
 {
-    watcher_t *renamer = NULL;
-    watcher_t *watcher = NULL;
-
     pthread_mutex_lock(&mutex);
     rename_position = max(rename_position, position);
-    renamer = __server_find_watcher(server_client_of(frame));
-    if (renamer && !renamer->acknowledges) {
-        list_for_each_entry(watcher, &watchers, list)
-            __server_prompt(frame->this, watcher);
-    }
     pthread_mutex_unlock(&mutex);
-}
-
-/* For a client of 0.3.0. */
-static int
-__server_list_watched(watcher_t *asker, dict_t *reply)
-{
-    gf_scopes_t *scopes = GF_CALLOC(1, sizeof(*scopes), gf_common_mt_char);
-    uint64_t now = asker->question_time;
-    watcher_t *watcher = NULL;
-
-    if (!scopes || dict_set_bin(reply, GF_WATCHED, scopes, sizeof(*scopes))) {
-        GF_FREE(scopes);
-        return -1;
-    }
-    list_for_each_entry(watcher, &watchers, list)
-    {
-        for (int scope = 0; watcher != asker && scope < GF_SCOPES; scope++) {
-            if (server_watches(watcher, scope, now, now))
-                gf_scopes_add(scopes, scope);
-        }
-    }
-    return 0;
 }
 
 static gf_scopes_t *
@@ -252,8 +218,8 @@ server_get_scopes(call_frame_t *frame, char *key)
                                                       : NULL;
 }
 
-static int
-__server_renew_watch(watcher_t *watcher, call_frame_t *frame, dict_t *reply)
+static void
+__server_renew_watch(watcher_t *watcher, call_frame_t *frame)
 {
     gf_scopes_t *scopes = server_get_scopes(frame, GF_WATCHED);
     gf_scopes_t *expiring = server_get_scopes(frame, GF_EXPIRING);
@@ -265,19 +231,16 @@ __server_renew_watch(watcher_t *watcher, call_frame_t *frame, dict_t *reply)
         if (gf_scopes_have(scopes, scope))
             watcher->scope_times[scope] = watcher->question_time;
     }
-    if (!(watcher->acknowledges = expiring != NULL))
-        return __server_list_watched(watcher, reply);
-    watcher->expiring = *expiring;
-    return 0;
+    if (expiring)
+        watcher->expiring = *expiring;
 }
 
 /* For GF_IPC_NEWS. Returns 0, or not 0 without memory. */
 int
-server_watch(call_frame_t *frame, uint64_t position, dict_t *reply)
+server_watch(call_frame_t *frame, uint64_t position)
 {
     uint64_t client = server_client_of(frame);
     watcher_t *watcher = NULL;
-    int ret = -1;
 
     pthread_mutex_lock(&mutex);
     if (!(watcher = __server_find_watcher(client)) &&
@@ -286,9 +249,9 @@ server_watch(call_frame_t *frame, uint64_t position, dict_t *reply)
     if (watcher) {
         watcher->client = client;
         watcher->position = position;
-        ret = __server_renew_watch(watcher, frame, reply);
+        __server_renew_watch(watcher, frame);
     }
     pthread_mutex_unlock(&mutex);
     server_review_recalls(frame->this);
-    return ret;
+    return watcher ? 0 : -1;
 }
