@@ -55,7 +55,7 @@ def reported():
 def limits():
     return [[limit.option, limit.value, limit.claim] for limit in reached if hasattr(limit, "option")]
 
-def databases_in_use():
+def in_use():
     return [[use.host, use.name] for use in reached if hasattr(use, "host")]
 
 def has_waiting_write():

@@ -53,7 +53,7 @@ def open_lmdb(application, name):
 def test_sqlite_fails_on_a_second_machine_and_names_the_first(pool, start):
     first, second = with_rows(start(0), 3), start(1)
     assert second.keep_querying("db", "insert into rows values ('lost', 0, '')") == "locking protocol"
-    assert ["first-node", "db-shm"] in pool.holders[1].databases_in_use()
+    assert ["first-node", "db-shm"] in pool.holders[1].in_use()
     assert with_rows(first, 2).keep_querying("db", COUNT) == [[5]]
     assert start(0).query("db", COUNT) == [[5]]
 

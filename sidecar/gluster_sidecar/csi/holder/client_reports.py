@@ -37,14 +37,16 @@ class Limit:
 
 @dataclass(frozen=True, slots=True)
 class InUse:
-    """A database that shares memory through a file was refused, because another mount uses it."""
+    """A call was refused, because another mount uses a database or has locked a folder."""
 
+    kind: str
+    """`database` or `folder`."""
     pid: int
     claim: str
     host: str
     """The host name of the node that has that mount."""
     name: str
-    """Of the file with the shared memory."""
+    """Of the folder, or of the file through which the database shares memory."""
 
 
 Denial = Limit | InUse
@@ -83,8 +85,8 @@ class Reports:
                 option, value, pid, claim = details.split("/", 3)
                 self._on_limit(Limit(option, int(value), int(pid), claim))
             case "in-use":
-                pid, claim, host, name = details.split("/", 3)
-                self._on_limit(InUse(int(pid), claim, host, name))
+                subject, pid, claim, host, name = details.split("/", 4)
+                self._on_limit(InUse(subject, int(pid), claim, host, name))
             case "":
                 time.sleep(0.01)  # the process is ending
         return bool(kind)

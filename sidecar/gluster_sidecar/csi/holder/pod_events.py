@@ -38,12 +38,19 @@ LIMITS: Final = {
     ),
 }
 RAISE_LIMIT: Final = ": close some, or raise the limit with the mount option xlator-option=fuse.{}=NUMBER"
-IN_USE_REASON: Final = "StorageDatabaseInUse"
-IN_USE: Final = (
-    "the database of the file {!r} is open on the node {}, and only one mount can share its memory: run all"
-    " its pods on that node, with the same mountOptions and readOnly, or use journal_mode=DELETE for SQLite"
-    " and MDB_NOLOCK for an LMDB that nobody writes"
-)
+IN_USE: Final = {
+    "database": (
+        "StorageDatabaseInUse",
+        "the database of the file {!r} is open on the node {}, and only one mount can share its memory: run"
+        " all its pods on that node, with the same mountOptions and readOnly, or use journal_mode=DELETE for"
+        " SQLite and MDB_NOLOCK for an LMDB that nobody writes",
+    ),
+    "folder": (
+        "StorageFolderLocked",
+        "the folder {!r} is locked on the node {}, and here too, so its files cannot be opened: stop the"
+        " other pod first, or run both on that node",
+    ),
+}
 
 
 def affected_pods(uses: Collection[Use], loss: Loss | Denial, proc: Path = Path("/proc")) -> set[str]:
@@ -87,7 +94,8 @@ class PodEventRecorder:
 
     def limit_reached(self, uses: Collection[Use], limit: Denial) -> None:
         if isinstance(limit, InUse):
-            reason, message = IN_USE_REASON, IN_USE.format(limit.name, limit.host)
+            reason, message = IN_USE[limit.kind]
+            message = message.format(limit.name, limit.host)
         else:
             reason = LIMIT_REASON
             message = "the PVC " + LIMITS[limit.option].format(limit.value) + RAISE_LIMIT.format(limit.option)

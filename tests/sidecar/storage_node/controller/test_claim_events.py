@@ -206,7 +206,9 @@ def test_only_the_pods_of_a_claim_at_its_limit_are_told_how_to_raise_it(tmp_path
 def test_a_pod_whose_database_is_refused_is_told_the_other_node_and_the_way_out(tmp_path: Path) -> None:
     box = Box()
     told = PodEventRecorder(Record(tmp_path / "published.json"), box, list)
-    told.limit_reached([Use("v", "data", pod="web/shop/uid")], InUse(0, "", "first-node", "db-shm"))
+    told.limit_reached(
+        [Use("v", "data", pod="web/shop/uid")], InUse("database", 0, "", "first-node", "db-shm")
+    )
     (event,) = box.events
     assert (event.name, event.reason) == ("shop", "StorageDatabaseInUse")
     assert "'db-shm' is open on the node first-node" in event.message

@@ -51,7 +51,7 @@ fuse_note_caller(fuse_state_t *state, uint64_t nodeid)
 }
 
 /* Returns text, which is empty if the thread has ended. */
-static char *
+char *
 fuse_read_proc(uint32_t thread, const char *name, char *text, size_t size)
 {
     ssize_t length = 0;

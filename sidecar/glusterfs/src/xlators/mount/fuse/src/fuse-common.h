@@ -64,6 +64,17 @@ fuse_is_about_file(fuse_state_t *state)
            IA_ISREG(fuse_kernel_inode(state)->ia_type);
 }
 
+/* Returns the first replica set below the top of a graph, or NULL. */
+static inline xlator_t *
+fuse_first_set(xlator_t *top)
+{
+    for (xlator_t *each = top; each->children; each = FIRST_CHILD(each)) {
+        if (!strcmp(each->type, "cluster/distribute"))
+            return FIRST_CHILD(each);
+    }
+    return NULL;
+}
+
 static inline void
 fuse_send_success(fuse_state_t *state)
 {

@@ -20,8 +20,6 @@
 
 #include "fuse-handles.h"
 
-#define REPORT_TIME (60 * (uint64_t)GF_SEC_IN_NS)
-
 typedef struct {
     const char *suffix; /* of the file with the memory */
     off_t byte;
@@ -96,84 +94,14 @@ fuse_note_probe(fuse_state_t *state, fuse_users_t users)
     UNLOCK(&base->lock);
 }
 
-/* A client's ID has "CTX_ID:process-" and "-HOST:name-PC_NAME:". */
-static fuse_users_t
-fuse_user_of(xlator_t *this, const char *client, char *host, size_t size)
-{
-    const char *start = strstr(client, "-HOST:");
-    const char *end = start ? strstr(start, "-PC_NAME:") : NULL;
-
-    if (strstr(client, this->ctx->process_uuid))
-        return FUSE_USERS_HERE;
-    if (end) {
-        start += strlen("-HOST:");
-        snprintf(host, size, "%.*s", (int)(end - start), start);
-    }
-    return FUSE_USERS_ELSEWHERE;
-}
-
-/* Asks each brick, because DHT passes this request only to its first set. */
-static fuse_users_t
-fuse_list_users(fuse_state_t *state, char *host, size_t size)
-{
-    xlator_t *each = state->active_subvol->graph->first;
-    loc_t loc = {.inode = state->fd->inode};
-    off_t byte = state->lk_lock.l_start;
-    fuse_users_t users = FUSE_USERS_NONE;
-    fuse_users_t user = FUSE_USERS_NONE;
-    lock_migration_info_t *lock = NULL;
-    lock_migration_info_t locks;
-
-    gf_uuid_copy(loc.gfid, loc.inode->gfid);
-    INIT_LIST_HEAD(&locks.list);
-    for (; each; each = each->next) {
-        if (!strcmp(each->type, "protocol/client"))
-            syncop_getactivelk(each, &loc, &locks, NULL, NULL);
-    }
-    list_for_each_entry(lock, &locks.list, list)
-    {
-        if (!lock->client_uid || byte < lock->flock.l_start ||
-            (lock->flock.l_len &&
-             byte - lock->flock.l_start >= lock->flock.l_len))
-            continue;
-        user = fuse_user_of(state->this, lock->client_uid, host, size);
-        users = max(users, user);
-    }
-    gf_free_mig_locks(&locks);
-    return users;
-}
-
 /* Who has the byte now. It blocks. */
 fuse_users_t
 fuse_database_users(fuse_state_t *state)
 {
-    char host[HOST_NAME_MAX + 1];
-
     return fuse_mount_holds_range(state)
                ? FUSE_USERS_HERE
-               : fuse_list_users(state, host, sizeof(host));
-}
-
-/* The caller sees only an errno, so its pod gets an Event. It blocks. */
-void
-fuse_report_database(fuse_state_t *state)
-{
-    char host[HOST_NAME_MAX + 1] = "";
-    uint64_t now = gf_now_ns();
-
-    fuse_list_users(state, host, sizeof(host));
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        if (!*host || now < node->next_report)
-            continue;
-        node->next_report = now + REPORT_TIME;
-        gf_log(state->this->name, GF_LOG_WARNING,
-               "process %u cannot share the memory of %s with a mount on %s",
-               state->finh->pid, uuid_utoa(node->index.gfid), host);
-        fuse_session_report("in-use %u/%s/%s/%s", state->finh->pid,
-                            fuse_claim_name(&node->member), host,
-                            node->name ?: "");
-    }
+               : fuse_holders_of(state, state->fd->inode,
+                                 state->lk_lock.l_start);
 }
 
 /* -- the database's other files, which are open before and after the lock */

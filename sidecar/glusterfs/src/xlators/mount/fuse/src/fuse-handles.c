@@ -63,6 +63,7 @@ fuse_handle_new(xlator_t *this, fd_t *base)
         .seen_errors = seen_errors,
         .is_direct = fdctx->is_direct};
     pthread_mutex_unlock(&mutex);
+    fuse_folder_opened(base, fdctx, _gf_false);
     return fdctx->handle;
 }
 
@@ -313,6 +314,7 @@ fuse_handle_inherit(xlator_t *this, uint32_t handle, inode_t *inode)
     fdctx->lost_position = IA_ISDIR(inode->ia_type);
     fuse_handle_charge(this, base, fdctx);
     fuse_count_open(this, base, inode, _gf_false);
+    fuse_folder_opened(base, fdctx, _gf_true);
     WITH_NODE(node, this, inode)
     {
         node->was_locked |= record->has_locks;

@@ -27,6 +27,23 @@ typedef enum {
     FUSE_USERS_ELSEWHERE,
 } fuse_users_t;
 
+/* fuse-holders.c */
+fuse_users_t
+fuse_holders_of(fuse_state_t *state, inode_t *inode, off_t byte);
+void
+fuse_report_holder(fuse_state_t *state, inode_t *subject, inode_t *locked,
+                   off_t byte);
+
+/* fuse-folder-locks.c */
+void
+fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited);
+void
+fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released);
+gf_boolean_t
+fuse_checks_folder_lock(fuse_state_t *state);
+int
+fuse_folder_locks_start(xlator_t *this);
+
 /* fuse-write-errors.c */
 void
 fuse_write_lost(xlator_t *this, inode_t *inode, int error);
@@ -135,8 +152,6 @@ void
 fuse_note_probe(fuse_state_t *state, fuse_users_t users);
 fuse_users_t
 fuse_database_users(fuse_state_t *state);
-void
-fuse_report_database(fuse_state_t *state);
 void
 fuse_refresh_database(fuse_state_t *state);
 gf_boolean_t

@@ -334,6 +334,7 @@ fuse_list(fuse_state_t *state, fop_readdir_cbk_t reply)
 {
     fuse_fd_ctx_t *fdctx = fd_ctx_get_ptr(state->resolve.fd, state->this);
 
+    fuse_folder_left(fdctx, _gf_false);
     if (!state->off) {
         fuse_listing_free(fdctx->listing);
         fdctx->listing = NULL;

@@ -179,7 +179,8 @@ fuse_probe_met_user(fuse_state_t *state)
 static void
 fuse_refuse_join(fuse_state_t *state)
 {
-    fuse_report_database(state);
+    fuse_report_holder(state, state->fd->inode, state->fd->inode,
+                       state->lk_lock.l_start);
     fuse_note_probe(state, FUSE_USERS_NONE);
     fuse_lock_answer(state, EAGAIN);
 }

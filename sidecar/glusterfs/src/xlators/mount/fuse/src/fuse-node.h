@@ -135,7 +135,7 @@ typedef struct fuse_node {
     /* -- fuse-xattr-lists.c */
     uint64_t no_xattrs_time; /* when a listing found none */
 
-    /* -- fuse-databases.c */
+    /* -- fuse-holders.c */
     uint64_t next_report;
 
     /* -- fuse-opens.c */

@@ -18,6 +18,7 @@ fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
         return;
     if (fdctx->was_locked)
         fuse_forget_locks(base);
+    fuse_folder_left(fdctx, _gf_true);
     fuse_listing_free(fdctx->listing);
     if (fdctx->budget)
         fdctx->budget->handles--;

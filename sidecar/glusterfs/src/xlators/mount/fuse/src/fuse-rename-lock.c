@@ -20,23 +20,11 @@
 
 #define DOMAIN "fuse.rename"
 
-static xlator_t *
-fuse_first_set(fuse_state_t *state)
-{
-    xlator_t *each = state->active_subvol;
-
-    for (; each->children; each = FIRST_CHILD(each)) {
-        if (!strcmp(each->type, "cluster/distribute"))
-            return FIRST_CHILD(each);
-    }
-    return NULL;
-}
-
 static void
 fuse_wind_rename_lock(fuse_state_t *state, call_frame_t *frame, short type,
                       fop_inodelk_cbk_t done)
 {
-    xlator_t *set = fuse_first_set(state);
+    xlator_t *set = fuse_first_set(state->active_subvol);
     struct gf_flock range = {
         .l_type = type, .l_start = state->rename_lock.scope, .l_len = 1};
     loc_t root = {.path = "/", .inode = state->loc.parent->table->root};
@@ -71,7 +59,8 @@ fuse_locks_rename(fuse_state_t *state)
     call_frame_t *frame = NULL;
 
     if (state->rename_lock.owner || !IA_ISDIR(state->loc.inode->ia_type) ||
-        state->loc.parent == state->loc2.parent || !fuse_first_set(state))
+        state->loc.parent == state->loc2.parent ||
+        !fuse_first_set(state->active_subvol))
         return _gf_false;
 
     if ((frame = get_call_frame_for_req(state, GF_FOP_INODELK))) {

@@ -165,6 +165,12 @@ typedef struct fuse_job {
     void (*run)(xlator_t *this, struct fuse_job *job);
 } fuse_job_t;
 
+/* A descriptor of an application. */
+typedef struct {
+    uint32_t process;
+    int fd;
+} fuse_locker_t;
+
 /* fuse-session.c */
 gf_boolean_t
 fuse_session_is_kept(void);
@@ -215,6 +221,8 @@ void
 fuse_note_caller(fuse_state_t *state, uint64_t nodeid);
 void
 fuse_await_callers(uint64_t nodeid);
+char *
+fuse_read_proc(uint32_t thread, const char *name, char *text, size_t size);
 gf_boolean_t
 fuse_is_runnable(uint32_t thread);
 gf_boolean_t
@@ -223,6 +231,12 @@ gf_boolean_t
 fuse_caller_renames(fuse_state_t *state);
 gf_boolean_t
 fuse_caller_cannot_retry(fuse_state_t *state);
+
+/* fuse-flocks.c */
+int
+fuse_flock_type(fuse_locker_t locker, uint64_t inode_number);
+gf_boolean_t
+fuse_find_flock(uint32_t thread, uint64_t inode_number, fuse_locker_t *found);
 
 /* fuse-requests.c */
 ssize_t

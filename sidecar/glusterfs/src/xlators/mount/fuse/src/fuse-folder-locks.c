@@ -1,0 +1,357 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Extends the flock() on a folder to other machines.
+ *
+ * The kernel keeps that call to itself, so it cannot fail or wait. But a
+ * program that has locked a folder goes on to open a file in it. Before such an
+ * open, the client takes the lock on the bricks, or refuses the open.
+ *
+ * It looks for a lock only while the folder has a handle that was never listed.
+ * On the bricks, the lock is a byte of the root on the first replica set: a
+ * folder is on all sets, and its removal would wait for a lock of its own. */
+
+#include <stdatomic.h>
+
+#include "fuse-handles.h"
+
+#define TICK (250 * MILLISECOND)
+/* For the holder's RELEASEDIR, which follows its close(). */
+#define PATIENCE ((uint64_t)GF_SEC_IN_NS)
+#define POLL (20 * MILLISECOND)
+/* A search that finds no lock takes at most this part of the time. */
+#define SEARCH_SHARE 32
+#define BUCKETS 256
+
+typedef struct fuse_folder {
+    struct fuse_folder *next;
+    uint64_t nodeid;
+    uint64_t number; /* of its inode, as the bricks have it */
+    int unlisted;    /* handles */
+    int users;       /* threads */
+    _Atomic uint64_t next_search;
+    _Atomic gf_boolean_t has_lost_handle; /* since the last look */
+    _Atomic gf_boolean_t needs_review;
+
+    pthread_mutex_t busy; /* guards the rest */
+    fuse_locker_t locker; /* its process is 0 for none */
+    fd_t *_Atomic root;   /* with a pin of its graph, while the lock is held */
+    xlator_t *top;
+    int type;
+    uint64_t taken;
+} fuse_folder_t;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t woken;
+static fuse_folder_t *folders[BUCKETS];
+static _Atomic int count;
+
+static fuse_folder_t **
+__fuse_folder_link(uint64_t nodeid)
+{
+    fuse_folder_t **link = &folders[nodeid % BUCKETS];
+
+    while (*link && (*link)->nodeid != nodeid)
+        link = &(*link)->next;
+    return link;
+}
+
+/* -- handles */
+
+/* A successor also looks for the locks that its predecessor has held. */
+void
+fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited)
+{
+    fuse_private_t *priv = ((xlator_t *)THIS->ctx->root)->private;
+    uint64_t nodeid = fuse_session->handles[fdctx->handle].node;
+    fuse_folder_t **link = NULL;
+
+    if (!IA_ISDIR(base->inode->ia_type) || priv->claims == FUSE_CLAIMS_MANAGED)
+        return;
+    pthread_mutex_lock(&mutex);
+    link = __fuse_folder_link(nodeid);
+    if (!*link && (*link = GF_CALLOC(1, sizeof(**link), gf_fuse_mt_node_t))) {
+        pthread_mutex_init(&(*link)->busy, NULL);
+        (*link)->nodeid = nodeid;
+        (*link)->number = gfid_to_ino(base->inode->gfid);
+        if (!count++)
+            pthread_cond_signal(&woken);
+    }
+    if ((fdctx->folder = *link)) {
+        fdctx->folder->unlisted++;
+        fdctx->folder->next_search = 0;
+        fdctx->folder->needs_review |= is_inherited;
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+/* The handle is being listed or released. */
+void
+fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released)
+{
+    fuse_folder_t *folder = fdctx->folder;
+
+    if (!folder || (folder->needs_review && !is_released))
+        return;
+    fdctx->folder = NULL;
+    pthread_mutex_lock(&mutex);
+    folder->unlisted--;
+    folder->has_lost_handle = _gf_true;
+    if (folder->root)
+        pthread_cond_signal(&woken);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- the lock on the bricks. The folder is busy. */
+
+static struct gf_flock
+fuse_byte_of(fuse_folder_t *folder, short type)
+{
+    struct gf_flock byte = {
+        .l_type = type, .l_start = folder->number % (1ULL << 62), .l_len = 1};
+
+    set_lk_owner_from_ptr(&byte.l_owner, folder);
+    return byte;
+}
+
+static int
+fuse_send_folder_lock(fuse_folder_t *folder, fd_t *root, short type)
+{
+    struct gf_flock byte = fuse_byte_of(folder, type);
+
+    syncopctx_setfslkowner(&byte.l_owner);
+    return syncop_lk(fuse_first_set(folder->top), root, F_SETLK, &byte, NULL,
+                     NULL);
+}
+
+static void
+fuse_unlock_folder(xlator_t *this, fuse_folder_t *folder)
+{
+    fd_t *root = folder->root;
+
+    if (!root)
+        return;
+    folder->root = NULL;
+    fuse_send_folder_lock(folder, root, F_UNLCK);
+    fd_unref(root);
+    fuse_unpin_graph(this, folder->top);
+}
+
+/* Returns 0 or an errno. */
+static int
+fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, short type)
+{
+    loc_t loc = {.path = "/"};
+    fd_t *root = NULL;
+    int ret = -ENOMEM;
+
+    folder->type = type;
+    if (!(folder->top = fuse_pin_graph(this)))
+        return EAGAIN;
+    folder->taken = gf_now_ns();
+    loc.inode = folder->top->itable->root;
+    gf_uuid_copy(loc.gfid, loc.inode->gfid);
+    if ((root = fd_create(loc.inode, 0)))
+        ret = syncop_opendir(fuse_first_set(folder->top), &loc, root, NULL,
+                             NULL);
+    if (ret >= 0 && (ret = fuse_send_folder_lock(folder, root, type)) >= 0) {
+        folder->root = root;
+        return 0;
+    }
+    if (root)
+        fd_unref(root);
+    fuse_unpin_graph(this, folder->top);
+    return -ret;
+}
+
+/* -- the lock in the kernel. The folder is busy. */
+
+static gf_boolean_t
+fuse_find_locker(fuse_folder_t *folder, uint64_t number, uint32_t caller)
+{
+    fuse_handle_record_t *handle = &fuse_session->handles[FUSE_FIRST_RECORD];
+    uint64_t began = folder->next_search = gf_now_ns();
+
+    if (caller && fuse_find_flock(caller, number, &folder->locker))
+        return _gf_true;
+    for (; handle < fuse_session->handles + fuse_session->handle_end;
+         handle++) {
+        if (handle->node == folder->nodeid && handle->pid != caller &&
+            fuse_find_flock(handle->pid, number, &folder->locker))
+            return _gf_true;
+    }
+    /* Unless a new handle has asked for the next one. */
+    atomic_compare_exchange_strong(
+        &folder->next_search, &began,
+        began + (gf_now_ns() - began) * SEARCH_SHARE);
+    return _gf_false;
+}
+
+static int
+fuse_local_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
+{
+    fuse_private_t *priv = this->private;
+    gf_boolean_t has_lost_handle = atomic_exchange(&folder->has_lost_handle, 0);
+    uint64_t number = priv->enable_ino32 ? GF_FUSE_SQUASH_INO(folder->number)
+                                         : fuse_inode_number(folder->number);
+    int type = folder->locker.process ? fuse_flock_type(folder->locker, number)
+                                      : F_UNLCK;
+
+    /* A child may have the descriptor, or its process may be closing files. */
+    if (type < 0 && !has_lost_handle)
+        return folder->type;
+    if (type == F_RDLCK || type == F_WRLCK)
+        return type;
+    folder->locker.process = 0;
+    if (!fuse_find_locker(folder, number, caller))
+        return F_UNLCK;
+    type = fuse_flock_type(folder->locker, number);
+    return type < 0 ? F_UNLCK : type;
+}
+
+/* Gives the bricks the lock that the kernel has. Returns 0 or an errno. */
+static int
+fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
+{
+    int error = 0;
+    int type = 0;
+
+    pthread_mutex_lock(&folder->busy);
+    type = fuse_local_lock(this, folder, caller);
+    folder->needs_review = type != F_UNLCK;
+    /* A copy that comes back lacks the lock, and counts as a change. */
+    if (folder->root &&
+        (type != folder->type || folder->top != fuse_active_subvol(this) ||
+         fuse_last_change(folder->root->inode->gfid) >= folder->taken))
+        fuse_unlock_folder(this, folder);
+    if (type != F_UNLCK && !folder->root)
+        error = fuse_lock_folder(this, folder, type);
+    pthread_mutex_unlock(&folder->busy);
+    return error;
+}
+
+/* -- opens */
+
+static void
+fuse_report_folder(fuse_state_t *state, fuse_folder_t *folder)
+{
+    struct gf_flock byte = fuse_byte_of(folder, F_WRLCK);
+    inode_t *inode = fuse_ino_to_inode(folder->nodeid, state->this);
+
+    if (inode)
+        fuse_report_holder(state, inode, state->itable->root, byte.l_start);
+    inode_unref(inode);
+}
+
+static void
+fuse_judge_open(fuse_state_t *state)
+{
+    fuse_folder_t *folder = state->locked_folder;
+    uint64_t until = gf_now_ns() + PATIENCE;
+    int error = 0;
+
+    while ((error = fuse_copy_folder_lock(state->this, folder,
+                                          state->finh->pid)) == EAGAIN &&
+           gf_now_ns() < until)
+        gf_nanosleep(POLL);
+    if (error == EAGAIN)
+        fuse_report_folder(state, folder);
+    pthread_mutex_lock(&mutex);
+    folder->users--;
+    pthread_mutex_unlock(&mutex);
+    if (error) {
+        send_fuse_err(state->this, state->finh, error);
+        free_fuse_state(state);
+    } else {
+        fuse_fop_resume(state);
+    }
+}
+
+/* Returns true if it has taken the request over, to refuse or resume it. */
+gf_boolean_t
+fuse_checks_folder_lock(fuse_state_t *state)
+{
+    uint32_t opcode = state->finh->opcode;
+    uint64_t nodeid = state->finh->nodeid;
+    fuse_folder_t *folder = NULL;
+
+    if (!count || state->locked_folder ||
+        (opcode != FUSE_OPEN && opcode != FUSE_CREATE) ||
+        !fuse_first_set(state->active_subvol))
+        return _gf_false;
+    if (opcode == FUSE_OPEN)
+        nodeid = fuse_session->nodes[nodeid].parent;
+
+    pthread_mutex_lock(&mutex);
+    folder = *__fuse_folder_link(nodeid);
+    if (folder && folder->unlisted && !folder->root &&
+        gf_now_ns() >= folder->next_search)
+        (state->locked_folder = folder)->users++;
+    pthread_mutex_unlock(&mutex);
+    if (!state->locked_folder)
+        return _gf_false;
+    fuse_in_thread(state, fuse_judge_open);
+    return _gf_true;
+}
+
+/* -- reviews, which notice an unlock */
+
+/* Unlocks the mutex meanwhile. Only this thread frees a folder. */
+static void
+__fuse_review_folders(xlator_t *this, fuse_folder_t **link)
+{
+    fuse_folder_t *folder = NULL;
+
+    while ((folder = *link)) {
+        if (folder->needs_review && !fuse_is_taking_over) {
+            pthread_mutex_unlock(&mutex);
+            if (gf_now_ns() > fuse_news().heard + TICK)
+                fuse_news_ask(this);
+            fuse_copy_folder_lock(this, folder, 0);
+            pthread_mutex_lock(&mutex);
+        }
+        if (folder->unlisted || folder->users || folder->needs_review) {
+            link = &folder->next;
+            continue;
+        }
+        *link = folder->next;
+        pthread_mutex_destroy(&folder->busy);
+        GF_FREE(folder);
+        count--;
+    }
+}
+
+static void *
+fuse_folder_lock_thread(void *this)
+{
+    struct timespec until;
+
+    THIS = this;
+    pthread_mutex_lock(&mutex);
+    for (;;) {
+        while (!count)
+            pthread_cond_wait(&woken, &mutex);
+        timespec_now(&until);
+        timespec_adjust_delta(&until, (struct timespec){0, TICK});
+        pthread_cond_timedwait(&woken, &mutex, &until);
+        for (int bucket = 0; bucket < BUCKETS; bucket++)
+            __fuse_review_folders(this, &folders[bucket]);
+    }
+    return NULL;
+}
+
+int
+fuse_folder_locks_start(xlator_t *this)
+{
+    pthread_t thread;
+
+    fuse_cond_init(&woken);
+    return gf_thread_create_detached(&thread, fuse_folder_lock_thread, this,
+                                     "fuseflock");
+}

@@ -1,0 +1,109 @@
+"""A program that has locked a folder, as Badger does, opens its files on one machine at a time."""
+
+import os
+from contextlib import ExitStack
+
+import pytest
+
+from tests.integration.commands import wait_for
+from tests.integration.mounts.held_mounts import PLACE, await_successor, held_mount
+from tests.integration.sharing.pools import CLIENTS, await_volfile, option, shared_volume
+from tests.sharing import remote
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+A, B = CLIENTS
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    with shared_volume(tmp_path_factory.mktemp("folder-locks"), "2x2") as pool, ExitStack() as mounts:
+        pool.shell(A, "hostname first-node")
+        pool.holders = [mounts.enter_context(held_mount(pool, machine)) for machine in CLIENTS]
+        yield pool
+
+
+@pytest.fixture
+def start(pool, request):
+    enter = [pool.enter(machine) for machine in CLIENTS]
+    with remote.applications(enter, f"{PLACE}/{request.node.name}") as start:
+        yield start
+
+
+def lock_folder(application, how="LOCK_EX"):
+    fd = application.call("open", ".", os.O_RDONLY)
+    application.lock("flock", fd, how)
+    return fd
+
+
+def can_write(application):
+    return not application.begin("write", "LOCK", "a pid").errno()
+
+
+def test_the_second_holder_opens_no_file_and_is_told_the_first(pool, start):
+    first, second = start(0), start(1)
+    lock_folder(first)
+    first.write("LOCK", "first")
+    fd = lock_folder(second)
+    for name in ("LOCK", "new"):
+        with pytest.raises(BlockingIOError):
+            second.write(name, "second")
+    assert ["first-node", start.name] in pool.holders[1].in_use()
+    second.call("close", fd)
+    assert (second.read("LOCK"), second.call("listdir")) == ("first", ["LOCK"])
+
+
+@pytest.mark.parametrize("end", ["close", "unlock", "exit", "crash"])
+def test_the_lock_moves_when_its_holder_ends(pool, start, end):
+    first, second = start(0), start(1)
+    fd = lock_folder(first)
+    assert can_write(first)
+    match end:
+        case "close":
+            first.call("close", fd)
+        case "unlock":
+            first.lock("flock", fd, "LOCK_UN")
+        case "exit":
+            first.begin("call", "_exit", 0)
+        case "crash":
+            pool.holders[0].kill()
+    lock_folder(second)
+    wait_for("the second holder writes", lambda: can_write(second))
+    if end == "crash":
+        assert pool.holders[0].replace() is None
+        assert not can_write(first)
+
+
+def test_readers_share_the_lock_and_keep_a_writer_out(start):
+    readers = start(0), start(1)
+    readers[0].write("data", "text")
+    fds = [lock_folder(reader, "LOCK_SH") for reader in readers]
+    assert [reader.read("data") for reader in readers] == ["text"] * 2
+    readers[1].call("close", fds[1])
+    lock_folder(readers[1])
+    assert not can_write(readers[1])
+
+
+def test_the_lock_of_a_parent_process_counts(pool, start):
+    lock_folder(first := start(0))
+    assert can_write(first)
+    assert "unavailable" in pool.shell(B, f"cd {PLACE}/{start.name}; flock -o . cat LOCK 2>&1 || true")
+
+
+def test_the_lock_outlasts_a_hand_over_and_a_new_graph(pool, start):
+    first, second = start(0), start(1)
+    lock_folder(first)
+    assert can_write(first)
+
+    def is_refused():
+        fd = lock_folder(second)
+        try:
+            return not can_write(second)
+        finally:
+            second.call("close", fd)
+
+    await_successor(pool.holders[0])
+    wait_for("the successor has the lock", is_refused)
+    with option(pool, "performance.quick-read", "off"):
+        await_volfile(pool, A, "quick-read", there=False)
+        wait_for("the new graph has the lock", is_refused)
+    assert can_write(first)
