@@ -58,3 +58,9 @@ def test_each_job_of_a_queue_is_taken_once(workers):
     workers[0].each([("write", f"new/{job}", "") for job in jobs])
     first, second = together(*((worker, "take_jobs", "new", "taken") for worker in workers))
     assert sorted(first + second) == sorted(jobs)
+
+
+def test_calls_that_race_for_two_names_fail_only_if_a_name_is_missing(start):  # noqa: F811
+    steps = [("write", "x"), ("rename", "x", "y"), ("unlink", "y")]
+    results = together(*((start(machine % 2), "repeat", steps, 12) for machine in range(4)))
+    assert {name for result in results for name in result} == {"done", "ENOENT"}

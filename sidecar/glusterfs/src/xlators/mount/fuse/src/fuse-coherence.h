@@ -242,6 +242,8 @@ fuse_twin_looked_up(fuse_state_t *state, inode_t *inode, struct iatt *attr);
 /* fuse-raced-names.c */
 gf_boolean_t
 fuse_renames_to_itself(fuse_state_t *state);
+gf_boolean_t
+fuse_repeats_call(fuse_state_t *state, int error);
 
 /* fuse-rename-lock.c */
 gf_boolean_t

@@ -7,12 +7,20 @@
   cases as published by the Free Software Foundation.
 */
 
-/* Decides a rename by what its names lead to now. */
+/* Decides a rename or an unlink by what its names lead to now. */
+
+#include <stdatomic.h>
 
 #include "fuse-coherence.h"
 
 /* DHT_FILE_MIGRATE_DOMAIN */
 #define RENAME_DOMAIN "dht.file.migrate"
+#define MOST_TRIES 64
+#define THREADS 1021
+
+/* By thread ID: whether the kernel may be repeating its call. A wrong guess
+ * costs only a second try of the kernel's, or of ours. */
+static _Atomic gf_boolean_t is_repeating[THREADS];
 
 /* A file has both names during its rename across replica sets. */
 static void
@@ -72,6 +80,9 @@ fuse_verify_links(void *data)
         (fuse_look_again(state, &state->loc2, &attr) ||
          state->loc.inode != file || state->loc2.inode != file))
         error = ESTALE;
+    if (!error && state->xdata &&
+        dict_get_sizen(state->xdata, GF_RENAME_NOREPLACE))
+        error = EEXIST;
     inode_unref(file);
     return error;
 }
@@ -98,5 +109,107 @@ fuse_renames_to_itself(fuse_state_t *state)
     if (synctask_new(state->this->ctx->env, fuse_verify_links,
                      fuse_links_verified, NULL, state))
         fuse_links_verified(ENOMEM, NULL, state);
+    return _gf_true;
+}
+
+/* -- names that change hands all the time
+ *
+ * The bricks answer ESTALE if a name has lost its file. The kernel then repeats
+ * the call, but only once. So further tries are ours. */
+
+/* The kernel has checked the type and the owner of another file. */
+static gf_boolean_t
+fuse_needs_kernel(fuse_state_t *state, loc_t *loc)
+{
+    gf_boolean_t needs = loc->inode && IA_ISDIR(loc->inode->ia_type);
+
+    WITH_NODE(node, state->this, loc->parent)
+    {
+        needs |= state->finh->uid &&
+                 (node->attr.ia_prot.sticky || !node->attr.ia_ctime);
+    }
+    return needs;
+}
+
+static int
+fuse_find_names(void *data)
+{
+    fuse_state_t *state = data;
+    struct iatt attr;
+    int error = fuse_look_again(state, &state->loc, &attr);
+
+    if (error)
+        return error;
+    fuse_claim_entry(state, state->loc.inode, state->loc.name, &attr);
+    if (fuse_needs_kernel(state, &state->loc))
+        return ESTALE;
+    if (!state->loc2.parent)
+        return 0;
+    if ((error = fuse_look_again(state, &state->loc2, &attr)))
+        return error == ENOENT ? 0 : error;
+    fuse_claim_entry(state, state->loc2.inode, state->loc2.name, &attr);
+    return fuse_needs_kernel(state, &state->loc2) ? ESTALE : 0;
+}
+
+static int
+fuse_names_found(int error, call_frame_t *frame, void *data)
+{
+    fuse_state_t *state = data;
+
+    if (error) {
+        send_fuse_err(state->this, state->finh, error);
+        free_fuse_state(state);
+    } else {
+        fuse_fop_resume(state);
+    }
+    return 0;
+}
+
+/* The kernel will give the new name to the file that it has meant. */
+static void
+fuse_correct_kernel(fuse_state_t *state)
+{
+    loc_t meant = state->loc;
+
+    meant.inode = state->meant;
+    fuse_drop_attr(state->this, inode_to_fuse_nodeid(meant.inode));
+    fuse_name_changed(state, &meant, state->loc2.parent ? &state->loc2 : NULL);
+    if (!state->loc2.parent)
+        return;
+    WITH_NODE(node, state->this, meant.inode)
+    {
+        if (fuse_node_has_name(node, state->loc2.parent, state->loc2.name))
+            fuse_mark_dentry_stale(state->this, meant.inode, node,
+                                   state->began);
+    }
+    fuse_serve_queues();
+    fuse_guard_lost_names(state->this, fuse_scope(state));
+}
+
+/* For the result of a rename or an unlink. Returns true if it has taken the
+ * request over, to fail or resume it. */
+gf_boolean_t
+fuse_repeats_call(fuse_state_t *state, int error)
+{
+    _Atomic gf_boolean_t *repeats = &is_repeating[state->finh->pid % THREADS];
+
+    if (!state->loc.inode || IA_ISDIR(state->loc.inode->ia_type))
+        return _gf_false;
+    if (!error && state->meant && state->meant != state->loc.inode)
+        fuse_correct_kernel(state);
+    if (error != ESTALE) {
+        *repeats = _gf_false;
+        return _gf_false;
+    }
+    if (!state->meant && !atomic_exchange(repeats, _gf_true))
+        return _gf_false;
+    if (state->tries++ == MOST_TRIES)
+        return _gf_false;
+
+    state->meant = state->meant ?: inode_ref(state->loc.inode);
+    fuse_claim_settle(state, _gf_false);
+    if (synctask_new(state->this->ctx->env, fuse_find_names, fuse_names_found,
+                     NULL, state))
+        fuse_names_found(ENOMEM, NULL, state);
     return _gf_true;
 }
