@@ -409,6 +409,18 @@ __fuse_awaits_room(fuse_request_t *request, uint64_t now)
     return now < min(claim->short_since, request->arrived) + ROOM_TIME;
 }
 
+/* A refusal needs a reading from after this time. It lets the claim grow, and
+ * the other clients that write send what they have freed. */
+static uint64_t
+__fuse_refusal_time(fuse_request_t *request)
+{
+    fuse_claim_t *claim = request->member->claim;
+    gf_boolean_t is_shared = claim->reading.is_audited &&
+                             claim->reading.tickets != claim->ticket.amount;
+
+    return request->arrived + (is_shared ? SEND_AGE + 2 * TICK : 0);
+}
+
 static gf_boolean_t
 __fuse_must_wait(fuse_request_t *request)
 {
@@ -418,12 +430,15 @@ __fuse_must_wait(fuse_request_t *request)
                             now < claim->held_at + HOLD_TIME &&
                             fuse_is_change(request->finh)) ||
                            __fuse_awaits_room(request, now);
-    /* Before a refusal, see if the claim has grown or others have freed. */
-    gf_boolean_t is_due = __fuse_growth(request->finh, request->member) >
-                                  __fuse_claim_room(claim)
-                              ? claim->read_at < request->arrived
-                              : claim->read_at + STALE_AGE < request->arrived;
+    gf_boolean_t lacks_room = __fuse_growth(request->finh, request->member) >
+                              __fuse_claim_room(claim);
+    uint64_t needed = lacks_room
+                          ? __fuse_refusal_time(request)
+                          : fuse_ago(request->arrived, STALE_AGE / MILLISECOND);
+    gf_boolean_t is_due = claim->read_at <
+                          (now < needed ? request->arrived : needed);
 
+    is_held |= now < needed;
     if (fuse_is_change(request->finh)) {
         claim->writes_until = now + TICKET_TIME;
         is_due |= !claim->is_announced;
