@@ -317,7 +317,7 @@ afr_folder_lacks(call_frame_t *frame, xlator_t *this)
     afr_inode_ctx_t *ctx = afr_cached_enter(this, local->loc.parent);
     afr_cached_lock_t *cached = NULL;
     afr_cached_lock_t *taken = NULL;
-    afr_names_t *fresh = NULL;
+    struct afr_names *fresh = NULL;
     gf_boolean_t lacks = _gf_false;
 
     if (!ctx)

@@ -18,6 +18,8 @@
 
 /* More than the folders whose paths one request uses at a time. */
 #define KEPT 16
+/* As in inode_path(). It also ends a circle of damaged handles. */
+#define MOST_LEVELS (PATH_MAX / 2)
 /* A folder's handle leads to its name below the handle of its parent. */
 #define PARENT_AT SLEN("../../00/00/")
 #define NAME_AT (PARENT_AT + UUID_CANONICAL_FORM_LEN + 1)
@@ -96,7 +98,7 @@ posix_read_ancestors(xlator_t *this, uuid_t folder, char (*names)[NAME_MAX + 1])
         if (size < 0)
             return -1;
         link[size] = link[NAME_AT - 1] = '\0';
-        if (count == GF_MOST_LEVELS || size <= NAME_AT ||
+        if (count == MOST_LEVELS || size <= NAME_AT ||
             gf_uuid_parse(link + PARENT_AT, gfid)) {
             errno = ELOOP;
             return -1;
@@ -111,7 +113,7 @@ int
 posix_deep_folder(xlator_t *this, uuid_t gfid)
 {
     const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
-    char (*names)[NAME_MAX + 1] = malloc(GF_MOST_LEVELS * sizeof(*names));
+    char (*names)[NAME_MAX + 1] = malloc(MOST_LEVELS * sizeof(*names));
     int count = names ? posix_read_ancestors(this, gfid, names) : -1;
     int fd = count < 0 ? -1 : sys_open(POSIX_BASE_PATH(this), flags, 0);
 
