@@ -1,6 +1,7 @@
 """Programs get a file's bytes and numbers, whatever the kernel keeps of it."""
 
 import os
+import subprocess
 
 import pytest
 
@@ -83,3 +84,15 @@ def test_a_crash_keeps_the_length_that_the_kernel_knows(pool, start):  # noqa: F
         finally:
             reader.write("stop", "")
             writer.end()
+
+
+def test_a_program_that_runs_on_another_machine_is_not_overwritten(pool, start):  # noqa: F811
+    writer, program = start(0), f"/m/{start.name}/cat"
+    pool.shell(A, f"cp /usr/bin/cat {program}")
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([*pool.enter(B), program], bufsize=0, **pipes) as running:
+        running.stdin.write(b"1")
+        assert running.stdout.read(1) == b"1"
+        assert "Text file busy" in pool.shell(A, f"cp /usr/bin/true {program} 2>&1 || true")
+        assert running.communicate(b"2")[0] == b"2"
+    wait_for("its end frees the file", lambda: not writer.begin("write", "cat", "").errno())

@@ -47,6 +47,10 @@
 /* In an open: the bricks must have the file open before the reply. */
 #define GF_OPEN_NOW "glusterfs.open-now"
 
+/* In an open: fail with ETXTBSY if another client runs the file. An open that
+ * only takes the place of a former one lacks the key. */
+#define GF_UNLESS_RUNNING "glusterfs.unless-running"
+
 /* In an open: a lookup runs beside it, and the client heeds GF_NO_GOOD_COPY. */
 #define GF_CHECKED_BESIDE "glusterfs.checked-beside"
 

@@ -136,3 +136,34 @@ posix_get_version(call_frame_t *frame, xlator_t *this, inode_t *inode,
     *appends = gf_time() < version->appenders[other].time + APPENDS_SECONDS;
     UNLOCK(&inode->lock);
 }
+
+/* -- programs. The kernel keeps the descriptor of an execve() while they run.
+ */
+
+void
+posix_note_runner(call_frame_t *frame, struct posix_fd *pfd)
+{
+    if (pfd->flags & O_FMODE_EXEC)
+        pfd->runner = posix_client_of(frame);
+}
+
+/* For an open. The caller's own kernel refuses it for its own programs. */
+gf_boolean_t
+posix_runs_elsewhere(call_frame_t *frame, xlator_t *this, inode_t *inode,
+                     dict_t *xdata)
+{
+    gf_boolean_t runs = _gf_false;
+    struct posix_fd *pfd = NULL;
+    fd_t *fd = NULL;
+
+    if (!xdata || !dict_get_sizen(xdata, GF_UNLESS_RUNNING))
+        return _gf_false;
+    LOCK(&inode->lock);
+    list_for_each_entry(fd, &inode->fd_list, inode_list)
+    {
+        if (fd->flags & O_FMODE_EXEC && (pfd = fd_ctx_get_ptr(fd, this)))
+            runs |= pfd->runner != posix_client_of(frame);
+    }
+    UNLOCK(&inode->lock);
+    return runs;
+}
