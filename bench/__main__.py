@@ -3,7 +3,8 @@
     python -m bench [sidecar] [sidecars] [many] [repairs] [resync] [preview] [deploy] [profiles] [moves]
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
-                    [round-trips] [large-tree] [removal] [usage] [neighbours] [refill] [budgets]
+                    [round-trips] [large-tree] [removal] [usage] [neighbours] [refill] [budgets] [checksums]
+                    [checksum-passes]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -24,6 +25,7 @@ from gluster_sidecar.contract.volume_options import COMMON, LATENCY
 from bench import (
     backup,
     budgets,
+    checksums,
     claim,
     copies,
     deploy,
@@ -113,6 +115,11 @@ def durable() -> None:
         durability.compare(unpatched, ours, VOLUME_ROUNDS, say)
 
 
+def sealed() -> None:
+    with a_pool() as made:
+        checksums.compare(made, DRIVER_ROUNDS, say)
+
+
 def latency() -> None:
     with a_pool() as made:
         made.create("general", COMMON)
@@ -141,6 +148,8 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "encryption": encrypted,
     "durability": durable,
     "search": lambda: search.report(say),
+    "checksums": sealed,
+    "checksum-passes": lambda: checksums.passes(say),
     "latency": latency,
     "pauses": waits,
     "driver": lambda: driver.report(DRIVER_ROUNDS, say),

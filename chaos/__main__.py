@@ -27,7 +27,7 @@ def main() -> int:
     parser.add_argument("--folder", type=Path, default=Path("build/chaos"), help="for the report")
     parser.add_argument("--updates", action="store_true", help="also interrupt shrinks, growths and rolls")
     parser.add_argument("--faults", default="", help="only the random faults that begin with these words")
-    parser.add_argument("--resting", default="0", help="how many files rest beside the writers' (0)")
+    parser.add_argument("--resting", default="200", help="how many files rest beside the writers' (200)")
     arguments = parser.parse_args()
     resting = arguments.resting.strip().replace(",", "").replace("_", "")
     if not resting.isdecimal():

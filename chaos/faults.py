@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
+from functools import partial
 
 from gluster_sidecar.contract import NODE_LABEL
 
-from chaos import degradations
+from chaos import degradations, flips
 from chaos.loss_windows import End
 from chaos.storage import Copy, Storage, holds
 from lab.cluster import Lab
@@ -198,6 +199,8 @@ OF_SET: dict[str, Deed] = {
     "disk hangs": degradations.hung_disk,
     "disk full": degradations.full_disk,
     "disk read-only": read_only_disk,
+    flips.ON_BRICK: partial(flips.flipped, on_image=False),
+    flips.ON_IMAGE: partial(flips.flipped, on_image=True),
     "brick killed": _on_machine(kills(BRICK)),
     "brick stopped": _on_machine(stops(BRICK)),
     "pod deleted": without_pod,

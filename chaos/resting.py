@@ -21,6 +21,7 @@ FILES_PER_FOLDER = 10
 LARGEST_BYTES = 4096
 MODE = 0o600
 THREADS = 8
+WRONG = "has other contents"
 
 
 def create(top: Path, count: int) -> None:
@@ -72,7 +73,7 @@ def _of_listing(folder: Path, names: Iterable[str]) -> Iterator[str]:
 def _of_file(path: Path) -> Iterator[str]:
     try:
         if path.read_bytes() != _contents(path):
-            yield f"{path}: has other contents"
+            yield f"{path}: {WRONG}"
         if path.lstat().st_mode != stat.S_IFREG | MODE:
             yield f"{path}: has another mode"
     except OSError as error:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from gluster_sidecar.contract.witnesses import is_witness
 
-from chaos import history, journal, lanes, locker, schedule, whole_cluster, workload
+from chaos import flips, history, journal, lanes, locker, schedule, whole_cluster, workload
 from chaos.check import check
 from chaos.faults import ENDS, ENDS_PODS, OF_MACHINE, OF_SET, end_all
 from chaos.lanes import Happened, Runner
@@ -196,10 +196,14 @@ def _runners(scene: Scene, seed: str, most: Mapping[Lane, int], only: Collection
         )
 
     def of_sets(group: Sequence[WatchedSet]) -> Runner:
-        def deed(plan: Planned) -> AbstractContextManager[None]:
+        @contextmanager
+        def deed(plan: Planned) -> Iterator[None]:
             # Not looked up again: another lane may have silenced the API server by now.
             which, hit = divmod(plan.victim, len(group[0].copies))
-            return OF_SET[plan.kind](storage, group[which % len(group)].copies, hit)
+            with OF_SET[plan.kind](storage, group[which % len(group)].copies, hit):
+                if plan.kind in (flips.ON_BRICK, flips.ON_IMAGE):
+                    clients.read_resting_files()
+                yield
 
         def well(since: float) -> bool:
             return False not in [watched.in_sync_after(since) for watched in group]

@@ -41,6 +41,8 @@ KINDS = {
         "clock of a copy behind",
         "reboot of a copy",
         "reboot of a copy, graceful",
+        "bytes flipped",
+        "bytes flipped, on the disk's image",
     ),
     Lane.CLIENT: (
         "client killed",

@@ -10,10 +10,11 @@ import shutil
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 from pathlib import Path
+from threading import Lock
 from typing import Any
 
 from chaos import journal, resting
@@ -150,6 +151,8 @@ class Workload:
     cleanup: Client
     lockers: tuple[Client, ...] = ()
     resting_files: int = 0
+    wrong_reads: list[str] = field(default_factory=list)
+    _reading: Lock = field(default_factory=Lock)
 
     @property
     def all(self) -> tuple[Client, ...]:
@@ -193,7 +196,19 @@ class Workload:
         with self._reader(WHOLE_VOLUME) as run:
             top = Counter(run("ls", "-A", VOLUME).splitlines())
         *writers, shared = (parse(json.loads(scan)) for scan in scans)
-        return Found(writers, shared, tuple(entry for entry, count in top.items() if count > 1), damaged)
+        return Found(
+            writers,
+            shared,
+            tuple(entry for entry, count in top.items() if count > 1),
+            (*self.wrong_reads, *damaged),
+        )
+
+    def read_resting_files(self) -> None:
+        """Notes wrong contents. Other faults may cause errors meanwhile. Raises LabError."""
+        if self.resting_files:
+            with self._reading, self._reader(CLAIM) as run:
+                lines = self._on_resting_files(run, "compare")
+                self.wrong_reads.extend(line for line in lines if line.endswith(resting.WRONG))
 
     def create_resting_files(self) -> None:
         with self._reader(CLAIM) as run:

@@ -3,7 +3,6 @@ within minutes or a week. The daemon does the repairs."""
 
 from __future__ import annotations
 
-import os
 import random
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -20,6 +19,7 @@ from gluster_sidecar.contract.volume_options import COMMON
 from gluster_sidecar.storage_node.daemon.checksums import findings, keeper
 from gluster_sidecar.storage_node.daemon.checksums.store import Seal, Store
 
+from lab import bit_rot
 from tests.integration import bare
 from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
@@ -105,24 +105,12 @@ class Volume:
 
     def overwrite(self, node: int, name: str, offset: int) -> bytes:
         """Flips a byte as a stray command would. Returns the new contents."""
-        with open(self.brick(node) / name, "r+b", buffering=0) as file:
-            _flip(file.fileno(), offset)
-            return file.read()
+        bit_rot.flip(file := self.brick(node) / name, offset)
+        return file.read_bytes()
 
     def rot(self, node: int, name: str, offset: int) -> bytes:
         """Flips a byte on the disk's image, under the running brick. Returns the new contents."""
-        file = self.brick(node) / name
-        with open(file, "rb") as stream:
-            os.fsync(stream.fileno())
-            page = stream.read()[offset // 4096 * 4096 :][:4096]
-            mapping = self.pool.shell(node, f"filefrag -v -b4096 /data/brick/{name}")
-            rows = [line.replace("..", ":").split(":") for line in mapping.splitlines() if ".." in line]
-            extents = [[int(number) for number in row[1:4]] for row in rows]
-            (block,) = (at - first for first, last, at in extents if first <= offset // 4096 <= last)
-            with open(self.pool.disk(node), "r+b", buffering=0) as disk:
-                assert os.pread(disk.fileno(), len(page), (block + offset // 4096) * 4096) == page
-                _flip(disk.fileno(), block * 4096 + offset)
-            os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        bit_rot.rot(file := self.brick(node) / name, offset, self.pool.disk(node))
         return file.read_bytes()
 
     def start(self, *nodes: int) -> None:
@@ -131,11 +119,6 @@ class Volume:
 
     def remount(self) -> None:
         bare.remount(self.pool, CLIENT, bricks=len(self.nodes))
-
-
-def _flip(descriptor: int, offset: int) -> None:
-    os.pwrite(descriptor, bytes([os.pread(descriptor, 1, offset)[0] ^ 1]), offset)
-    os.fsync(descriptor)
 
 
 @contextmanager

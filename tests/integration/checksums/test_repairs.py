@@ -57,7 +57,7 @@ def test_a_change_on_the_brick_is_undone(volume, change):
 @thorough
 def test_without_a_verified_copy_nothing_is_overwritten(volume):
     volume.sealed("twice")
-    wrong = [volume.rot(node, "twice", node * 100_000) for node in volume.copies]
+    wrong = [volume.rot(node, "twice", node) for node in volume.copies]
     volume.await_state(1, "twice", State.STUCK)
     wait_for("it is reported", lambda: volume.damage(1).paths == ("/twice",))
     volume.heal()

@@ -22,6 +22,7 @@ _SIGNATURES: Final[dict[str, tuple[Any, ...]]] = {
     "new": (c_void_p, c_char_p),
     "set_volfile": (c_int, c_void_p, c_char_p),
     "set_logging": (c_int, c_void_p, c_char_p, c_int),
+    "setfspid": (c_int, c_void_p, c_int),
     "init": (c_int, c_void_p),
     "h_create_from_handle": (c_void_p, c_void_p, c_char_p, c_int, c_void_p),
     "h_open": (c_void_p, c_void_p, c_void_p, c_int),
@@ -34,6 +35,8 @@ _SIGNATURES: Final[dict[str, tuple[Any, ...]]] = {
 """The type of each function's result, and then of its arguments."""
 _SECTION: Final = re.compile(r"^volume (\S+)\n.*?^end-volume\n", re.MULTILINE | re.DOTALL)
 _XATTR_BYTES: Final = 256
+_SCRUBBER: Final = -9
+"""`GF_CLIENT_PID_SCRUB`. A brick shows that client even the bytes that fail its checksums."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,6 +108,7 @@ class RemoteBrick:
 
     def _connect(self) -> None:
         self._handle = _call("new", b"partner")
+        _call("setfspid", self._handle, _SCRUBBER)
         _call("set_logging", self._handle, os.devnull.encode(), 0)
         with tempfile.NamedTemporaryFile("w", dir="/run") as file:  # it has the volume's password
             print(self._volfile, file=file, flush=True)

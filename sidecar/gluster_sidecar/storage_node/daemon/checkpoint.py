@@ -91,6 +91,13 @@ class Checkpointer:
         except (OSError, ValueError, KeyError, TypeError):
             return False
 
+    def followed_seals(self) -> bool:
+        """Whether the last release that ran on this disk had bricks that drop checksums before a write."""
+        try:
+            return json.loads((self.disk / NOTE).read_text())["seals_followed"] is True
+        except (OSError, ValueError, KeyError, TypeError):
+            return False
+
     def latest_before_cut(self, found: int) -> int:
         """Returns `Unclean.latest` as the first start after the cut has `found` it.
 
@@ -133,7 +140,8 @@ class Checkpointer:
             self._write({"behind": behind, "until": now + skew.behind}, SLOW_CLOCK_NOTE)
         if self._is_unranked():
             return
-        self._write({"life": self.life, "until": until, "clean": clean, "changes_recorded": True})
+        abilities = {"changes_recorded": True, "seals_followed": True}
+        self._write({"life": self.life, "until": until, "clean": clean, **abilities})
         if clean:
             sync(self.disk)
 

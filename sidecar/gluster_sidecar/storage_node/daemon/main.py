@@ -86,9 +86,10 @@ def main() -> int:
         checkpointer, own_host = Checkpointer(disk, boot_token()), settings.host(identity.node)
         if not checkpointer.kept_a_record():  # after a rollback, the record has a gap that it does not show
             change_log.distrust(disk)
-        if unclean := checkpointer.unclean():
+        if (unclean := checkpointer.unclean()) or not checkpointer.followed_seals():
             for brick in bricks_at(str(disk)):
                 Store(brick).distrust()
+        if unclean:
             latest = checkpointer.latest_before_cut(remove_half_made(disk, unclean.since))
             # An arbiter has no file contents, so it must not be preferred to a full copy.
             has_contents = not is_arbiter(state, settings.volume_name, own_host)

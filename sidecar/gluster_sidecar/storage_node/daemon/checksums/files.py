@@ -10,6 +10,7 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Final, Protocol
 
 from gluster_sidecar.common.gluster import file_times
@@ -62,8 +63,11 @@ class LocalFile:
         names = os.listxattr(self.descriptor)
         return ELSEWHERE in names or is_marked(self, (name for name in names if name.startswith(MARK)))
 
+    def is_unchanged(self) -> bool:
+        return os.fstat(self.descriptor).st_ctime_ns == self.status.st_ctime_ns
+
     def require_unchanged(self) -> None:
-        if os.fstat(self.descriptor).st_ctime_ns != self.status.st_ctime_ns:
+        if not self.is_unchanged():
             raise ChangedError
 
 
@@ -91,34 +95,33 @@ def is_marked(copy: Copy, marks: Iterable[str]) -> bool:
 
 
 def seal(store: Store, file: LocalFile) -> None:
-    """Raises ChangedError, and then leaves the file without a seal."""
-    inode, size, small = file.status.st_ino, file.size(), 0
-    store.forget(inode, file.gfid)
-    try:
-        if size <= SMALL:
-            small = digest(file.read(0, size))
-        else:
-            _write_blocks(store, file)
-        store.put(inode, Seal(file.gfid, size, small, file.stamp, store.epoch()))
-        file.require_unchanged()
-    except ChangedError:
-        store.forget(inode, file.gfid)
-        raise
-
-
-def _write_blocks(store: Store, file: LocalFile) -> None:
-    blocks = store.blocks(file.gfid)
-    blocks.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    """Raises ChangedError. An empty file gets no seal, because a heal may be about to fill it."""
+    inode, size, blocks = file.status.st_ino, file.size(), store.blocks(file.gfid)
     draft = blocks.with_suffix(f".{threading.get_native_id()}")
     try:
-        with open(draft, "wb") as entries:
-            for offset in _chunks_with_data(file.descriptor):
-                chunk = memoryview(file.read(offset, CHUNK))
-                entries.seek(offset // BLOCK * ENTRY.size)
-                entries.writelines(entry_of(chunk[at : at + BLOCK]) for at in range(0, len(chunk), BLOCK))
-        draft.rename(blocks)
+        small = digest(file.read(0, size)) if size <= SMALL else 0
+        if size > SMALL:
+            _write_blocks(file, draft)
+        with store.locked():
+            file.require_unchanged()
+            store.forget(inode, file.gfid)
+            if size > SMALL:
+                draft.rename(blocks)
+            if size:
+                store.put(inode, Seal(file.gfid, size, small, file.stamp, store.epoch()))
+            if not file.is_unchanged():  # the brick has found no seal, and so has not waited
+                store.forget(inode, file.gfid)
     finally:
         draft.unlink(missing_ok=True)
+
+
+def _write_blocks(file: LocalFile, draft: Path) -> None:
+    draft.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with open(draft, "wb") as entries:
+        for offset in _chunks_with_data(file.descriptor):
+            chunk = memoryview(file.read(offset, CHUNK))
+            entries.seek(offset // BLOCK * ENTRY.size)
+            entries.writelines(entry_of(chunk[at : at + BLOCK]) for at in range(0, len(chunk), BLOCK))
 
 
 def _chunks_with_data(descriptor: int) -> Iterator[int]:
@@ -150,7 +153,7 @@ def fault_at(copy: Copy, offset: int, length: int) -> Fault:
 
 
 def first_fault(store: Store, sealed: Seal, copy: Copy, *, may_grow: bool = False) -> Fault | None:
-    for offset, block, digests in _chunks(store, sealed):
+    for offset, block, digests in chunks(store, sealed):
         length = min(CHUNK, sealed.size - offset)
         if (contents := _read(copy, offset, length)) is None:
             return Fault(offset, length, None)
@@ -159,12 +162,12 @@ def first_fault(store: Store, sealed: Seal, copy: Copy, *, may_grow: bool = Fals
             at = number * block
             if wanted is not None and (actual := digest(chunk[at : at + block])) != wanted:
                 return Fault(offset + at, min(block, length - at), actual)
-    if copy.size() > sealed.size and not may_grow:
+    if copy.size() > sealed.size and not (may_grow or sealed.is_partial):
         return fault_at(copy, sealed.size // BLOCK * BLOCK, BLOCK)
     return None
 
 
-def _chunks(store: Store, sealed: Seal) -> Iterator[tuple[int, int, list[int | None]]]:
+def chunks(store: Store, sealed: Seal) -> Iterator[tuple[int, int, list[int | None]]]:
     """Yields the offset of each chunk that has checksums, the size of its blocks, and their digests."""
     if sealed.size <= SMALL:
         yield 0, SMALL, [sealed.digest]

@@ -160,12 +160,17 @@ class BrickKeeper:
         if file.size() > LARGE and not verifies:
             if len(self._large) < MOST_LARGE:
                 self._large.add(file.gfid)
-        elif sealed is None or sealed.stamp.mtime != file.stamp.mtime:
+        elif sealed is None or not (sealed.is_partial or sealed.stamp.mtime == file.stamp.mtime):
             files.seal(store, file)
         elif files.first_fault(store, sealed, file):
             suspect(store.brick, file.gfid)
+        elif sealed.is_partial:
+            files.seal(store, file)
         elif (renewed := replace(sealed, stamp=file.stamp, epoch=store.epoch())) != sealed:
-            store.put(inode, renewed)
+            with store.locked():
+                file.require_unchanged()
+                if store.seal(inode, file.gfid) == sealed:
+                    store.put(inode, renewed)
 
     def settle(self, report: Callable[[Damage], None]) -> None:
         """Reports the damage, and has the suspects examined if that is due."""

@@ -7,6 +7,7 @@ this one has, and neither has a mark. No clock takes part in it.
 
 This copy then doubts itself (patches/afr-doubts.patch). That ends its reads and makes it the sink of a heal.
 AFR heals under its locks and lets any real mark overrule a doubt, so a write that races the proof is kept.
+Without such a copy, `mend` tries block by block.
 """
 
 from __future__ import annotations
@@ -31,6 +32,7 @@ from gluster_sidecar.storage_node.tools.versions import keep
 from . import files, findings
 from .files import ChangedError, Fault, LocalFile
 from .findings import Finding, State
+from .mend import Mender
 from .store import Seal, Store
 
 log = logging.getLogger(__name__)
@@ -48,8 +50,11 @@ class Repairer:
         for gfid, before in findings.read_all(brick):
             after: Finding | None = _undecided(before)
             try:
-                with suppress(ChangedError), files.local_file(brick, gfid) as file:
-                    after = self._examine(file, before) if file else None
+                with files.local_file(brick, gfid) as file:
+                    with suppress(ChangedError):
+                        after = self._examine(file, before) if file else None
+                    if file and after and after.state in (State.UNDECIDED, State.STUCK):
+                        after = self._mend(file, after)
             except OSError as error:
                 log.warning("%r cannot be checked: %s", path_of(brick, gfid), error)
             if after is None:
@@ -62,17 +67,17 @@ class Repairer:
         if before.state is State.REPAIRED or (before.state is State.REPAIRING and file.is_busy()):
             return before
         if (sealed := self.store.seal(file.status.st_ino, file.gfid)) is None:
-            return None
-        is_written = file.stamp.mtime != sealed.stamp.mtime
+            return _solved(before)
+        is_written = file.stamp.mtime != sealed.stamp.mtime and not sealed.is_partial
         if is_written:  # which must not make known damage pass for new contents
             known = before.fault and files.fault_at(file, before.fault.offset, before.fault.length)
             fault = known if known == before.fault else None
         else:
             fault = files.first_fault(self.store, sealed, file)
         if fault is None:
-            if is_written:
+            if is_written or sealed.is_partial:
                 self._reseal(file)
-            return replace(before, state=State.REPAIRED) if before.state is State.REPAIRING else None
+            return _solved(before)
         is_certain = fault == before.fault or (file.stamp, self.store.epoch()) == (sealed.stamp, sealed.epoch)
         stuck = replace(before, state=State.STUCK, fault=fault)
         others, errors = list[Fault | None](), list[int | None]()
@@ -108,22 +113,40 @@ class Repairer:
                 raise OSError(errno.EBUSY, "another copy lacks its latest change")
             return fault
 
+    def _mend(self, file: LocalFile, finding: Finding) -> Finding | None:
+        def set_aside() -> None:
+            nonlocal finding
+            finding = self._set_aside(file, finding)
+
+        try:
+            is_whole = Mender(self.store, file, self.partners).mend(set_aside)
+        except OSError as error:
+            log.warning("%r cannot be mended: %s", path_of(self.store.brick, file.gfid), error)
+            return finding
+        return _solved(finding) if is_whole else finding
+
     def _repair(self, file: LocalFile, finding: Finding) -> Finding:
-        brick = self.store.brick
-        path = path_of(brick, file.gfid)
-        # Or the copy below and the heal would read good pages in place of the bad disk.
+        # Or the copy and the heal would read good pages in place of the bad disk.
         os.posix_fadvise(file.descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+        finding, brick = self._set_aside(file, finding), self.store.brick
+        blame(brick, handle_of(brick, file.gfid).removeprefix(brick), as_doubt((1, 0, 0)), [self.own_name])
+        return replace(finding, state=State.REPAIRING)
+
+    def _set_aside(self, file: LocalFile, finding: Finding) -> Finding:
+        brick = self.store.brick
         if not finding.is_set_aside:
+            path = path_of(brick, file.gfid)
             folder = datetime.now(UTC).strftime("%Y-%m-%dT%H-%M-%SZ-damaged")  # noqa: TID251
             try:
                 place = keep(brick, folder, path if path.startswith("/") else f"gfid:{file.gfid}")
                 log.warning("%r is damaged, and is set aside as %r", path, place)
             except (SidecarError, OSError) as error:  # no reason to go on serving it
                 log.warning("%r is damaged, and cannot be set aside: %s", path, error)
-        finding = replace(finding, state=State.REPAIRING, is_set_aside=True)
-        handle = handle_of(brick, file.gfid).removeprefix(brick)
-        blame(brick, handle, as_doubt((1, 0, 0)), [self.own_name])
-        return finding
+        return replace(finding, is_set_aside=True)
+
+
+def _solved(finding: Finding) -> Finding | None:
+    return replace(finding, state=State.REPAIRED) if finding.is_set_aside else None
 
 
 def _undecided(finding: Finding) -> Finding:

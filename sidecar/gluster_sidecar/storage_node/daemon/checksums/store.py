@@ -5,10 +5,13 @@
 
 So a small file costs no inode and no block, and AFR has no attribute to copy. Each seal and entry checks
 itself, and one that fails counts as absent. Nothing is synced: see `Store.distrust`.
+
+The brick verifies its reads by them, and drops those of each range that it changes (posix-checksums.c).
 """
 
 from __future__ import annotations
 
+import fcntl
 import os
 import struct
 import uuid
@@ -50,6 +53,11 @@ class Seal:
     stamp: Stamp
     epoch: int
     """The `Store.epoch` in which the file last matched."""
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether the brick has changed the file since, and has kept the checksums of the rest."""
+        return self.stamp.disk_ctime == 0
 
 
 def digest(data: bytes | memoryview) -> int:
@@ -109,14 +117,21 @@ class Store:
     def blocks(self, gfid: str) -> Path:
         return self.folder / gfid[:2] / gfid
 
+    @contextmanager
+    def locked(self) -> Iterator[None]:
+        """Makes the brick's changes of sealed files wait, so hold it briefly."""
+        self.folder.mkdir(mode=0o700, exist_ok=True)
+        with opened(self.folder / "seals", os.O_WRONLY | os.O_CREAT) as table:
+            fcntl.flock(table, fcntl.LOCK_EX)
+            yield
+
     def _read(self, inode: int) -> bytes:
         with suppress(FileNotFoundError), opened(self.folder / "seals", os.O_RDONLY) as table:
             return os.pread(table, _SLOT, inode * _SLOT)
         return b""
 
     def _write(self, inode: int, slot: bytes) -> None:
-        self.folder.mkdir(mode=0o700, exist_ok=True)
-        with opened(self.folder / "seals", os.O_WRONLY | os.O_CREAT) as table:
+        with opened(self.folder / "seals", os.O_WRONLY) as table:
             os.pwrite(table, slot, inode * _SLOT)
 
 

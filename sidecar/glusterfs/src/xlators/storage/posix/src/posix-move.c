@@ -13,6 +13,7 @@
 #include <glusterfs/syscall.h>
 
 #include "posix-move.h"
+#include "posix-checksums.h"
 #include "posix-handle.h"
 
 #include <glusterfs/glusterfs-acl.h> /* needs the types above */
@@ -124,7 +125,9 @@ posix_move_read(request_t *request, posix_gate_t *gate, gf_move_t *asked,
     }
     GF_FREE(xattrs);
     if (head &&
-        sys_pread(gate->fd, (char *)(head + 1) + length, size, 0) == size &&
+        (!size ||
+         posix_verified_pread(request->frame->this, gate->fd,
+                              (char *)(head + 1) + length, size, 0) == size) &&
         !dict_set_bin(request->reply, uuid_utoa(gate->inode->gfid), head,
                       sizeof(*head) + length + size))
         return _gf_true;
@@ -263,7 +266,8 @@ posix_move_fill(request_t *request, posix_gate_t *gate, data_t *record,
     gate->mode = be32toh(head->mode);
 
     /* A write or a change of owner would clear the capabilities. */
-    is_filled = posix_move_clear(gate->fd, seen) &&
+    is_filled = !posix_unseal(request->frame, this, gate->inode->gfid, 0, -1) &&
+                posix_move_clear(gate->fd, seen) &&
                 sys_pwrite(gate->fd, xattrs + length, size, 0) == size &&
                 !sys_fchown(gate->fd, be32toh(head->uid), be32toh(head->gid)) &&
                 dict_foreach(gate->xattrs, posix_move_set_xattr, &gate->fd) >=

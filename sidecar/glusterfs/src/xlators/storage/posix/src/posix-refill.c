@@ -13,6 +13,7 @@
 #include <glusterfs/syscall.h>
 
 #include "posix-move.h"
+#include "posix-checksums.h"
 #include "posix-handle.h"
 
 /* A file with more is healed by itself. */
@@ -187,7 +188,8 @@ posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
     length = posix_write_head(asked, &seen, xattrs, whole, out);
     if (!length || !whole)
         return length;
-    return sys_pread(fd, out + length, seen.st_size, 0) == seen.st_size
+    return posix_verified_pread(THIS, fd, out + length, seen.st_size, 0) ==
+                   seen.st_size
                ? length + seen.st_size
                : 0;
 }

@@ -1,0 +1,358 @@
+/*
+  This file is part of GlusterFS.
+
+  This file is licensed to you under your choice of the GNU Lesser
+  General Public License, version 3 or any later version (LGPLv3 or
+  later), or the GNU General Public License, version 2 (GPLv2), in all
+  cases as published by the Free Software Foundation.
+*/
+
+/* Verifies reads by the checksums that the daemon makes of resting files.
+ * storage_node/daemon/checksums/store.py describes their format.
+ *
+ * The brick makes none. It drops those of a range before it changes that
+ * range, and a reader loads them after its data. So a write never looks like
+ * damage. Nothing is synced, because a power cut begins a new epoch. */
+
+#include <sys/file.h>
+
+#include <glusterfs/syscall.h>
+
+#include "posix.h"
+#include "posix-checksums.h"
+#include "posix-handle.h"
+#include "posix-metadata-disk.h"
+
+#define XXH_PRIVATE_API
+#include "xxhash.h"
+
+#define FOLDER "checksums"
+#define SUSPECTS FOLDER "/suspects"
+#define NAME_BYTES 64
+#define BLOCK (16 << 10)
+#define SMALL (128 << 10)
+#define AT_ONCE 256
+
+#define DOWN(number, unit) ((number) / (unit) * (unit))
+#define UP(number, unit) DOWN((number) + (unit) - 1, unit)
+
+/* Both are big-endian. */
+typedef struct {
+    uuid_t gfid;
+    uint64_t size;
+    uint64_t digest; /* of a small file */
+    uint64_t mtime;
+    uint64_t ctime;
+    uint64_t disk_ctime; /* 0 once the brick has changed the file */
+    uint32_t epoch;
+    uint32_t check;
+} seal_t;
+
+typedef struct {
+    uint64_t digest;
+    uint64_t complement;
+} entry_t;
+
+static const entry_t no_entries[AT_ONCE];
+
+static off_t
+posix_sealed_size(const seal_t *seal)
+{
+    return be64toh(seal->size);
+}
+
+static off_t
+posix_sealed_block(const seal_t *seal)
+{
+    return posix_sealed_size(seal) <= SMALL ? SMALL : BLOCK;
+}
+
+static uint32_t
+posix_seal_check(const seal_t *seal)
+{
+    return htobe32(XXH64(seal, offsetof(seal_t, check), 0));
+}
+
+static int
+posix_open_inside(xlator_t *this, const char *name, int flags)
+{
+    struct posix_private *priv = this->private;
+
+    return sys_openat(priv->dirfd, name, flags | O_CLOEXEC, 0600);
+}
+
+static int
+posix_open_entries(xlator_t *this, seal_t *seal, int flags)
+{
+    char name[NAME_BYTES];
+
+    snprintf(name, sizeof(name), FOLDER "/%02x/%s", seal->gfid[0],
+             uuid_utoa(seal->gfid));
+    return posix_open_inside(this, name, flags);
+}
+
+static gf_boolean_t
+posix_read_seal(int table, struct stat *file, seal_t *seal)
+{
+    return sys_pread(table, seal, sizeof(*seal),
+                     file->st_ino * sizeof(*seal)) == sizeof(*seal) &&
+           seal->check == posix_seal_check(seal);
+}
+
+/* Whether the seal is this file's, and no write can have passed it by. */
+static gf_boolean_t
+posix_is_trusted(int table, int fd, struct stat *file, seal_t *seal)
+{
+    uint64_t mtime = file->st_mtim.tv_sec * (uint64_t)GF_SEC_IN_NS +
+                     file->st_mtim.tv_nsec;
+    posix_mdata_disk_t times;
+    uint32_t epoch = 0;
+    uuid_t gfid;
+
+    if (sys_pread(table, &epoch, sizeof(epoch), 0) != sizeof(epoch) ||
+        epoch != seal->epoch ||
+        sys_fgetxattr(fd, GFID_XATTR_KEY, gfid, sizeof(gfid)) != sizeof(gfid) ||
+        gf_uuid_compare(gfid, seal->gfid))
+        return _gf_false;
+    if (!seal->disk_ctime)
+        return _gf_true;
+    if (sys_fgetxattr(fd, GF_XATTR_MDATA_KEY, &times, sizeof(times)) ==
+        sizeof(times))
+        mtime = be64toh(times.mtime.tv_sec) * GF_SEC_IN_NS +
+                be64toh(times.mtime.tv_nsec);
+    return mtime == be64toh(seal->mtime);
+}
+
+static gf_boolean_t
+posix_load_seal(xlator_t *this, int fd, struct stat *file, seal_t *seal)
+{
+    int table = posix_open_inside(this, FOLDER "/seals", O_RDONLY);
+    gf_boolean_t is_found = table >= 0 && !sys_fstat(fd, file) &&
+                            posix_read_seal(table, file, seal) &&
+                            posix_is_trusted(table, fd, file, seal);
+
+    if (table >= 0)
+        sys_close(table);
+    return is_found;
+}
+
+/* `data` has `length` bytes of the file from `start` on, and should reach to
+ * `end`. Both are the bounds of blocks. */
+static gf_boolean_t
+posix_matches(xlator_t *this, seal_t *seal, const char *data, off_t length,
+              off_t start, off_t end)
+{
+    gf_boolean_t matches = _gf_true;
+    entry_t entries[AT_ONCE];
+    ssize_t count = 0;
+    off_t at = start;
+    off_t next = 0;
+    int fd = -1;
+    int i = 0;
+
+    if (posix_sealed_block(seal) == SMALL)
+        return length >= end && XXH64(data, end, 0) == be64toh(seal->digest);
+
+    fd = posix_open_entries(this, seal, O_RDONLY);
+    while (fd >= 0 && matches && at < end) {
+        count = min(UP(end - at, BLOCK) / BLOCK, AT_ONCE) * sizeof(entry_t);
+        count = sys_pread(fd, entries, count, at / BLOCK * sizeof(entry_t));
+        if (count < (ssize_t)sizeof(entry_t))
+            break;
+        for (i = 0; matches && i < count / sizeof(entry_t); i++, at = next) {
+            next = min(at + BLOCK, end);
+            if (entries[i].digest == ~entries[i].complement)
+                matches = next <= start + length &&
+                          XXH64(data + (at - start), next - at, 0) ==
+                              be64toh(entries[i].digest);
+        }
+    }
+    if (fd >= 0)
+        sys_close(fd);
+    return matches;
+}
+
+/* Reads whole blocks, into aligned memory because `fd` may be direct. */
+static ssize_t
+posix_read_sealed(xlator_t *this, seal_t *seal, int fd, char *out, size_t size,
+                  off_t offset)
+{
+    off_t block = posix_sealed_block(seal);
+    off_t start = DOWN(offset, block);
+    off_t asked = offset + size;
+    off_t end = min(UP(asked, block), posix_sealed_size(seal));
+    gf_boolean_t is_whole = start == offset && end <= asked;
+    size_t span = is_whole ? size : UP(max(end, asked) - start, BLOCK);
+    char *data = is_whole ? out : aligned_alloc(BLOCK, span);
+    ssize_t length = data ? sys_pread(fd, data, span, start) : -1;
+
+    if (length >= 0 && !posix_matches(this, seal, data, length, start, end)) {
+        length = -1;
+        errno = EIO;
+    }
+    if (is_whole)
+        return length;
+    if (length >= 0) {
+        length = max(0, min(start + length, asked) - offset);
+        memcpy(out, data + (offset - start), length);
+    }
+    free(data);
+    return length;
+}
+
+/* Asks the daemon for a repair. */
+static void
+posix_suspect(xlator_t *this, seal_t *seal)
+{
+    char name[NAME_BYTES];
+    int fd = -1;
+
+    sys_mkdirat(((struct posix_private *)this->private)->dirfd, SUSPECTS, 0700);
+    snprintf(name, sizeof(name), SUSPECTS "/%s", uuid_utoa(seal->gfid));
+    if ((fd = posix_open_inside(this, name, O_CREAT | O_EXCL | O_WRONLY)) < 0)
+        return;
+    gf_log(this->name, GF_LOG_WARNING, "%s fails its checksums",
+           uuid_utoa(seal->gfid));
+    sys_close(fd);
+}
+
+ssize_t
+posix_verified_pread(xlator_t *this, int fd, void *out, size_t size,
+                     off_t offset)
+{
+    seal_t failed = {.size = 0};
+    ssize_t length = 0;
+    struct stat file;
+    seal_t seal;
+
+    while (posix_load_seal(this, fd, &file, &seal)) {
+        if (!memcmp(&seal, &failed,
+                    sizeof(seal))) { /* so no write explains it */
+            posix_suspect(this, &seal);
+            errno = EIO;
+            return -1;
+        }
+        failed = seal;
+        if (seal.disk_ctime && file.st_size != posix_sealed_size(&seal))
+            continue;
+        if (offset < 0 || offset >= posix_sealed_size(&seal))
+            break;
+        length = posix_read_sealed(this, &seal, fd, out, size, offset);
+        if (length >= 0 || errno != EIO)
+            return length;
+    }
+    return sys_pread(fd, out, size, offset);
+}
+
+/* A block loses its checksum even if a change covers only a part of it. The
+ * rest must be right, or its damage would pass for new contents. */
+static int
+posix_verify_edge(xlator_t *this, int fd, seal_t *seal, off_t edge)
+{
+    entry_t entry = {0};
+    int entries = -1;
+    char byte = 0;
+
+    if (edge >= posix_sealed_size(seal) || !(edge % posix_sealed_block(seal)))
+        return 0;
+    if (posix_sealed_block(seal) == BLOCK) { /* spare the disk a useless read */
+        if ((entries = posix_open_entries(this, seal, O_RDONLY)) < 0)
+            return 0;
+        sys_pread(entries, &entry, sizeof(entry), edge / BLOCK * sizeof(entry));
+        sys_close(entries);
+        if (entry.digest != ~entry.complement)
+            return 0;
+    }
+    return posix_verified_pread(this, fd, &byte, 1, edge) < 0 ? -1 : 0;
+}
+
+/* Leaves holes alone, because the disk may be full. */
+static int
+posix_drop_entries(xlator_t *this, seal_t *seal, off_t start, off_t end)
+{
+    int fd = posix_open_entries(this, seal, O_RDWR);
+    off_t last = UP(end, BLOCK) / BLOCK * sizeof(entry_t);
+    off_t at = start / BLOCK * sizeof(entry_t);
+    entry_t entries[AT_ONCE];
+    ssize_t size = 0;
+
+    if (fd < 0)
+        return errno == ENOENT ? 0 : -1;
+    for (; at < last; at += size) {
+        size = min(last, UP(at + 1, (off_t)sizeof(entries))) - at;
+        if ((size = sys_pread(fd, entries, size, at)) > 0 &&
+            memcmp(entries, no_entries, size))
+            size = sys_pwrite(fd, no_entries, size, at);
+        if (size <= 0)
+            break;
+    }
+    sys_close(fd);
+    return size < 0 ? -1 : 0;
+}
+
+/* The lock keeps the daemon from sealing or mending the file meanwhile. */
+static int
+posix_drop_range(xlator_t *this, int table, int fd, struct stat *file,
+                 off_t start, off_t end)
+{
+    gf_boolean_t is_covered = _gf_false;
+    seal_t seal;
+
+    if (flock(table, LOCK_EX) || sys_fstat(fd, file))
+        return -1;
+    if (!posix_read_seal(table, file, &seal))
+        return 0;
+
+    end = min(end, posix_sealed_size(&seal));
+    is_covered = start < end;
+    if (!posix_is_trusted(table, fd, file, &seal) ||
+        (is_covered && (posix_sealed_block(&seal) == SMALL ||
+                        posix_drop_entries(this, &seal, start, end)))) {
+        memset(&seal, 0, sizeof(seal));
+    } else if (seal.disk_ctime) {
+        seal.disk_ctime = 0;
+        seal.check = posix_seal_check(&seal);
+    } else {
+        return 0;
+    }
+    if (sys_pwrite(table, &seal, sizeof(seal), file->st_ino * sizeof(seal)) < 0)
+        return -1;
+    return 0;
+}
+
+int
+posix_unseal(call_frame_t *frame, xlator_t *this, uuid_t gfid, off_t start,
+             off_t length)
+{
+    off_t end = length < 0 || start < 0 || length > INT64_MAX - start
+                    ? INT64_MAX
+                    : start + length;
+    int table = posix_open_inside(this, FOLDER "/seals", O_RDWR);
+    char *handle = NULL;
+    struct stat file;
+    int handles = -1;
+    int error = 0;
+    int fd = -1;
+    seal_t seal;
+
+    if (table < 0)
+        return 0;
+    MAKE_HANDLE_ABSPATH_FD(handle, this, gfid, handles);
+    if (start >= 0 &&
+        !sys_fstatat(handles, handle, &file, AT_SYMLINK_NOFOLLOW) &&
+        S_ISREG(file.st_mode) && posix_read_seal(table, &file, &seal)) {
+        fd = sys_openat(handles, handle, O_RDONLY | O_NOATIME | O_CLOEXEC, 0);
+        /* A heal must be able to overwrite damage. */
+        if (fd < 0 ||
+            (frame->root->pid >= 0 && start < end &&
+             (posix_verify_edge(this, fd, &seal, start) ||
+              posix_verify_edge(this, fd, &seal, end))) ||
+            posix_drop_range(this, table, fd, &file, start, end))
+            error = errno == ENOENT ? 0 : errno;
+        if (fd >= 0)
+            sys_close(fd);
+        flock(table, LOCK_UN); /* a child may share it until its exec */
+    }
+    sys_close(table);
+    return error;
+}

@@ -1,0 +1,137 @@
+"""A brick returns no byte that fails its checksums, and takes no write for damage."""
+
+from __future__ import annotations
+
+import errno
+import os
+import random
+from ctypes import c_long
+
+import pytest
+from gluster_sidecar.common.system import libc
+
+from tests.integration import bare
+from tests.integration.checksums.sealed import CLIENT, LARGE, SMALL, running
+from tests.integration.commands import wait_for
+
+pytestmark = [pytest.mark.lab]
+thorough = pytest.mark.thorough
+PUNCH_HOLE = 3
+SIZES = pytest.mark.parametrize("size", [SMALL, 300_000], ids=["small", "large"])
+
+
+@pytest.fixture(scope="module")
+def volume(tmp_path_factory):
+    with running(tmp_path_factory.mktemp("checksums"), "arbiter") as volume:
+        yield volume
+
+
+def await_equal(volume, name, wanted):
+    wait_for(
+        f"all copies of {name} are right", lambda: volume.heal() or set(volume.versions(name)) == {wanted}
+    )
+
+
+def test_a_read_falls_to_the_good_copy_and_has_the_other_repaired(volume):
+    """Each file is read from one copy, which its GFID chooses."""
+    sizes = {f"read-{number}": (SMALL, 100_000, 300_000)[number % 3] for number in range(24)}
+    right = {name: volume.write(name, size) for name, size in sizes.items()}
+    for name in right:
+        volume.await_seal(1, name), volume.await_seal(2, name)
+        volume.rot(1, name, 1000)
+    volume.remount()
+    assert [name for name in right if volume.path(name).read_bytes() != right[name]] == []
+    wait_for("a copy is repaired", lambda: volume.heal() or volume.damage(1).repaired)
+
+
+@thorough
+@SIZES
+def test_a_read_fails_if_no_copy_is_right(volume, size):
+    volume.sealed(name := f"lost-{size}", size)
+    for node in volume.copies:
+        volume.rot(node, name, size - 1)
+    volume.remount()
+    with pytest.raises(OSError, match=os.strerror(errno.EIO)):
+        volume.path(name).read_bytes()
+    assert volume.write(name, 10) == volume.path(name).read_bytes()
+
+
+@thorough
+@SIZES
+def test_a_heal_spreads_no_damage(volume, size):
+    """The good copy misses an append, so the damaged one is the source."""
+    wanted = volume.sealed(name := f"healed-{size}", size) + b"more"
+    wrong = volume.rot(1, name, 1000) + b"more"
+    with bare.bricks_away(volume.pool, CLIENT, (2,), "brick"), volume.path(name).open("ab") as file:
+        file.write(b"more")
+    await_equal(volume, name, wanted)
+    assert volume.set_aside(name) == [wrong]
+
+
+@thorough
+def test_copies_that_are_damaged_in_different_blocks_repair_each_other(volume):
+    right = volume.sealed("both")
+    for node in volume.copies:
+        volume.rot(node, "both", node * 100_000)
+    for node in volume.copies:
+        volume.await_verdict(node, "both")
+    await_equal(volume, "both", right)
+
+
+@thorough
+@pytest.mark.parametrize("change", ["elsewhere", "beside", "touched"])
+def test_a_change_does_not_make_damage_pass_for_new_contents(volume, change):
+    wanted = bytearray(volume.sealed(change))
+    volume.rot(1, change, 1000)
+    if change == "touched":
+        os.utime(volume.path(change))
+    else:
+        with volume.path(change).open("r+b") as file:
+            wanted[file.seek(2000 if change == "beside" else 1_000_000)] = 7
+            file.write(b"\7")
+    wait_for(
+        "it is noticed",
+        lambda: volume.verify(1, change) or volume.heal() or len(set(volume.versions(change))) == 1,
+    )
+    await_equal(volume, change, bytes(wanted))
+
+
+@thorough
+@pytest.mark.parametrize("size", [SMALL, 200_000, LARGE])
+def test_no_change_looks_like_damage(volume, size, tmp_path):
+    """Without the second copy, a false alarm would be an error."""
+    chance, name = random.Random(size), f"changed-{size}"
+    (local := tmp_path / name).write_bytes(volume.write(name, size))
+    for _ in range(4):
+        volume.heal()
+        wait_for(
+            "it is sealed",
+            lambda: volume.verify(1, name) or ((seal := volume.seal(1, name)) and not seal.is_partial),
+        )
+        with bare.bricks_away(volume.pool, CLIENT, (2,), "brick"):
+            for _ in range(8):
+                kind, offset, length = (
+                    chance.randrange(5),
+                    chance.randrange(1, size),
+                    chance.randrange(1, 40_000),
+                )
+                data = chance.randbytes(length)
+                for path in (local, volume.path(name)):
+                    change(path, kind, offset, data)
+                with volume.path(name).open("rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+                    assert file.read() == local.read_bytes()
+        assert volume.state(1, name) is None
+    await_equal(volume, name, local.read_bytes())
+
+
+def change(path, kind, offset, data):
+    with path.open("ab" if kind == 0 else "r+b", buffering=0) as file:
+        if kind <= 1:
+            os.pwrite(file.fileno(), data, offset)
+        elif kind == 2:
+            file.truncate(offset + len(data))
+        elif kind == 3:
+            os.posix_fallocate(file.fileno(), offset, len(data))
+        else:
+            libc.call("fallocate", file.fileno(), PUNCH_HOLE, c_long(offset), c_long(len(data)))
