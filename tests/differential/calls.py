@@ -163,10 +163,14 @@ def write(slot, offset, length, letter, flags):
 
 
 def write_mapped(slot, offset, letter):
+    """Returns what `cp` would copy while only the mapping has the change."""
     if size := os.lseek(SLOTS[slot], 0, os.SEEK_END):
         with mmap.mmap(SLOTS[slot], size) as pages:
             pages[offset % size] = ord(letter)
+            copied = read_sparsely(slot)
             pages.flush()
+            return copied
+    return None
 
 
 def truncate(target, length):

@@ -24,7 +24,8 @@ class Unsynced:
             slot = arguments[(at := _WRITTEN_SLOT_AT[name])]
             offset, old_size = arguments[at + 1], before[str(slot)]["size"]
             # A mapping is synced by the call, and an append does not go to its offset.
-            self.ranges[slot] += [(offset, offset + (result or 0)), (old_size, after[str(slot)]["size"])]
+            length = result if isinstance(result, int) else 0
+            self.ranges[slot] += [(offset, offset + length), (old_size, after[str(slot)]["size"])]
         elif name in ("sync", "close"):
             self.ranges.pop(arguments[0], None)
             self.deferred.discard(arguments[0])

@@ -20,6 +20,7 @@ LOOKS = draw.any_of("attributes", "attributes", "contents", "nothing")
 """After a call. A look flushes and renews caches, so some calls get none."""
 DEPARTURES = draw.any_of("unlock", "close", "fsync")
 LEAST_STEPS = 30
+SPARSE_LENGTH = 400_000
 WEIGHTS = {"crash": {"writes": 8}, "move": {"sweeps": 5, "sweeps_times": 30}}
 """By event, the steps that give it the most to lose. The others weigh 1."""
 
@@ -126,6 +127,12 @@ class Sequence:
             self.make(ROOT, (name, path, *arguments))
         self.look("contents")  # cached attributes would hide a loss until the next sweep covers it
 
+    def map_hole(self, slot, letter):
+        """As a program that sizes a file and then fills it through a mapping."""
+        if (slot := self.resolve(slot)) is not None and self.make(ROOT, ("truncate", slot, SPARSE_LENGTH)):
+            self.make(ROOT, ("write_mapped", slot, SPARSE_LENGTH - 1, letter))
+
+    maps_hole = Step(map_hole, slot=draw.OPEN_FILE, letter=draw.LETTERS)
     sweeps = Step(sweep, call=draw.attributes(None))
     sweeps_times = Step(sweep, call=draw.call("utimens", None, draw.WHEN, draw.WHEN))
     opens = calls(draw.OPENS)

@@ -1,4 +1,4 @@
-"""The differential test finds what release 0.3.0 loses, without a scripted case."""
+"""The differential test finds what earlier releases lose, without a scripted case."""
 
 import re
 
@@ -12,23 +12,20 @@ pytestmark = pytest.mark.lab
 MOST_SEQUENCES = 300
 
 
-@pytest.fixture(scope="module")
-def old_image(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(releases.V0_3_0, print), folder)
-    return folder
-
-
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("event", "fault"),
+    ("release", "event", "fault"),
     [
-        ("crash", "fsync succeeds after a lost write"),
-        ("resize", "a file (has lost the|differs in its) (mtime|atime|attribute)"),
+        (releases.V0_3_0, "crash", "fsync succeeds after a lost write"),
+        (releases.V0_3_0, "resize", "a file (has lost the|differs in its) (mtime|atime|attribute)"),
+        (releases.V0_4_0, "quiet", "write_mapped gives a value"),
     ],
-    ids=["crash", "resize"],
+    ids=["crash", "resize", "mapping"],
 )
-def test_the_same_calls_find_what_0_3_0_loses(tmp_path, old_image, event, fault):
+def test_the_same_calls_find_what_a_release_loses(tmp_path_factory, tmp_path, release, event, fault):
+    old_image = tmp_path_factory.mktemp("release")
+    rootfs.unpack(releases.image_archive(release, print), old_image)
+
     def has_fault(kinds):
         return any(re.match(fault, kind) for kind in kinds)
 

@@ -4,7 +4,7 @@ The model in lab/tools/linearizable/overlap names a key where it makes room for 
 """
 
 ALLOWED = {
-    "same rename twice": "both calls may succeed, although the file is renamed only once",
+    "old stat": "`stat` can find a file that is gone",
     "same folder rename twice": "Two equal renames of a folder within one parent can both succeed",
     "moved folder": "a call on the new path can fail with `ESTALE`",
     "file with both names": "During a rename across replica sets, the file briefly has both names",

@@ -9,7 +9,8 @@ LAST_CELL = 3
 @dataclass(frozen=True)
 class Call:
     kind: str
-    """open, close, mkdir, rmdir, unlink, rename, chdir, lock, unlock, getlk, or tree, which lists everything.
+    """open, close, mkdir, rmdir, unlink, rename, chdir, stat, lock, unlock, getlk, list, which reads the top
+    folder slowly, or tree, which lists everything.
 
     A process has at most one descriptor. Without one, it skips the calls that need it.
     """
@@ -40,6 +41,8 @@ class Call:
     change: str = ""
     """Of the owner's locks: upgrade, downgrade, or growing downgrade, which adds bytes too."""
     inode: int = 0
+    names: str = ""
+    """What a listing has shown."""
     conflict: dict | None = None
     """The mode, first and last that getlk has reported."""
     tree: dict | None = None
@@ -50,7 +53,8 @@ class Call:
         if self.family in ("fcntl", "ofd"):
             words.append(f"{self.first}-{self.last}")
         words += [self.waits and "waiting", self.change and f"({self.change})", "->", self.result]
-        words += [_short(self.inode), self.conflict and "{mode} {first}-{last}".format(**self.conflict)]
+        words += [self.names, _short(self.inode)]
+        words += [self.conflict and "{mode} {first}-{last}".format(**self.conflict)]
         words += [path + (_short(inode) or "/") for path, inode in (self.tree or {}).items()]
         return " ".join(filter(None, words))
 

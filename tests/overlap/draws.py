@@ -13,6 +13,8 @@ PROCESSES = 6
 CALLS = 24
 """Of each process, roughly."""
 FOLDERS, FILES = "abcd", "fg"
+DRAFTS, LOCK_FILE = "hijk", "/l"
+"""A file is saved under one of these names first. They hash to different replica sets."""
 FOLDER_HISTORY_EVERY = 8
 """Most random paths lead nowhere. So some histories only rename and enter the folders of the set-up."""
 MODES = ("shared", "exclusive")
@@ -35,6 +37,7 @@ class Draw:
                 locks + files,
                 self.some(folders) + self.some(files),
                 self.some(folders, 2),
+                [self.saving, self.saving, self.listing, self.lock_file, *self.some(files)],
             ]
         )
         self.families = choose([["flock"], ["fcntl"], ["ofd"], ["fcntl", "ofd"]])
@@ -114,6 +117,18 @@ class Draw:
 
     def file_removal(self, path=None):
         return [Call("unlink", path or self.path(FILES))]
+
+    def saving(self):
+        draft, file = (f"/{self.random.choice(names)}" for names in (DRAFTS, FILES))
+        return [Call("close"), Call("open", draft, flag="O_CREAT"), Call("rename", draft, file)]
+
+    def listing(self):
+        return [Call("list")]
+
+    def lock_file(self):
+        look = Call("stat", f"/{self.random.choice(FILES)}")
+        take = Call("open", LOCK_FILE, flag="O_EXCL", pause=self.pause())
+        return [look, Call("close"), take, look, Call("unlink", LOCK_FILE)]
 
     def rename(self, names):
         path = target = self.path(names)

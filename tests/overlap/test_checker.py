@@ -40,6 +40,32 @@ def test_only_the_right_result_fits(first, second, right, wrong):
         assert check([*before, misfit := replace(last, result=wrong)], ALLOWED).misfit == misfit
 
 
+def in_turn(*calls):
+    return [
+        replace(call, process=call.machine, begin=2 * turn, end=2 * turn + 1, result="ok")
+        for turn, call in enumerate(calls)
+    ]
+
+
+SAVE = [replace(OPEN, path="/h", inode=2), Call("rename", "/h", "/f")]
+
+
+@pytest.mark.tools
+@pytest.mark.parametrize(("names", "fits"), [("f", True), ("hf", True), ("h", False), ("ff", False)])
+def test_a_listing_beside_a_save_has_the_file_once(names, fits):
+    listing = Call("list", process=1, machine=1, begin=2, end=9, result="ok", names=names)
+    with checker() as check:
+        assert check([*in_turn(OPEN, *SAVE), listing], ALLOWED).fits == fits
+
+
+@pytest.mark.tools
+@pytest.mark.parametrize(("flag", "fits"), [("O_CREAT", True), ("O_EXCL", False)])
+def test_a_lock_file_ends_an_old_stat(flag, fits):
+    others = [Call("open", "/l", flag=flag, machine=1, inode=3), Call("stat", "/f", machine=1, inode=1)]
+    with checker() as check:
+        assert check(in_turn(OPEN, *SAVE, *others), ALLOWED).fits == fits
+
+
 @pytest.mark.tools
 @pytest.mark.parametrize(("returns", "fits"), [(9, True), (5, False)])
 def test_the_renaming_machine_knows_the_old_name_until_the_rename_returns(returns, fits):

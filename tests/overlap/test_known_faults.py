@@ -1,4 +1,4 @@
-"""The overlap test finds two known faults of a release by itself."""
+"""The overlap test finds known faults of earlier releases by itself."""
 
 import time
 
@@ -21,18 +21,34 @@ def is_deadlocked_upgrade(_, fault):
     return fault.kind == ENDLESS_WAIT and is_upgrade and len(writers) > 1
 
 
-def is_chdir_by_an_old_name(run, fault):
-    """The history fits only if `chdir` can enter a folder whose rename has returned."""
-    return fault.kind == WRONG_RESULT and run.check(fault.calls, [*ALLOWED, "chdir by an old name"]).fits
+def fits_only_with(difference):
+    """The model knows these faults by name, although no table allows them."""
+
+    def is_sought(run, fault):
+        return fault.kind == WRONG_RESULT and run.check(fault.calls, [*ALLOWED, difference]).fits
+
+    return is_sought
 
 
-@pytest.mark.parametrize(
-    ("is_sought", "step"), [(is_deadlocked_upgrade, 1), (is_chdir_by_an_old_name, FOLDER_HISTORY_EVERY)]
-)
-def test_the_same_draws_find_a_fault_of_0_3_0(tmp_path_factory, is_sought, step):
+def is_wrong_listing(run, fault):
+    others = [call for call in fault.calls if call.kind != "list"]
+    return fault.kind == WRONG_RESULT and run.check(others, ALLOWED).fits
+
+
+FAULTS = {
+    "upgrade": (releases.V0_3_0, "1x3", is_deadlocked_upgrade, 1),
+    "chdir": (releases.V0_3_0, "1x3", fits_only_with("chdir by an old name"), FOLDER_HISTORY_EVERY),
+    "lock-file": (releases.V0_4_0, "1x3", fits_only_with("lock file without effect"), 1),
+    "equal-renames": (releases.V0_4_0, "2x2", fits_only_with("same rename twice"), 1),
+    "listing": (releases.V0_4_0, "2x2", is_wrong_listing, 1),
+}
+
+
+@pytest.mark.parametrize(("release", "layout", "is_sought", "step"), FAULTS.values(), ids=FAULTS)
+def test_the_same_draws_find_a_fault_of_a_release(tmp_path_factory, release, layout, is_sought, step):
     image = tmp_path_factory.mktemp("release")
-    rootfs.unpack(releases.image_archive(releases.V0_3_0, print), image)
-    with run_in_pvc(tmp_path_factory.mktemp("pool"), "1x3", image, patience=5) as run:
+    rootfs.unpack(releases.image_archive(release, print), image)
+    with run_in_pvc(tmp_path_factory.mktemp("pool"), layout, image, patience=5) as run:
         began = time.monotonic()
         for seed in range(step, 500 * step, step):
             if (fault := run.play(seed)) and is_sought(run, fault):

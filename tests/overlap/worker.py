@@ -62,6 +62,15 @@ class Worker:
         fd, self.fd, self.held = self.fd, None, {}
         os.close(fd)
 
+    def stat(self, call):
+        call["inode"] = os.stat(self.path(call)).st_ino
+
+    def list(self, call):
+        with os.scandir(self.top) as entries:
+            for entry in entries:
+                call["names"] += entry.name
+                time.sleep(call["pause"] / 4)  # lets other calls come between two requests
+
     def rename(self, call):
         checked(
             libc.renameat2(AT_FDCWD, self.path(call), AT_FDCWD, self.path(call, "target"), bool(call["flag"]))

@@ -27,13 +27,14 @@ type call struct {
 	Begin, End int64
 	Result     string
 	Inode      uint64
+	Names      string
 	Conflict   *span
 	Tree       map[string]uint64
 }
 
 type history struct {
 	Calls   []call
-	Allowed []string // keys of tests/overlap/allowed.py
+	Allowed []string // keys of tests/overlap/allowed.py, or faults that test_known_faults.py there seeks
 }
 
 type verdict struct {

@@ -32,6 +32,7 @@ type progress struct {
 	metMoved  bool     // it has passed a folder that its kernel may be unable to move
 	isMisled  bool     // it has followed a former entry
 	mustYield bool     // a flock has met an obstacle, and still has its former lock
+	listing
 }
 
 type state struct {

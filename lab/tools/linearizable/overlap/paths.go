@@ -23,6 +23,10 @@ func (c pathCall) actions() []action {
 	switch c.Kind {
 	case "tree":
 		return []action{c.tree}
+	case "list":
+		return []action{c.beginListing, c.endListing}
+	case "stat":
+		return append(c.walk(0, c.Path), c.stat)
 	case "chdir":
 		return append(c.walk(0, c.Path+"/."), c.chdir)
 	case "rename":
@@ -88,9 +92,22 @@ func (c pathCall) chdir(s state) []state {
 		return only(s, isRight && !p.isMisled || c.isExcused(s))
 	}
 	p.cwd = folder
-	// The second is never allowed. It only names a fault, in tests/overlap/test_known_faults.py.
 	mayBeMisled := !s.exists(folder) && c.allows("chdir to a removed folder") || c.allows("chdir by an old name")
 	return only(s, c.isFolder(folder) && (!p.isMisled || mayBeMisled))
+}
+
+func (c pathCall) stat(s state) []state {
+	if c.Result != "ok" {
+		return only(s, slices.Contains(c.errors(s), c.Result) || c.isExcused(s))
+	}
+	folder, name := c.position(s, 0), lastName(c.Path)
+	isReported := func(i inode) bool { return i != missing && c.number(i) == c.Inode }
+	mayBeOld := slices.ContainsFunc(s.stale(c.Process, folder, name), func(e entry) bool { return isReported(e.inode) }) ||
+		// Its own kernel learns of a change only when that call returns.
+		c.overlaps(func(other call) bool {
+			return other.Machine == c.Machine && (other.Kind == "rename" || other.Kind == "unlink")
+		})
+	return only(s, isReported(s.lookup(folder, name)) || mayBeOld && c.allows("old stat"))
 }
 
 func (c pathCall) isFile(i inode) bool {
@@ -169,7 +186,10 @@ func (c pathCall) change(s state) []state {
 	case "open", "mkdir":
 		if subject == missing {
 			subject = firstCreated + inode(c.index)
-			s = c.link(s, folder, name, subject, 0)
+			s = c.link(s, folder, name, subject, 0).listed()
+		}
+		if c.Flag == "O_EXCL" && !c.allows("lock file without effect") {
+			s = s.refreshed(c.Process, func(entry) bool { return true })
 		}
 		if c.Kind == "open" {
 			return append(next, c.open(s, subject)...)
@@ -183,7 +203,7 @@ func (c pathCall) change(s state) []state {
 			s = c.link(c.unlink(c.unlink(s, target, 0), subject, 1<<c.Process), folder, name, subject, movedFor)
 		}
 	}
-	return append(next, s)
+	return append(next, s.listed())
 }
 
 // What the old name of a renamed file or folder can still do.
