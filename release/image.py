@@ -38,7 +38,8 @@ class Builder:
             *("buildah", "build", "--layers", f"--platform={platform}", f"--iidfile={self.work / 'id'}"),
             f"--build-context={BASE_NAME}=docker://{untagged}",
             *(f"--build-arg={argument}" for argument in self.arguments),
-            *(*flags, self.context),
+            *flags,
+            self.context,
         )
         return (self.work / "id").read_text().strip().removeprefix("sha256:")
 

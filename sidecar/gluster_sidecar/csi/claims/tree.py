@@ -27,7 +27,7 @@ GONE: Final = (errno.ENOENT, errno.ESTALE, errno.ENOTDIR, errno.ELOOP)
 UNSURE: Final = 1
 """The stamp of a file of which the client cannot tell whether it has changed."""
 MOST_LEVELS: Final = 32
-"""A removal moves deeper folders to the top. Each level takes a descriptor, and the bricks reach only 2,048."""
+"""A removal moves deeper folders to the top. Each level takes a descriptor, and bricks reach only 2,048."""
 _FORCE_SYNC_ON_HANDLE, _BASIC_STATS = 0x3000, 0x7FF
 
 

@@ -165,7 +165,7 @@ def main() -> int:
 
     def with_contents() -> list[str]:
         bricks = [line.partition(" ")[2] for line in reporter.bricks()]
-        own = [brick for brick in bricks if client_name(state, settings.volume_name, own_host, brick)]
+        own = [brick for brick in bricks if f"{own_host}:{brick}" in clients(state, settings.volume_name)]
         return [] if is_arbiter(state, settings.volume_name, own_host) else own
 
     keeper = Keeper(settings.volume_name, own_host, with_contents)

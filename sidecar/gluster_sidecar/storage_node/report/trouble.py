@@ -26,6 +26,7 @@ from gluster_sidecar.storage_node.planner.safety import (
 )
 
 from .loss import describe_loss, way_out
+from .member import printable
 
 UNMENDED: Final = timedelta(minutes=5)
 """How long the heal backlog may fail to shrink before it is reported. Heals are launched meanwhile."""
