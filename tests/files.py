@@ -21,10 +21,10 @@ _KINDS = (
 )
 
 
-def fill(top):
+def fill(top, big=None):
     for folder in ("a/b", "empty"):
         (top / folder).mkdir(parents=True)
-    (top / "a/b/big").write_bytes(random.randbytes(700_000))
+    (top / "a/b/big").write_bytes(big or random.randbytes(700_000))
     for name in ODD_NAMES:
         (top / name).write_bytes(os.fsencode(name))
     subprocess.run(["sh", "-ec", _KINDS], cwd=top, check=True)

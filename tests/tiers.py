@@ -10,7 +10,17 @@ import pytest
 TESTS = Path(__file__).resolve().parent
 MARKS_OF_THE_REST = {"linux", "slow", "tools"}
 MARKS_OF_NEITHER = {"browser", "lab"}
-LINUX_FOLDERS = ("differential", "e2e", "engine", "fuzz", "integration", "overlap", "sharing", "upstream")
+LINUX_FOLDERS = (
+    "differential",
+    "e2e",
+    "engine",
+    "fuzz",
+    "integration",
+    "overlap",
+    "samples",
+    "sharing",
+    "upstream",
+)
 """The quick tier does not even import these. Nearly all of their tests need real parts."""
 
 

@@ -59,6 +59,8 @@ class Machines(Namespaces):
     """The command that enters each virtual machine."""
     clocks: dict[int, float] = field(default_factory=dict)
     """The machines that get a clock of their own at their first boot, and the seconds that it is ahead."""
+    checkout: Path = ROOT
+    """Its `gluster_sidecar` replaces the image's."""
 
     def start_network(self) -> None:
         """Creates the machines' network. A pool without Kubernetes needs nothing else."""
@@ -81,7 +83,7 @@ class Machines(Namespaces):
         preparation = AS_A_POD.format(
             hub=HUB,
             pki=self.folder / "pki",
-            root=ROOT,
+            root=self.checkout,
             node=node,
             pod=self.pod_name(node),
             environment=self.environment,

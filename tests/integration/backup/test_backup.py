@@ -4,7 +4,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-import sys
 from dataclasses import replace
 from datetime import timedelta
 
@@ -14,14 +13,12 @@ from gluster_sidecar.operations.backup.cluster import LiveClaim
 from gluster_sidecar.operations.backup.restic import Failed
 from gluster_sidecar.operations.changes import merge
 
-from lab.releases import RELEASES
 from tests.files import ODD_NAMES, described, fill
 from tests.integration.backup.backups import site_on
 from tests.integration.bare import bricks_away
 from tests.integration.claims.provisioned import A, B, now
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import requests
-from tests.releases import source
 
 pytestmark = pytest.mark.lab
 
@@ -284,30 +281,3 @@ def test_a_listing_tells_which_files_have_no_attributes(site, backups):
     os.listdir(top)
     os.setxattr(top / "1", "user.colour", b"red")
     assert os.listxattr(top / "1") == ["user.colour"]
-
-
-BACK_UP_AS_RELEASED = """
-from datetime import UTC, datetime
-from pathlib import Path
-from gluster_sidecar.backup import catalog, repository, restic, save
-from gluster_sidecar.contract.backup_settings import BackupSettings
-
-store = repository.Repository(restic.Restic(BackupSettings({!r}), {!r}, {!r}), print)
-store.create()
-source = save.Source(catalog.Description("team/files"), Path({!r}))
-store.confirm(save.save(store, source, "first", datetime.now(UTC), None).id)
-"""
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("release", RELEASES[2:])
-def test_a_backup_of_a_release_is_restored_whole(site, backups, release):
-    (claim, files), (new, restored), given = backups.claim("files"), backups.claim("new"), backups.restic
-    fill(files)
-    for number in range(portions.LEAST_FILES):
-        (files / f"empty/{number}").write_text("small")
-    folder = str(site.volume.root / claim.folder)
-    program = BACK_UP_AS_RELEASED.format(given.settings.repository, given.variables, given.program, folder)
-    subprocess.run([sys.executable, "-c", program], cwd=source(release) / "sidecar", check=True)
-    backups.restore(*backups.of(claim), new)
-    await_alike(restored, backups.described(claim))

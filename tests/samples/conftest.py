@@ -1,0 +1,3 @@
+from tests.standins.conftest import installed, plane, programs
+
+__all__ = ["installed", "plane", "programs"]

@@ -1,0 +1,35 @@
+"""Today's program takes over Pulumi's state and the Kubernetes objects of every release."""
+
+import shutil
+
+import pytest
+
+from tests.engine.project import Project
+from tests.samples.frozen import KUBECONFIG, each_release, unpack
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+
+HOLD_DATA = ("PersistentVolumeClaim/", "ReplicationController/", "ConfigMap/gluster-member-")
+
+
+@each_release
+def test_up_keeps_every_disk_of_a_release(release, plane, installed, tmp_path):
+    sample = unpack(release, "stack", tmp_path / "sample")
+    project = Project(tmp_path / "project", *installed, plane, namespace=f"sample-{release}")
+    for name in ("disks", "Pulumi.dev.yaml"):
+        shutil.move(sample / name, project.folder / name)
+    state = sample / "state.json"
+    state.write_text(state.read_text().replace(KUBECONFIG, str(plane.kubeconfig)))
+    project.run("stack", "import", "--file", str(state)).ok()
+    plane.kubectl("create", "--validate=false", "-f", str(sample / "objects.json"))
+
+    def identities():
+        found = project.everything()
+        return {name: found[name] for name in found if name.startswith(HOLD_DATA)} | project.disks()
+
+    before = identities()
+    assert len(project.disks()) == 3
+    with project.agent():
+        project.go().ok()
+        assert before.items() <= identities().items()
+        project.unchanged()
