@@ -1,7 +1,7 @@
 # Thin names for commands; each first makes sure of the virtual environment. `make help` lists them.
 .PHONY: host checked-host lab-venv
 .PHONY: up down status env shell check lint types layers unit test rest-of-check rest-of-unit real ci
-.PHONY: supply prepare thorough source rebuild series chaos browser bench posix reference format help venv
+.PHONY: supply prepare suite search source rebuild series chaos bench posix reference format help venv
 .PHONY: site serve site-tools
 PYTHON := .venv/bin/python
 SHELL := /bin/bash
@@ -62,7 +62,7 @@ rest-of-unit: venv
 	$(UNIT) --durations=10 --tier=rest
 
 # Pulumi, kubectl and the API servers collect garbage less often: processors are scarcer than memory.
-real thorough: export GOGC := 300
+real suite search: export GOGC := 300
 
 # These tests wait more than they work, so four workers share two cores.
 real: prepare ## The main tests on real Kubernetes, GlusterFS and Pulumi, as root
@@ -79,8 +79,11 @@ prepare: checked-host
 	@lab/bootstrap >&2
 	@PYTHONPATH=sidecar $(PYTHON) -m tests.prepare
 
-thorough: prepare ## All tests on real parts, for hours, or one part of them: PART=NAME
-	@$(PYTHON) -m tests.parts '$(PART)'
+suite: prepare ## The release suite: the parts that have not passed on this code, or PART=NAME
+	@PYTHONPATH=sidecar $(PYTHON) -m tests.release.suite '$(PART)'
+
+search: prepare ## A long run that looks for new faults: NAME=NAME SEED=N MINUTES=10 (tests/README.md)
+	@PYTHONPATH=sidecar $(PYTHON) -m tests.release.searches '$(NAME)' '$(or $(SEED),1)' '$(MINUTES)'
 
 source: venv ## GlusterFS in build/glusterfs, with a commit for each patch (sidecar/glusterfs/patches/README.md)
 	@$(PYTHON) -m lab.glusterfs source
@@ -96,9 +99,6 @@ SEED ?=
 chaos: up ## Random faults beside writers: MINUTES=10 SEED=N (chaos/README.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m chaos --minutes '$(MINUTES)' --seed '$(SEED)' --faults '$(FAULTS)' $(if $(UPDATES),--updates) \
 		$(if $(RESTING),--resting='$(RESTING)')
-
-browser: venv ## The status page in Debian's chromium, or in what CHROMIUM names
-	$(PYTHON) -m pytest -m browser tests/sidecar
 
 bench: venv ## Measures speed, and judges nothing (docs/performance.md)
 	@PYTHONPATH=sidecar $(PYTHON) -m bench

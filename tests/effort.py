@@ -1,11 +1,11 @@
-"""How many cases the property-based and exhaustive tests try: few in `make check`, all in `make thorough`."""
+"""How many cases the property-based and exhaustive tests try: few in `make check`, all in a search."""
 
 import os
 
 from hypothesis import settings
 
 THOROUGH_MINUTES = 180
-"""The timeout of one test in `make thorough`."""
+"""The timeout of one test with the mark `thorough`."""
 
 THOROUGH = os.environ.get("THOROUGH") == "1"
 

@@ -1,16 +1,22 @@
 """Neither luck nor patience passes a test of a cache."""
 
-from itertools import cycle
-
 import pytest
 
 from tests import tries
 
 
-def test_a_fast_path_may_be_missed_but_must_not_be_rare() -> None:
-    tries.assert_repeatable("fast", iter([True, False, True, True, True]).__next__)
-    with pytest.raises(AssertionError, match="never 3 times in a row"):
-        tries.assert_repeatable("fast", cycle([True, True, False]).__next__)
+@pytest.mark.parametrize("outcomes", ["+++++", "-+++++++++", "++++-+++++"])
+def test_a_fast_path_may_be_missed_once(outcomes: str) -> None:
+    left = [*outcomes]
+    tries.assert_repeatable("fast", lambda: left.pop(0) == "+")
+    assert left == []
+
+
+@pytest.mark.parametrize("outcomes", ["--", "+++-+++-", "-++++++++-"])
+def test_a_second_miss_fails(outcomes: str) -> None:
+    left = [*outcomes]
+    with pytest.raises(AssertionError, match="missed twice"):
+        tries.assert_repeatable("fast", lambda: left.pop(0) == "+")
 
 
 def test_a_stale_answer_must_end_within_its_rounds(monkeypatch: pytest.MonkeyPatch) -> None:

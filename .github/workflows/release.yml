@@ -7,8 +7,10 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
+  suite:
+    uses: ./.github/workflows/suite.yml
   publish:
-    needs: test
+    needs: [test, suite]
     runs-on: ubuntu-24.04
     timeout-minutes: 300 # arm64 compiles under emulation
     permissions:

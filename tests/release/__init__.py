@@ -1,0 +1,1 @@
+"""The release suite, and the searches beside it."""

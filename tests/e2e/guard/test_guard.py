@@ -1,6 +1,5 @@
 """Replays on real glusterd the histories in which disks or pods were wrongly deleted. Every file must
-survive. `make thorough` runs them all, then random histories: `LAB_HISTORIES=10` runs ten, and `LAB_SEED`
-sets the first seed."""
+survive. Random histories follow: `LAB_HISTORIES=10` runs ten, and `LAB_SEED` sets the first seed."""
 
 from __future__ import annotations
 

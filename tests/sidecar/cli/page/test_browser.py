@@ -1,4 +1,4 @@
-"""The page in a real Chromium: `make browser`.
+"""The page in a real Chromium: `make suite PART=browser`.
 
 `PAGE_PICTURES=FOLDER` stores a picture of each state there, for people to look at.
 """
