@@ -41,7 +41,10 @@ def reported(provisioner, volumes=None):
 
 def marked(namespace, mark):
     metadata = {"namespace": namespace, "name": "files", "annotations": {RESTORING_ANNOTATION: mark}}
-    return {"metadata": metadata, "spec": {}}
+    return {
+        "metadata": {**metadata, "uid": namespace, "creationTimestamp": "2026-03-01T00:00:00Z"},
+        "spec": {},
+    }
 
 
 class Kubernetes:
@@ -239,7 +242,7 @@ def test_a_pvc_returns_from_the_trash_with_its_labels_and_annotations(kubernetes
     leader, claim = kubernetes.leader, created(kubernetes.provisioner, wanted(MIB, title="web/files"))
     kubernetes.volumes[0]["spec"]["csi"]["volumeHandle"] = claim.id
     annotations = {BACKUP_ANNOTATION: "snapshot", "team": "shop", "pv.kubernetes.io/bind-completed": "yes"}
-    metadata = {"namespace": "web", "name": "files", "labels": {"app": "shop"}, "annotations": annotations}
+    metadata = marked("web", "")["metadata"] | {"labels": {"app": "shop"}, "annotations": annotations}
     kubernetes.claims = [{"metadata": metadata, "spec": {"volumeName": "static"}}]
     wait_for("the PVCs are listed", leader._cluster.metadata_by_handle)
     leader._note_metadata()
