@@ -101,7 +101,6 @@ config:
     default: 1000
     description: Size of each storage node's disk in GB; it can be raised later, never lowered
   witnessSizeGb:
-    type: integer
     default: 0
     description: Size of each witness's disk in GB, if it needs more than an eighth of diskSizeGb; with ext4, a GB holds 65,000 files. It can be raised later, never lowered
   storageClass:

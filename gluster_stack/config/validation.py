@@ -33,7 +33,7 @@ LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Inp
 ONE_WAY: Final = frozenset(
     (
         *(*KEPT, "zone", "disk_size_gb", "disk_type", "disk_key", "hold_op_version", "image"),
-        *("node_count", "spare_count", "retain_disks", "trash_days", "snapshot_days"),
+        *("node_count", "spare_count", "witness_size_gb", "retain_disks", "trash_days", "snapshot_days"),
     )
 )
 """Fields whose default may do what cannot be taken back, so no hint falls back on it."""

@@ -123,7 +123,7 @@ def test_a_module_is_a_warning_only_if_it_cannot_be_loaded(host, module, sign):
     assert f"module {module} was not found" in done.stderr
 
 
-@pytest.mark.parametrize("target", ["up", "real", "thorough", "chaos"])
+@pytest.mark.parametrize("target", ["up", "real", "suite", "chaos"])
 def test_make_checks_the_host_first(target):
     command, env = ["make", "--dry-run", target], {"PATH": os.environ["PATH"]}
     planned = subprocess.check_output(command, cwd=CHECKOUT, env=env, text=True)

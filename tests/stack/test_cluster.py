@@ -131,10 +131,15 @@ def test_access_status_and_lease_outlive_every_sidecar(four: Recording) -> None:
 
 
 def test_no_node_waits_for_another(four: Recording) -> None:
+    """Only a witness does, for the place of its pair. Nothing but the plan waits for a member to join."""
+
+    def before(kind, name):
+        return [urn.rsplit("::", 1)[-1] for urn in four.before(four.one(kind, name).urn)]
+
     for n in NODES:
-        for urn in four.before(four.one(MAP, f"gluster-member-{n}").urn):
-            name = urn.rsplit("::", 1)[-1]
-            assert not [m for m in NODES if m != n and re.search(rf"-{m}(-disk)?$", name)]
+        for name in before(CONTROLLER, f"gluster-{n}"):
+            assert not [m for m in NODES if m != n and re.fullmatch(rf"gluster-{m}(-disk)?", name)]
+        assert not [name for name in before(MAP, f"gluster-member-{n}") if "member" in name]
 
 
 # --- access

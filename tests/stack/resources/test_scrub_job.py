@@ -9,7 +9,9 @@ from tests.stack.recording import record
 
 
 def test_nobody_may_exec_by_default() -> None:
-    assert not [one for one in record().requests.values() if "pods/exec" in str(one.object)]
+    rules = [str(one.object.get("rules")) for one in record().requests.values()]
+    assert any("pods" in some for some in rules)
+    assert not [some for some in rules if "pods/exec" in some]
 
 
 def test_the_permission_to_exec_never_exists_without_its_policy() -> None:
