@@ -9,9 +9,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 import pulumi
-from gluster_sidecar.contract import CLUSTER_LABEL, admission
+from gluster_sidecar.contract import CLIENT, CLUSTER_LABEL, admission
 from gluster_sidecar.contract.amounts import count, first_few
 
+from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.connection import Object
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
@@ -41,15 +42,22 @@ def check_cluster(args: GlusterClusterArgs, context: str | None) -> None:
         raise pulumi.RunError("\n".join([TITLE, *obstacles, OVERRIDE]))
 
 
-def _grows(args: GlusterClusterArgs, deployed: Sequence[Object]) -> bool:
-    return len(args.nodes()) > len(deployed)
+def _adds_any(nodes: Sequence[layout.Node], deployed: Sequence[Object]) -> bool:
+    return not {node.controller for node in nodes} <= {item["metadata"]["name"] for item in deployed}
+
+
+def _node_selectors(workloads: Sequence[Object]) -> list[Object]:
+    return [item["spec"]["template"]["spec"].get("nodeSelector", {}) for item in workloads]
 
 
 def _storage_class(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Object]) -> Iterator[str]:
-    if not (args.storage_class and _grows(args, deployed)):
+    if not (args.storage_class and _adds_any(args.members(), deployed)):
         return
     classes = kubectl.items("/apis/storage.k8s.io/v1/storageclasses", {})
-    if args.storage_class not in (names := [item["metadata"]["name"] for item in classes]):
+    if args.storage_class in (names := [item["metadata"]["name"] for item in classes]):
+        return
+    volumes = kubectl.items("/api/v1/persistentvolumes", {})  # those made by hand need only its name
+    if all(volume["spec"].get("storageClassName") != args.storage_class for volume in volumes):
         yield (
             f'storageClass is "{args.storage_class}": there is no such StorageClass, and the cluster has'
             f" {first_few(names, NAMED_CLASSES) or 'none'}; choose or create one (docs/kubernetes.md)"
@@ -66,14 +74,16 @@ def _selectors(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Ob
                 f" and the storage needs {needed}; see `kubectl get nodes --show-labels`"
             )
 
-    before = (controller["spec"]["template"]["spec"].get("nodeSelector", {}) for controller in deployed)
-    if _grows(args, deployed) or args.node_selector not in before:
+    if _adds_any(args.nodes(), deployed) or args.node_selector not in _node_selectors(deployed):
         yield from too_few("nodeSelector", args.node_selector, len(args.nodes()))
-    yield from too_few("clientNodeSelector", args.client_node_selector, 1)
+    path = f"/apis/apps/v1/namespaces/{args.namespace}/daemonsets"
+    clients = kubectl.items(path, {"fieldSelector": f"metadata.name={CLIENT}"}) if deployed else []
+    if args.client_node_selector not in _node_selectors(clients):
+        yield from too_few("clientNodeSelector", args.client_node_selector, 1)
 
 
 def _admission(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Object]) -> Iterator[str]:
-    if not _grows(args, deployed):
+    if deployed:  # a policy may exempt our pods, and not the one of the dry run
         return
     exists = kubectl.items("/api/v1/namespaces", {"fieldSelector": f"metadata.name={args.namespace}"})
     try:
@@ -81,5 +91,7 @@ def _admission(kubectl: Kubectl, args: GlusterClusterArgs, deployed: Sequence[Ob
     except Unreadable as refusal:
         if not (way_out := admission.way_out(str(refusal), args.namespace)):
             raise
-        if exists or not admission.is_pod_security(str(refusal)):
+        if exists or admission.is_autopilot(str(refusal)):
             yield f"it forbids privileged pods: {refusal}. {way_out}"
+        elif not admission.is_pod_security(str(refusal)):
+            pulumi.warn(f"{admission.STAND_IN_REFUSES}: {refusal}. {way_out}")

@@ -13,19 +13,56 @@ POOL = {"pool": "storage"}
 def cluster(http_api, monkeypatch):
     """Has no StorageClass and no node."""
     monkeypatch.setattr("gluster_stack.program._stop_quietly", lambda: None)
-    http_api.routes["storageclasses|nodes|namespaces|replicationcontrollers"] = {"items": []}
+    http_api.routes["storageclasses|persistentvolumes|nodes|namespaces|replicationcontrollers"] = {
+        "items": []
+    }
     return http_api
+
+
+def deployed(cluster, **arguments):
+    recording = record(**arguments)
+    for route, kind in (
+        ("replicationcontrollers", "core/v1:ReplicationController"),
+        ("daemonsets", "apps/v1:DaemonSet"),
+    ):
+        cluster.routes[route] = {"items": [one.object for one in recording.of(f"kubernetes:{kind}")]}
 
 
 def test_a_storage_that_runs_is_checked_only_for_what_changes(cluster):
     given = {"storageClass": "gone", "nodeSelector": POOL}
-    running = record(storage_class="gone", node_selector=POOL).of("kubernetes:core/v1:ReplicationController")
-    cluster.routes["replicationcontrollers"] = {"items": [controller.object for controller in running]}
+    deployed(cluster, storage_class="gone", node_selector=POOL)
     assert not record_main(settings(**given), preview=True).refusal
     assert "no such StorageClass" in record_main(settings(**given, nodeCount=4)).refusal
     refusal = record_main(settings(**given | {"nodeSelector": {"pool": "typo"}})).refusal
     assert "nodeSelector is pool=typo" in refusal
     assert "StorageClass" not in refusal
+
+
+def test_witnesses_hide_no_growth(cluster):
+    deployed(cluster, storage_class="gone", node_count=4)
+    assert "no such StorageClass" in record_main(settings(storageClass="gone", nodeCount=6)).refusal
+
+
+def test_the_clients_selector_may_match_no_node_once_it_is_deployed(cluster):
+    deployed(cluster, client_node_selector=POOL)
+    assert not record_main(settings(clientNodeSelector=POOL), preview=True).refusal
+    assert "clientNodeSelector" in record_main(settings(clientNodeSelector={"pool": "typo"})).refusal
+
+
+def test_a_class_that_only_persistent_volumes_name_will_do(cluster):
+    cluster.routes["persistentvolumes"] = {"items": [{"spec": {}}, {"spec": {"storageClassName": "manual"}}]}
+    assert not record_main(settings(storageClass="manual"), preview=True).refusal
+
+
+def test_a_policy_refuses_only_where_it_cannot_have_exempted_the_storage(cluster):
+    cluster.routes["dryRun"] = (403, {"message": "disallow-privileged-containers"})
+    without_namespace = record_main(settings(), preview=True)
+    assert not without_namespace.refusal
+    assert any("disallow-privileged" in warning for warning in without_namespace.warnings)
+    cluster.routes[r"namespaces\?"] = {"items": [{}]}
+    assert "disallow-privileged" in record_main(settings(), preview=True).refusal
+    deployed(cluster)
+    assert not record_main(settings(nodeCount=4), preview=True).refusal
 
 
 def test_a_program_that_creates_what_the_storage_needs_is_not_refused(cluster):

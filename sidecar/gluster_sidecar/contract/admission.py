@@ -8,6 +8,7 @@ from typing import Any, Final
 
 STAND_IN_NAMESPACE: Final = "default"
 """Takes the dry run while the storage's namespace does not exist."""
+STAND_IN_REFUSES: Final = f"the cluster refuses privileged pods at least in namespace {STAND_IN_NAMESPACE}"
 PRIVILEGED_POD: Final[dict[str, Any]] = {
     "hostNetwork": True,
     "hostPID": True,
@@ -34,12 +35,17 @@ def is_pod_security(refusal: str) -> bool:
     return "violates PodSecurity" in refusal
 
 
+def is_autopilot(refusal: str) -> bool:
+    """No namespace is exempt from this refusal."""
+    return bool(re.search("autopilot|autogke", refusal, re.IGNORECASE))
+
+
 def way_out(refusal: str, namespace: str) -> str:
     """Returns nothing if the refusal is not about privileges, such as for a missing permission."""
     if is_pod_security(refusal):
         label = "pod-security.kubernetes.io/enforce=privileged"
         return f"Allow them: kubectl label --overwrite namespace {namespace} {label}"
-    if re.search("autopilot|autogke", refusal, re.IGNORECASE):
+    if is_autopilot(refusal):
         return "GKE Autopilot cannot run the storage: use a Standard cluster"
     if re.search("privileged|host.?(network|pid|path|namespace)", refusal, re.IGNORECASE):
         return f"Exempt namespace {namespace} from that policy"

@@ -68,8 +68,12 @@ def pod_security(api: Kubectl, client: Object | None) -> Result:
     except Unavailable as refusal:
         if not (way_out := admission.way_out(str(refusal), namespace)):
             raise
-        if exists or not admission.is_pod_security(str(refusal)):
+        if exists or admission.is_autopilot(str(refusal)):
             return failed(f"The cluster refuses privileged pods in namespace {namespace}: {refusal}", way_out)
+        if not admission.is_pod_security(str(refusal)):
+            return not_checked(
+                f"There is no namespace yet, and {admission.STAND_IN_REFUSES}: {refusal}", way_out
+            )
     if exists:
         return passed(f"Namespace {namespace} admits privileged pods.")
     return passed(
