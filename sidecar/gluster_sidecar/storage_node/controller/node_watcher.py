@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import logging
 import threading
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from ipaddress import ip_address, ip_network
 from itertools import islice
 from pathlib import Path
@@ -46,27 +46,29 @@ def essentials(node: Object) -> Object:
     }
 
 
-def gateways(nodes: Sequence[Object], own_pod: Object) -> list[str]:
-    """Returns the addresses from which the Kubernetes nodes reach a witness, besides their own.
+def gateways(nodes: Sequence[Object], witnesses: Iterable[Object], me: int) -> dict[str, list[str]]:
+    """Returns the addresses from which each Kubernetes node reaches storage node `me`, besides its own. Only
+    a witness has any.
 
     They are those of a tunnel, or the first two of a Node's range for pods, which no pod gets. A pod network
     that ignores these ranges could give them to pods.
     """
-    if tunnels := [address for node in nodes for address in node["tunnels"] if _is_address(address)]:
+    own = next((pod for pod in map(parse.pod, witnesses) if pod and pod.node == me and pod.address), None)
+    if own is None:
+        return {}
+    tunnels = {node["metadata"]["name"]: [*filter(_is_address, node["tunnels"])] for node in nodes}
+    if any(tunnels.values()):
         return tunnels
     ranges = {node["metadata"]["name"]: ip_network(node["podCIDR"]) for node in nodes if node["podCIDR"]}
-    if ip_address(own_pod["status"]["podIP"]) not in ranges.get(own_pod["spec"]["nodeName"], ()):
-        return []
-    return [str(address) for network in ranges.values() for address in islice(network, 2)]
+    if ip_address(own.address or "") not in ranges.get(own.node_name, ()):
+        return {}
+    return {name: [*map(str, islice(network, 2))] for name, network in ranges.items()}
 
 
-def on_pod_network(nodes: Sequence[Object], pods: Iterable[Object], me: int) -> list[str]:
+def on_pod_network(nodes: Sequence[Object], pods: Sequence[Object], me: int) -> list[str]:
     """Returns the addresses of the pod network that may connect to storage node `me`."""
-    admitted = []
-    for item in pods:
-        if (pod := parse.pod(item)) and pod.address and is_witness(pod.node):
-            admitted += [pod.address, *(gateways(nodes, item) if pod.node == me else ())]
-    return sorted(set(admitted))
+    witnesses = {pod.address for pod in map(parse.pod, pods) if pod and pod.address and is_witness(pod.node)}
+    return sorted(witnesses.union(*gateways(nodes, pods, me).values()))
 
 
 def addresses(nodes: Iterable[Object]) -> tuple[list[str], list[str]]:
@@ -113,9 +115,13 @@ def write_addresses(
     return ""
 
 
-def write_fences(leases: Iterable[Object], nodes: Iterable[Object], fences: Fences) -> None:
+def write_fences(
+    leases: Iterable[Object], nodes: Iterable[Object], fences: Fences, more: Mapping[str, list[str]]
+) -> None:
+    """`more` is as `gateways`. A lock that a fenced client kept on the witness would stop its successor."""
     file, names = Path(FENCED_FILE), {name for lease in leases for name in lease["attachment"].node_names}
     by_name = {node["metadata"]["name"]: addresses([node])[0] for node in nodes}
+    by_name = {name: [*own, *more.get(name, ())] for name, own in by_name.items()}
     fenced = sorted(fences.addresses(names, by_name))
     if fenced != (file.read_text().split() if file.exists() else []):
         put(file, "".join(f"{address}\n" for address in fenced))
@@ -132,13 +138,13 @@ def follow(api: Api, settings: Settings, me: int) -> None:
     witnesses = Informer(api, f"/api/v1/namespaces/{settings.namespace}/pods", selector, changed.set)
 
     def run() -> None:
-        before, fences, more = "", Fences(), list[str]()
+        before, fences, more, others = "", Fences(), list[str](), dict[str, list[str]]()
         while changed.wait():
             changed.clear()
-            if (known := leases.known()) is not None and (nodes := informer.known()):
-                write_fences(known, nodes, fences)
             if (pods := witnesses.known()) is not None and (nodes := informer.known()):
-                more = on_pod_network(nodes, pods, me)
+                more, others = on_pod_network(nodes, pods, me), gateways(nodes, pods, me)
+            if (known := leases.known()) is not None and (nodes := informer.known()):
+                write_fences(known, nodes, fences, others)
             wrong = write_addresses(informer.objects, more=more)
             if wrong and not before:
                 log.warning("keeping the last known Node addresses: %s", wrong)

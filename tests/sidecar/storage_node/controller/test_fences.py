@@ -1,6 +1,9 @@
 """Which addresses a fence closes."""
 
 import pytest
+from gluster_sidecar.common.kube.attachments import Attachment
+from gluster_sidecar.contract import NODE_LABEL
+from gluster_sidecar.storage_node.controller import node_watcher
 from gluster_sidecar.storage_node.controller.fences import MOST_DELETED, Fences
 
 A, B = {"a": ["10.0.0.2"]}, {"b": ["10.0.0.3"]}
@@ -32,3 +35,25 @@ def test_the_nodes_that_were_deleted_first_are_forgotten(fences):
     fences.addresses((), B | {f"spot-{number}": [] for number in range(MOST_DELETED)})
     fences.addresses((), B)
     assert fences.addresses({"a", "b"}, {}) == {"10.0.0.3"}
+
+
+@pytest.mark.parametrize(("me", "fenced"), [(1, []), (1001, ["10.1.1.0", "10.1.1.1"])])
+def test_a_witness_fences_the_addresses_that_a_node_has_in_the_pod_network(
+    fences, tmp_path, monkeypatch, me, fenced
+):
+    monkeypatch.setattr(node_watcher, "FENCED_FILE", tmp_path / "fenced")
+    nodes = [
+        node_watcher.essentials(
+            {
+                "metadata": {"name": name},
+                "spec": {"podCIDR": f"10.1.{number}.0/24"},
+                "status": {"addresses": [{"type": "InternalIP", "address": f"10.0.0.{number}"}]},
+            }
+        )
+        for number, name in ((1, "a"), (2, "b"))
+    ]
+    meta = {"name": "w", "labels": {NODE_LABEL: "1001"}, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    witness = {"metadata": meta, "spec": {"nodeName": "b"}, "status": {"podIP": "10.1.2.7"}}
+    lease = {"attachment": Attachment("volume", "uid", "shop/db", frozenset("a"), is_fence=True)}
+    node_watcher.write_fences([lease], nodes, fences, node_watcher.gateways(nodes, [witness], me))
+    assert (tmp_path / "fenced").read_text().split() == ["10.0.0.1", *fenced]
