@@ -48,6 +48,7 @@ nav:
       - docs/tutorial-lab.md
       - docs/tutorial-cluster.md
       - docs/comparison.md
+      - docs/copies.md
       - docs/guarantees.md
       - docs/limits.md
       - docs/performance.md
