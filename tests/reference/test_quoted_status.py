@@ -30,9 +30,8 @@ def terminal(lines):
 
 
 def test_the_readmes_picture_is_current():
-    screen = (SCREENS / "catching_up.txt").read_text()
-    without_events = screen.rpartition("\n\n")[0]
-    picture, drawn = ROOT / "docs/status.svg", terminal([PROMPT, *without_events.splitlines()])
+    screen = (SCREENS / "defaults_catching_up.txt").read_text()
+    picture, drawn = ROOT / "docs/status.svg", terminal([PROMPT, *screen.splitlines()])
     if os.environ.get("UPDATE_SCREENS"):
         picture.write_text(drawn)
     assert picture.read_text() == drawn, "run this test with UPDATE_SCREENS=1"
@@ -46,4 +45,4 @@ def test_a_page_quotes_the_start_of_a_screen(page, state):
     block = (ROOT / f"docs/{page}.md").read_text().split("```\n")[1]
     quoted = block.removeprefix(f"{PROMPT}\n").partition("...\n")[0]
     assert quoted
-    assert (SCREENS / f"{state}.txt").read_text().startswith(quoted)
+    assert (SCREENS / f"defaults_{state}.txt").read_text().startswith(quoted)

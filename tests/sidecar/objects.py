@@ -13,6 +13,7 @@ from typing import Any
 from gluster_sidecar.common.model import Cluster, Notes, Own, Service
 from gluster_sidecar.common.model.disk_usage import Usage
 from gluster_sidecar.contract import (
+    ENCRYPTED,
     KIND_LABEL,
     NODE_LABEL,
     PLAN_NAME,
@@ -54,6 +55,8 @@ class Written:
     """The age in seconds, object name and message of each Event."""
     changes: dict[str, dict[str, str]] = field(default_factory=dict)
     """Data that somebody else wrote, by ConfigMap."""
+    beside: dict[int, int] = field(default_factory=dict)
+    """By witness, the node whose machine it shares."""
 
     def objects(self) -> Objects:
         world = self.world
@@ -63,6 +66,8 @@ class Written:
         leader = replace(leader, members={**leader.members, **hung})
         nodes = sorted(world.pods)
         plan = {PlanKey.NODES: format_nodes(world.plan.nodes), PlanKey.GRACE: "600"} if world.plan else {}
+        if world.encrypted:
+            plan[PlanKey.ENCRYPTION] = ENCRYPTED
         if leader.plan:
             leader = replace(leader, plan=replace(leader.plan, mark=settled_mark(texts(plan))))
         status = report.status_document(leader, decision, world.settings, by_kind(leader)) | notes_data(
@@ -83,7 +88,7 @@ class Written:
             namespace=NAMESPACE,
             maps=tuple(maps),
             pods=tuple(self._pod(node) for node in nodes),
-            kube_nodes=tuple(self._machine(node) for node in nodes),
+            kube_nodes=tuple(self._machine(node) for node in nodes if node not in self.beside),
             lease={"spec": {"holderIdentity": f"gluster-{world.leader}-x", "renewTime": stamp(renewed)}},
             events=tuple(_event(world.now, *event) for event in self.events),
         )
@@ -93,6 +98,7 @@ class Written:
         runs = node not in world.down
         own = Own(
             writable=True,
+            certificate_ends=world.now + timedelta(days=60) if world.encrypted else None,
             processes={"/data/brick": process(node)} if runs else {},
             service=self.services.get(node, Service()),
             lost=frozenset({brick(node)}) if node in world.lost else frozenset(),
@@ -131,7 +137,7 @@ class Written:
                 "labels": {NODE_LABEL: str(node)},
                 "creationTimestamp": stamp(pod.created),
             },
-            "spec": {"nodeName": f"gke-storage-{node:04}"},
+            "spec": {"nodeName": f"gke-storage-{self.beside.get(node, node):04}"},
             "status": {
                 "phase": "Running",
                 "conditions": [{"type": "Ready", "status": str(ready)}],
@@ -159,7 +165,8 @@ def notes_data(notes: Notes) -> dict[str, str]:
         StatusKey.UNPROVEN: notes.unproven,
         StatusKey.REPLACED: notes.replaced,
     }
-    return {str(key): " ".join(sorted(bricks)) for key, bricks in named.items()}
+    stage = {StatusKey.ENCRYPTION: str(notes.encryption)} if notes.encryption else {}
+    return texts({key: " ".join(sorted(bricks)) for key, bricks in named.items()} | stage)
 
 
 def texts(data: Mapping[Any, str]) -> dict[str, str]:

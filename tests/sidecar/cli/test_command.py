@@ -119,7 +119,7 @@ def test_a_copy_that_others_blame_is_not_in_sync_though_its_pod_is_ready() -> No
 
 def test_each_level_has_its_exit_code() -> None:
     codes = {state.__name__: document(states.view(state))["exitCode"] for state in states.STATES}
-    assert {name for name, code in codes.items() if code == 0} == {"healthy", "filling"}
+    assert {name for name, code in codes.items() if code == 0} == {"healthy", "defaults_healthy", "filling"}
     assert {name for name, code in codes.items() if code == 2} == {
         *("hung_disk", "split_brain", "disk_full", "outage", "api_away")
     }

@@ -31,9 +31,26 @@ def healthy() -> Objects:
     return cluster().objects()
 
 
-def behind(pace: Pace, files: Mapping[int, int | str]) -> Written:
+def with_defaults() -> Written:
+    """Two pairs with their witnesses, and TLS."""
+    world = World(encrypted=True)
+    world.add_nodes(*(nodes := (1, 2, 3, 4, 1001, 1002)))
+    world.want(*nodes)
+    world.run()
+    return Written(world, beside={1001: 3, 1002: 2})
+
+
+def defaults_healthy() -> Objects:
+    return with_defaults().objects()
+
+
+def defaults_catching_up() -> Objects:
+    return behind(Pace({4: 250}), {3: 934_464, 4: 934_464}, with_defaults()).objects()
+
+
+def behind(pace: Pace, files: Mapping[int, int | str], written: Written | None = None) -> Written:
     """Node 3 blames node 4. `files` is what each has counted on its brick."""
-    written = cluster()
+    written = written or cluster()
     written.world.heals = 17
     written.world.words[3] = 17
     written.world.blames[3] = {brick(4): Blame(process(4), blamed=True)}
@@ -143,7 +160,7 @@ def forming() -> Objects:
 
 STATES = (
     *(healthy, catching_up, machine_dead, disk_lost, hung_brick, hung_disk, split_brain, shrink, disk_full),
-    *(outage, api_away, sixty_nodes, forming, filling, refilling),
+    *(outage, api_away, sixty_nodes, forming, filling, refilling, defaults_healthy, defaults_catching_up),
 )
 
 
