@@ -13,6 +13,7 @@ from gluster_stack.cluster import GlusterCluster
 from gluster_stack.connection.kubectl import Kubectl, Unreadable
 from gluster_stack.progress.estimate import Cost, cost, reported
 from gluster_stack.progress.witnesses import shared_node
+from gluster_stack.values.outputs import known_part
 
 
 def say_cost(cluster: GlusterCluster, args: GlusterClusterArgs, context: str | None = None) -> None:
@@ -34,10 +35,12 @@ def _find_shared_node(args: GlusterClusterArgs, context: str | None) -> Cost | N
     if len(args.witnesses()) != 1:  # more pairs have more nodes
         return None
     query = {"labelSelector": f"{CLUSTER_LABEL}={args.cluster_name},{NODE_LABEL}"}
+    labels = known_part(args.node_selector).items()
+    some_nodes = {"labelSelector": ",".join(f"{key}={value}" for key, value in labels), "limit": "50"}
     try:
         kubectl = Kubectl.find(context)
         pods = kubectl.items(f"/api/v1/namespaces/{args.namespace}/pods", query)
-        warning = shared_node(kubectl.items("/api/v1/nodes", {"limit": "50"}), pods)
+        warning = shared_node(args, kubectl.items("/api/v1/nodes", some_nodes), pods)
     except (Unreadable, *MALFORMED_OBJECT_ERRORS):
         return None  # `_find` reports it
     return Cost(warning, is_warning=True) if warning else None

@@ -6,11 +6,12 @@ from collections.abc import Sequence
 
 from gluster_sidecar.contract import NODE_LABEL
 from gluster_sidecar.contract.amounts import count
-from gluster_sidecar.contract.pods import has_ended, takes_pods
+from gluster_sidecar.contract.pods import has_ended, takes_pod
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS
 
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.connection import Object
+from gluster_stack.values.outputs import known_part
 
 
 def new_disks(args: GlusterClusterArgs, sets: int) -> str:
@@ -23,14 +24,18 @@ def first_disks(args: GlusterClusterArgs, sets: int) -> str:
     return f"For a quorum of each pair of copies, `up` adds {new_disks(args, sets)}."
 
 
-def shared_node(kube_nodes: Sequence[Object], pods: Sequence[Object]) -> str:
+def shared_node(args: GlusterClusterArgs, kube_nodes: Sequence[Object], pods: Sequence[Object]) -> str:
     """Warns if only two Kubernetes nodes can run storage pods. `pods` are those that exist already."""
     placed = {
         pod["metadata"]["labels"][NODE_LABEL]: pod["spec"]["nodeName"]
         for pod in pods
         if pod["spec"].get("nodeName") and not has_ended(pod)
     }
-    usable = {node["metadata"]["name"] for node in kube_nodes if takes_pods(node)} | {*placed.values()}
+    spec = {
+        "nodeSelector": known_part(args.node_selector),
+        "tolerations": [*map(known_part, args.tolerations)],
+    }
+    usable = {node["metadata"]["name"] for node in kube_nodes if takes_pod(node, spec)} | {*placed.values()}
     if len(usable) != 2:
         return ""
     name = placed.get(str(FIRST_WITNESS)) or placed.get("1") or "the node of gluster-1"

@@ -24,7 +24,20 @@ def is_unreachable(node: Mapping[str, Any]) -> bool:
     return any(item["type"] == "Ready" and item["status"] == "Unknown" for item in conditions)
 
 
-def takes_pods(node: Mapping[str, Any]) -> bool:
-    """Whether a pod without tolerations can start on this Node. One that is down or cordoned has a taint."""
-    taints = (node.get("spec") or {}).get("taints") or ()
-    return all(taint["effect"] == "PreferNoSchedule" for taint in taints)
+def takes_pod(node: Mapping[str, Any], spec: Mapping[str, Any]) -> bool:
+    """Whether this Node suits the `nodeSelector` and the `tolerations` of a pod. One that is down or cordoned
+    never does."""
+    labels, taints = node["metadata"].get("labels") or {}, (node.get("spec") or {}).get("taints") or ()
+    return (spec.get("nodeSelector") or {}).items() <= labels.items() and all(
+        taint["effect"] == "PreferNoSchedule"
+        or any(_tolerates(toleration, taint) for toleration in spec.get("tolerations") or ())
+        for taint in taints
+    )
+
+
+def _tolerates(toleration: Mapping[str, Any], taint: Mapping[str, Any]) -> bool:
+    return (
+        not taint["key"].startswith("node.kubernetes.io/")
+        and all(toleration.get(field) in (None, "", taint[field]) for field in ("key", "effect"))
+        and (toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", ""))
+    )

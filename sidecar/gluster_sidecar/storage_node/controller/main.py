@@ -105,7 +105,7 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
         documents=documents.objects,
         controllers=Informer(api, f"{core}/replicationcontrollers", ours, wake.set),
         claims=Informer(api, f"{core}/persistentvolumeclaims", ours, wake.set),
-        kube_nodes=Informer(api, node_watcher.NODES, {}, lambda: None, keep=node_watcher.essentials),
+        kube_nodes=Informer(api, node_watcher.NODES, {}, lambda: None, keep=node_watcher.for_placement),
         volume=lambda name: _volume(api, name),
     )
     outbox = EventRecorder(api, identity.pod_name, REPEATED_SECONDS)

@@ -20,7 +20,6 @@ from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.informer import Informer
 from gluster_sidecar.common.system.run_files import FENCED_FILE, KUBE_NODES_FILE, put
 from gluster_sidecar.contract import NODE_LABEL
-from gluster_sidecar.contract.driver import ZONE_LABEL
 from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS, is_witness
 from gluster_sidecar.errors import ApiError
@@ -33,13 +32,21 @@ NODES: Final = "/api/v1/nodes"
 TUNNEL_ANNOTATIONS: Final = ("projectcalico.org/IPv4IPIPTunnelAddr", "projectcalico.org/IPv4VXLANTunnelAddr")
 
 
-def essentials(node: Object) -> Object:
-    """Keeps only the name, zone, taints and addresses of a Node. The rest is a hundred times as large."""
+def for_placement(node: Object) -> Object:
+    """Keeps only the name, labels and taints of a Node."""
     meta, spec = node["metadata"], node.get("spec") or {}
-    annotations, zone = meta.get("annotations") or {}, (meta.get("labels") or {}).get(ZONE_LABEL, "")
     return {
-        "metadata": {"name": meta["name"], "labels": {ZONE_LABEL: zone}},
+        "metadata": {"name": meta["name"], "labels": meta.get("labels")},
         "spec": {"taints": spec.get("taints")},
+    }
+
+
+def essentials(node: Object) -> Object:
+    """Keeps only the name and addresses of a Node. The rest is a hundred times as large."""
+    meta, spec = node["metadata"], node.get("spec") or {}
+    annotations = meta.get("annotations") or {}
+    return {
+        "metadata": {"name": meta["name"]},
         "status": {"addresses": (node.get("status") or {}).get("addresses") or []},
         "podCIDR": spec.get("podCIDR"),
         "tunnels": [annotations[key] for key in TUNNEL_ANNOTATIONS if key in annotations],

@@ -4,8 +4,11 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
+from gluster_sidecar.common.kube import parse
+from gluster_sidecar.contract import NODE_LABEL
 from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.controller.memory import Memory
+from gluster_sidecar.storage_node.controller.node_watcher import for_placement
 from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.report.budgets import budgets
 
@@ -93,3 +96,14 @@ def test_it_stays_without_a_free_node_in_its_zone_and_while_its_set_needs_it():
     silence(degraded, 2)
     for world in (crowded(), crowded(kn3="b"), healing, degraded):
         assert not any(isinstance(step, do.MoveWitness) for step in world.decide().steps)
+
+
+def test_only_a_node_that_the_witness_selects_and_tolerates_is_open_to_it():
+    def node(name, pool, *taints):
+        spec = {"taints": [{"key": key, "value": "yes", "effect": "NoSchedule"} for key in taints]}
+        return for_placement({"metadata": {"name": name, "labels": {"pool": pool}}, "spec": spec})
+
+    meta = {"name": "w", "labels": {NODE_LABEL: "1001"}, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    spec = {"nodeSelector": {"pool": "disks"}, "tolerations": [{"key": "disks", "value": "yes"}]}
+    nodes = [node("a", "disks", "disks"), node("b", "apps"), node("c", "disks", "disks", "gpu")]
+    assert parse.open_zones(nodes, [{"metadata": meta, "spec": spec}]).keys() == {"a"}

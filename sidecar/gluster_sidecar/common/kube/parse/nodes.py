@@ -13,7 +13,7 @@ from gluster_sidecar.contract import (
     TEMPLATE_ANNOTATION,
 )
 from gluster_sidecar.contract.driver import ZONE_LABEL
-from gluster_sidecar.contract.pods import has_ended, takes_pods
+from gluster_sidecar.contract.pods import has_ended, takes_pod
 from gluster_sidecar.contract.witnesses import is_witness
 
 if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
@@ -41,12 +41,13 @@ def pod(item: Object) -> Pod | None:
     )
 
 
-def open_zones(nodes: Iterable[Object]) -> dict[str, str]:
-    """The zone of each Kubernetes node that takes storage pods, by name."""
+def open_zones(nodes: Iterable[Object], pods: Iterable[Object]) -> dict[str, str]:
+    """The zone of each Kubernetes node that takes the witnesses among `pods`, by name."""
+    specs = [item["spec"] for item in pods if (found := pod(item)) and is_witness(found.node)]
     return {
         node["metadata"]["name"]: (node["metadata"].get("labels") or {}).get(ZONE_LABEL, "")
         for node in nodes
-        if takes_pods(node)
+        if all(takes_pod(node, spec) for spec in specs)
     }
 
 

@@ -187,7 +187,8 @@ class Observer:
                 claims |= {n: self._bound(n, claim) for n, claim in claims.items() if claim.released}
             cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
             if cluster.crowded and self.kube_nodes:
-                cluster = replace(cluster, open_zones=parse.open_zones(self.kube_nodes.known() or ()))
+                zones = parse.open_zones(self.kube_nodes.known() or (), self.pods())
+                cluster = replace(cluster, open_zones=zones)
         return Seen(cluster, maps, usage)
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:
