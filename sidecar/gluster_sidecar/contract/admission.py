@@ -24,9 +24,10 @@ PRIVILEGED_POD: Final[dict[str, Any]] = {
 }
 
 
-def dry_run(namespace: str, spec: dict[str, Any] | None = None) -> tuple[str, dict[str, Any]]:
-    """Returns the path and the body to post."""
-    pod = {"metadata": {"generateName": "gluster-check-"}, "spec": spec or PRIVILEGED_POD}
+def dry_run(namespace: str, template: dict[str, Any] | None = None) -> tuple[str, dict[str, Any]]:
+    """Returns the path and the body to post. Policies, ours too, know a template's pods by their labels."""
+    template = template or {"metadata": {}, "spec": PRIVILEGED_POD}
+    pod = {**template, "metadata": {**template["metadata"], "generateName": "gluster-check-"}}
     return f"/api/v1/namespaces/{namespace}/pods?dryRun=All", pod
 
 

@@ -95,7 +95,8 @@ def _stages(options: argparse.Namespace) -> Iterator[list[Result]]:
         if version.outcome is Outcome.NOT_CHECKED:
             raise Unavailable("Kubernetes does not answer.")
         clients = find(api, f"/apis/apps/v1/namespaces/{api.namespace}/daemonsets", CLIENT)
-        client = clients["spec"]["template"]["spec"] if clients else None
+        template = clients["spec"]["template"] if clients else None
+        client = template["spec"] if template else None
         if not (kube_nodes := read_nodes(api, client, options.selector)) and options.selector:
             raise Unavailable(f"--selector={options.selector!r} matches no node that can mount.")
     except Unavailable as error:
@@ -108,7 +109,7 @@ def _stages(options: argparse.Namespace) -> Iterator[list[Result]]:
             attempt(Check.KERNEL, partial(requirements.kernel, kube_node), kube_node.name)
             for kube_node in kube_nodes
         ),
-        attempt(Check.POD_SECURITY, partial(requirements.pod_security, api, client)),
+        attempt(Check.POD_SECURITY, partial(requirements.pod_security, api, template)),
     ]
     if client is None:
         yield [*_before_install(api, kube_nodes, options), _no_storage(reader, options).of(Check.STORAGE)]

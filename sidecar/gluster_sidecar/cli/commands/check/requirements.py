@@ -60,11 +60,11 @@ def network(api: Kubectl, kube_nodes: Sequence[KubeNode]) -> Result:
     return passed("Services and nodes use IPv4 first.")
 
 
-def pod_security(api: Kubectl, client: Object | None) -> Result:
+def pod_security(api: Kubectl, template: Object | None) -> Result:
     namespace = api.namespace
-    exists = client is not None or find(api, "/api/v1/namespaces", namespace) is not None
+    exists = template is not None or find(api, "/api/v1/namespaces", namespace) is not None
     try:
-        api.create(*admission.dry_run(namespace if exists else admission.STAND_IN_NAMESPACE, client))
+        api.create(*admission.dry_run(namespace if exists else admission.STAND_IN_NAMESPACE, template))
     except Unavailable as refusal:
         if not (way_out := admission.way_out(str(refusal), namespace)):
             raise
