@@ -20,7 +20,7 @@ from tests.simulation.pool import host
 pytestmark = [pytest.mark.lab]
 
 NODES = (1, 2, 3)
-NEW, CLIENT = 2, 5
+NEW, ARBITER, CLIENT = 2, 3, 5
 MANY = 300
 FOLDERS = 60
 LARGEST = 128 * 1024
@@ -54,12 +54,12 @@ def start(pool):
         yield start
 
 
-def replace_brick(pool):
+def replace_brick(pool, node=NEW):
     """The new brick gets the old one's folder, in which the helpers look."""
-    pool.shell(NEW, "kill -9 $(pidof glusterfsd)")
-    brick = f"{host(NEW)}:/data/brick"
+    pool.shell(node, "kill -9 $(pidof glusterfsd)")
+    brick = f"{host(node)}:/data/brick"
     pool.gluster(1, "volume", "reset-brick", "data", brick, "start")
-    pool.shell(NEW, "rm -r /data/brick")
+    pool.shell(node, "rm -r /data/brick")
     pool.gluster(1, "volume", "reset-brick", "data", brick, brick, "commit", "force")
     await_bricks(pool, CLIENT, len(NODES))
 
@@ -89,8 +89,8 @@ def plant(a, folders, files=3, text="old"):
         a.each([("call", "mkdir", folder), *(("write", f"{folder}/f{n}", text) for n in range(files))])
 
 
-def copies(pool, start):
-    return [pool.files(node) / "data/brick" / start.name for node in (1, NEW)]
+def copies(pool, start, new=NEW):
+    return [pool.files(node) / "data/brick" / start.name for node in (1, new)]
 
 
 def test_the_files_arrive_as_they_are_and_without_a_request_each(pool, start):
@@ -131,12 +131,44 @@ def test_the_files_arrive_as_they_are_and_without_a_request_each(pool, start):
     assert asked.get("OPEN", 0) + asked.get("XATTROP", 0) < 2 * FOLDERS
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize("pool", ["arbiter"], indirect=True)
+def test_an_arbiter_gets_files_of_any_size_without_contents_or_a_request_each(pool, start):
+    a = start(0)
+    a.each([("write", f"f{number}", "x" * (LARGEST + 1) * (number % 2)) for number in range(MANY)])
+    plant(a, [f"d{number}" for number in range(FOLDERS)], files=2, text="x" * (LARGEST + 1))
+    a.call("chown", "f1", 1000, 2000)
+    a.attribute("d1/f1", "kept")
+    replace_brick(pool, ARBITER)
+    pool.gluster(1, "volume", "profile", "data", "start")
+    asked = requests(pool, lambda: refill(pool))
+    good, new = copies(pool, start, ARBITER)
+    assert described(new) == emptied(described(good))
+    assert asked.get("OPEN", 0) + asked.get("XATTROP", 0) < 2 * FOLDERS
+
+
+def emptied(files):
+    return {name: (*rest, contents and b"") for name, (*rest, contents) in files.items()}
+
+
 def test_files_that_change_meanwhile_end_up_alike(pool, start):
+    good, new = change_during_a_refill(pool, start, NEW)
+    assert essence(described(new)) == essence(described(good))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("pool", ["arbiter"], indirect=True)
+def test_an_arbiter_follows_the_files_that_change_meanwhile(pool, start):
+    good, new = change_during_a_refill(pool, start, ARBITER)
+    assert essence(described(new)) == essence(emptied(described(good)))
+
+
+def change_during_a_refill(pool, start, node):
     a = start(0)
     names = [f"f{number}" for number in range(MANY)]
     a.each([("write", name, "old") for name in names])
     plant(a, [f"d{number}" for number in range(20)])
-    replace_brick(pool)
+    replace_brick(pool, node)
     steps = [("write", name, "new") for name in names[::3]]
     steps += [("call", "rename", name, f"{name}-new") for name in names[1::3]]
     steps += [("call", "chmod", name, 0o604) for name in names[2::6]]
@@ -144,11 +176,11 @@ def test_files_that_change_meanwhile_end_up_alike(pool, start):
         steps.insert(number, ("call", "rename", f"d{number}/f0", f"d{number + 1}/moved"))
         steps.insert(number, ("call", "rename", f"d{number + 2}", f"d{number + 3}/moved"))
     pool.gluster(1, "volume", "set", "data", DAEMON, "on")
-    good, new = copies(pool, start)
+    good, new = copies(pool, start, node)
     wait_for("the refill has begun", new.exists)
     a.each(steps)
     heal(pool, *NODES)
-    assert essence(described(new)) == essence(described(good))
+    return good, new
 
 
 def essence(files):

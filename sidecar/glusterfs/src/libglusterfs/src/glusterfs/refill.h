@@ -25,6 +25,9 @@
 #define GF_REFILL "glusterfs.refill"
 /* In that xdata: return attributes and contents, too. */
 #define GF_REFILL_WHOLE "glusterfs.refill-whole"
+/* In that xdata, for an arbiter: take each file for empty. Its value stands for
+ * GF_REFILL_WHOLE, to which a brick of release 0.4.0 would send contents. */
+#define GF_REFILL_EMPTY "glusterfs.refill-empty"
 /* In a reply: the end of the request, for which it had no room. */
 #define GF_REFILL_REST "glusterfs.refill-rest"
 

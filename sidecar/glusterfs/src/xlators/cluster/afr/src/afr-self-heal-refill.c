@@ -17,7 +17,9 @@
  * by name.
  *
  * The same holds for a subfolder that has nothing but such files: the sink gets
- * it whole, and a change of its names cannot lock it there before that. */
+ * it whole, and a change of its names cannot lock it there before that.
+ *
+ * An arbiter gets no contents, so every file is small for it. */
 
 #include <glusterfs/refill.h>
 
@@ -39,6 +41,7 @@ typedef struct {
     loc_t loc;
     int source;
     int sink;
+    gf_boolean_t is_for_arbiter;
     gf_boolean_t has_sent;
     afr_batch_t files;
     afr_batch_t folders;
@@ -46,13 +49,17 @@ typedef struct {
 
 /* Replaces the batch with what that child returns for it, or with NULL. */
 static void
-afr_refill_filter(xlator_t *child, loc_t *loc, dict_t **batch,
+afr_refill_filter(xlator_t *child, afr_refill_t *refill, dict_t **batch,
                   gf_boolean_t whole)
 {
+    char *key = refill->is_for_arbiter ? GF_REFILL_EMPTY
+                : whole                ? GF_REFILL_WHOLE
+                                       : NULL;
+    loc_t *loc = &refill->loc;
     dict_t *asked = *batch;
 
     *batch = NULL;
-    if (asked && !(whole && dict_set_int8(asked, GF_REFILL_WHOLE, 1)) &&
+    if (asked && !(key && dict_set_int8(asked, key, whole)) &&
         syncop_getxattr(child, loc, batch, GF_REFILL, asked, NULL) < 0 &&
         *batch) {
         dict_unref(*batch);
@@ -98,11 +105,10 @@ afr_refill_copy(xlator_t *this, afr_refill_t *refill, afr_batch_t *names)
      * first. */
     for (i = priv->child_count - 1; i >= 0; i--) {
         if (i != refill->source && i != refill->sink)
-            afr_refill_filter(priv->children[i], &refill->loc, &batch,
-                              _gf_false);
+            afr_refill_filter(priv->children[i], refill, &batch, _gf_false);
     }
     while (batch && !ret) {
-        afr_refill_filter(priv->children[refill->source], &refill->loc, &batch,
+        afr_refill_filter(priv->children[refill->source], refill, &batch,
                           _gf_true);
         if (!batch)
             break;
@@ -179,11 +185,12 @@ afr_refill_add(xlator_t *this, afr_refill_t *refill, gf_dirent_t *entry)
     struct iatt *attr = &entry->d_stat;
     afr_batch_t *files = &refill->files;
     size_t length = strlen(entry->d_name);
+    uint64_t size = refill->is_for_arbiter ? 0 : attr->ia_size;
 
-    if (IA_ISREG(attr->ia_type) && attr->ia_size <= GF_REFILL_FILE_BYTES &&
+    if (IA_ISREG(attr->ia_type) && size <= GF_REFILL_FILE_BYTES &&
         length <= NAME_MAX) {
         afr_batch_add(files, entry->d_name, "");
-        files->bytes += attr->ia_size;
+        files->bytes += size;
         if (files->count == GF_REFILL_MOST_FILES ||
             files->bytes >= GF_REFILL_BATCH_BYTES / 2)
             return files;
@@ -248,12 +255,12 @@ afr_selfheal_refill(call_frame_t *frame, xlator_t *this, fd_t *fd, int source,
         sink++;
     if (AFR_IS_ARBITER_BRICK(priv, source))
         source = !sink;
-    if (AFR_IS_ARBITER_BRICK(priv, sink) ||
-        !(refill = GF_CALLOC(1, sizeof(*refill), gf_afr_mt_char)))
+    if (!(refill = GF_CALLOC(1, sizeof(*refill), gf_afr_mt_char)))
         return;
 
     refill->source = source;
     refill->sink = sink;
+    refill->is_for_arbiter = AFR_IS_ARBITER_BRICK(priv, sink);
     refill->loc.inode = fd->inode;
     gf_uuid_copy(refill->loc.gfid, fd->inode->gfid);
     refill->frame = afr_copy_frame(frame);

@@ -30,6 +30,11 @@ typedef struct {
     gf_boolean_t is_folder;
 } record_t;
 
+typedef struct {
+    gf_boolean_t whole;
+    gf_boolean_t empty;
+} wish_t;
+
 /* Returns false at the end of the batch, or where it makes no sense. */
 static gf_boolean_t
 posix_next_record(data_t *batch, size_t *at, record_t *record)
@@ -135,6 +140,15 @@ posix_is_plain_file(struct stat *seen)
            seen->st_nlink == 2 && seen->st_size <= GF_REFILL_FILE_BYTES;
 }
 
+/* Like posix_is_plain_file(), and sets the size that the sink gets. */
+static gf_boolean_t
+posix_may_copy(struct stat *seen, wish_t wish)
+{
+    if (wish.empty)
+        seen->st_size = 0;
+    return posix_is_plain_file(seen);
+}
+
 /* Writes a record up to its contents. Returns that length, or 0 to leave the
  * file out. */
 static size_t
@@ -175,18 +189,18 @@ posix_write_head(record_t *asked, struct stat *seen, dict_t *xattrs,
 
 /* Returns the length of the record, or 0 to leave the file out. */
 static size_t
-posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
+posix_write_record(int fd, record_t *asked, dict_t *xattrs, wish_t wish,
                    char *out)
 {
     size_t length = 0;
     struct stat seen;
 
     if (!posix_read_xattrs(fd, xattrs) || sys_fstat(fd, &seen) ||
-        !posix_is_plain_file(&seen) ||
+        !posix_may_copy(&seen, wish) ||
         seen.st_size < be32toh(asked->head->size))
         return 0;
-    length = posix_write_head(asked, &seen, xattrs, whole, out);
-    if (!length || !whole)
+    length = posix_write_head(asked, &seen, xattrs, wish.whole, out);
+    if (!length || !wish.whole || wish.empty)
         return length;
     return posix_verified_pread(THIS, fd, out + length, seen.st_size, 0) ==
                    seen.st_size
@@ -195,7 +209,7 @@ posix_write_record(int fd, record_t *asked, dict_t *xattrs, gf_boolean_t whole,
 }
 
 static size_t
-posix_describe(int folder, record_t *asked, gf_boolean_t whole, char *out)
+posix_describe(int folder, record_t *asked, wish_t wish, char *out)
 {
     dict_t *xattrs = NULL;
     size_t length = 0;
@@ -204,12 +218,12 @@ posix_describe(int folder, record_t *asked, gf_boolean_t whole, char *out)
 
     /* To open a device would have effects. */
     if (sys_fstatat(folder, asked->name, &seen, AT_SYMLINK_NOFOLLOW) ||
-        !posix_is_plain_file(&seen))
+        !posix_may_copy(&seen, wish))
         return 0;
 
     fd = sys_openat(folder, asked->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0);
     if (fd >= 0 && (xattrs = dict_new())) {
-        length = posix_write_record(fd, asked, xattrs, whole, out);
+        length = posix_write_record(fd, asked, xattrs, wish, out);
         dict_unref(xattrs);
     }
     if (fd >= 0)
@@ -239,8 +253,8 @@ posix_list_few(DIR *folder, char names[][NAME_MAX + 1])
 /* Like posix_write_record(), and returns -1 if it lacks the room. A folder is
  * left out with any of its files. */
 static ssize_t
-posix_write_folder(DIR *folder, record_t *asked, dict_t *xattrs,
-                   gf_boolean_t whole, char *out, size_t room)
+posix_write_folder(DIR *folder, record_t *asked, dict_t *xattrs, wish_t wish,
+                   char *out, size_t room)
 {
     char names[GF_REFILL_MOST_FILES][NAME_MAX + 1];
     gf_refill_t any = {0};
@@ -256,24 +270,24 @@ posix_write_folder(DIR *folder, record_t *asked, dict_t *xattrs,
         !posix_read_known_xattrs(dirfd(folder), xattrs,
                                  posix_is_folder_xattr) ||
         !dict_get_sizen(xattrs, GF_XATTR_MDATA_KEY) ||
-        !(length = start = posix_write_head(asked, &seen, xattrs, whole, out)))
+        !(start = posix_write_head(asked, &seen, xattrs, wish.whole, out)))
         return 0;
 
+    length = start;
     while (count--) {
         size_t added = 0;
 
         if (length + MOST_RECORD_BYTES > room)
             return -1;
         file.name = names[count];
-        if (!(added = posix_describe(dirfd(folder), &file, whole,
-                                     out + length)))
+        if (!(added = posix_describe(dirfd(folder), &file, wish, out + length)))
             return 0;
         size += 1 + be32toh(((gf_refill_t *)(out + length))->size);
-        length += whole ? added : 0;
+        length += wish.whole ? added : 0;
     }
     if (size < be32toh(asked->head->size) || size > GF_REFILL_BATCH_BYTES)
         return 0;
-    ((gf_refill_t *)out)->size = htobe32(whole ? length - start : size);
+    ((gf_refill_t *)out)->size = htobe32(wish.whole ? length - start : size);
     return length;
 }
 
@@ -286,8 +300,8 @@ posix_folder_name(record_t *record, char name[NAME_MAX + 1])
 }
 
 static ssize_t
-posix_describe_folder(int parent, record_t *asked, gf_boolean_t whole,
-                      char *out, size_t room)
+posix_describe_folder(int parent, record_t *asked, wish_t wish, char *out,
+                      size_t room)
 {
     char name[NAME_MAX + 1];
     int fd = sys_openat(parent, posix_folder_name(asked, name),
@@ -297,7 +311,7 @@ posix_describe_folder(int parent, record_t *asked, gf_boolean_t whole,
     ssize_t length = 0;
 
     if (xattrs) {
-        length = posix_write_folder(folder, asked, xattrs, whole, out, room);
+        length = posix_write_folder(folder, asked, xattrs, wish, out, room);
         dict_unref(xattrs);
     }
     if (folder)
@@ -312,7 +326,9 @@ int
 posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
 {
     data_t *batch = xdata ? dict_get_sizen(xdata, GF_REFILL) : NULL;
-    gf_boolean_t whole = batch && dict_get_sizen(xdata, GF_REFILL_WHOLE);
+    int8_t whole = batch && dict_get_sizen(xdata, GF_REFILL_WHOLE);
+    gf_boolean_t empty = batch && !dict_get_int8(xdata, GF_REFILL_EMPTY, &whole);
+    wish_t wish = {.whole = whole, .empty = empty};
     int folder = batch ? posix_open_folder(path, gfid) : -1;
     char *out = NULL;
     char *rest = NULL;
@@ -329,10 +345,10 @@ posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
         ssize_t added = -1;
 
         if (room >= MOST_RECORD_BYTES && asked.is_folder)
-            added = posix_describe_folder(folder, &asked, whole, out + length,
+            added = posix_describe_folder(folder, &asked, wish, out + length,
                                           room);
         else if (room >= MOST_RECORD_BYTES)
-            added = posix_describe(folder, &asked, whole, out + length);
+            added = posix_describe(folder, &asked, wish, out + length);
         if (added < 0 && length) {
             rest = gf_memdup(asked.head, left);
             if (rest && dict_set_bin(reply, GF_REFILL_REST, rest, left))
