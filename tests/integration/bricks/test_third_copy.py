@@ -2,6 +2,7 @@
 
 import pytest
 from gluster_sidecar.contract.third_copy import OPTION, Phase
+from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 
 from tests.integration.commands import wait_for
 from tests.integration.copies import await_alike
@@ -48,6 +49,23 @@ def test_no_client_writes_past_the_third_copy(pool, kind):
     assert (pool.shell(3, "stat -c %s /data/brick/f1") == "0\n") == (kind == "arbiter")
     if kind == "full":
         wait_for("a majority decides", lambda: "favorite-child-policy" in pool.gluster(1, "volume", "info"))
+
+
+@pytest.mark.thorough
+def test_no_client_that_knows_the_witness_writes_past_the_copy_that_takes_its_place(pool):
+    pool.power_on(WITNESS)
+    pool.announce(WITNESS)
+    pool.want(1, 2, WITNESS)
+    pool.settled(1, 2, WITNESS)
+    pool.shell(2, MOUNT + LATE)
+    with applications([pool.enter(2)], "/run/t/app") as start:
+        late = start(0)
+        late.run("lock_holder", "/run/old/late", 0.2)
+        pool.want(1, 2, 3, third_copy="full")
+        await_phase(pool, Phase.FILLING)
+        wait_for("the late client has got an error", late.errors)
+    pool.settled(1, 2, 3)
+    await_alike(pool)
 
 
 @pytest.mark.thorough
