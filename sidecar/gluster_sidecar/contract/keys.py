@@ -69,7 +69,7 @@ class MemberKey(StrEnum):
     """The power cuts of other nodes for which this node's brick needs no further marking. Each line has the
     other node's `LIFE` and one of `Marked`."""
     KNOWS = "knows"
-    """The numbers of the nodes in this node's hosts file. A long list uses ranges: `1-998,1000`."""
+    """The nodes whose address and UUID this node has, by number. A long list uses ranges: `1-998,1000`."""
     DISK = "disk"
     """Why the node's disk accepts no writes; empty if it accepts them."""
     EXPOSED = "exposed"

@@ -77,6 +77,8 @@ OBSOLETE_FILE: Final = f"{_FOLDER}/obsolete"
 REPLACED_FILE: Final = f"{_FOLDER}/replaced"
 """From the sidecar: `planner.replaced.fenced`, one brick a line. The brick reads it whenever a client
 connects."""
+PEER_NAMES_FILE: Final = f"{_FOLDER}/peer-names"
+"""From the sidecar: the UUID and the name of each storage node, one a line. glusterd names a caller by it."""
 
 KUBE_NODES_FILE: Final = f"{_FOLDER}/machines"
 """From the sidecar: addresses of the cluster's Kubernetes nodes, one a line."""

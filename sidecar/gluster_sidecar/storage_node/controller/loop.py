@@ -18,6 +18,7 @@ from gluster_sidecar.common.system import brick_folders, clock, hosts
 from gluster_sidecar.common.system.run_files import (
     MARK_FILE,
     OBSOLETE_FILE,
+    PEER_NAMES_FILE,
     RANKED_FILE,
     REPLACED_FILE,
     START_FILE,
@@ -188,6 +189,7 @@ class Loop:
         known = report.addresses(cluster)
         if hosts.write(report.host_addresses(cluster)):
             log.info("hosts file: %s", ", ".join(f"{n}={a}" for n, a in sorted(known.items())))
+        self._ask(PEER_NAMES_FILE, report.peer_names(cluster))
         self.is_sealed = is_sealed(cluster)
         self._ask(REPLACED_FILE, "".join(f"{brick}\n" for brick in fenced(cluster)))
         self._ask(OBSOLETE_FILE, "\n".join(obsolete_bricks(cluster)))
@@ -257,7 +259,7 @@ class Loop:
             taken = own_replaced(cluster).union([brick.path] if brick else ())
             place = brick_folders.next_brick(self.settings.disk, taken)
             usage = seen.usage and seen.usage.rounded
-            known = report.addresses(cluster).keys()
+            known = report.known_nodes(cluster)
             version = self._node.op_version(self.executor.gluster) if cluster.pool else ""
             data = report.own_member(
                 cluster=cluster,

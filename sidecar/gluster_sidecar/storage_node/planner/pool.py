@@ -92,7 +92,7 @@ def await_volume_state(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def invite(cluster: Cluster, settings: Settings) -> Iterator[Step]:
-    """Probes each waiting member once its hosts file has the leader, up to `MOST_PROBES` per cycle."""
+    """Probes each waiting member once it knows the leader, up to `MOST_PROBES` per cycle."""
     steps = list(_invitations(cluster))
     yield from (step for step in steps if isinstance(step, Wait))
     yield from [step for step in steps if not isinstance(step, Wait)][:MOST_PROBES]
@@ -109,8 +109,8 @@ def _invitations(cluster: Cluster) -> Iterator[Step]:
         misnamed = member.uuid is not None and member.uuid in known
         if pod is None or not (misnamed or (pod.ready and member.state is MemberState.WAITING)):
             continue
-        # Its glusterd names the caller by a reverse lookup (hosts file first). If probed too early, it would
-        # store the address instead of the name.
+        # Its glusterd names the caller by `PEER_NAMES_FILE`. If probed too early, it would store the address
+        # instead of the name.
         if cluster.me not in member.knows or (is_witness(node) and _is_upgrading(cluster)):
             continue
         if not understands(cluster, node):

@@ -6,7 +6,7 @@ Pure: `controller.publish` writes the results to Kubernetes.
 from __future__ import annotations
 
 from .member import own_disk, own_member, printable
-from .network import addresses, endpoints, host_addresses
+from .network import addresses, endpoints, host_addresses, known_nodes, peer_names
 from .ready import Readiness, own_brick, readiness
 from .settled import member_order, settled_document
 from .status import shape, status_document
@@ -16,10 +16,12 @@ __all__ = [
     "addresses",
     "endpoints",
     "host_addresses",
+    "known_nodes",
     "member_order",
     "own_brick",
     "own_disk",
     "own_member",
+    "peer_names",
     "printable",
     "readiness",
     "settled_document",

@@ -43,6 +43,18 @@ def addresses(cluster: Cluster) -> Mapping[int, str]:
     return found
 
 
+def peer_names(cluster: Cluster) -> str:
+    """The text of `PEER_NAMES_FILE`. An address does not tell a caller: to or from a witness, it is often
+    that of a bridge, a tunnel or another storage node."""
+    members = sorted(cluster.members.items())
+    return "".join(f"{member.uuid} {cluster.host(node)}\n" for node, member in members if member.uuid)
+
+
+def known_nodes(cluster: Cluster) -> list[int]:
+    """The value of `MemberKey.KNOWS`."""
+    return [node for node in addresses(cluster) if (member := cluster.members.get(node)) and member.uuid]
+
+
 def host_addresses(cluster: Cluster) -> Mapping[str, str | None]:
     """Every name that glusterd may resolve, with its address if it has one. A terminating pod counts until
     its successor has an address, because it may still serve."""
