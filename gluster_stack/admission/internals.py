@@ -138,16 +138,24 @@ def _used_secrets(authority: str, backup: Mapping[str, Any]) -> str:
 
 
 def _of_clones(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
-    """The API server copies `dataSource` into `dataSourceRef`."""
-    source = "object.spec.dataSourceRef"
-    is_clone = f"has({source}) && {source}.kind == 'PersistentVolumeClaim' && {source}.{_IS_CLAIM}"
+    """A snapshot is a clone in two steps. The API server copies `dataSource` into `dataSourceRef`."""
+    spec = "dyn(object).spec"
+    source = (
+        f"{spec}.?dataSourceRef.?kind.orValue('') == 'PersistentVolumeClaim' ? {spec}.dataSourceRef.name"
+        f" : {spec}.?source.?persistentVolumeClaimName.orValue('')"
+    )
+    rules = [
+        rule(["persistentvolumeclaims"], ["CREATE"]),
+        rule(["volumesnapshots"], ["CREATE"], group="snapshot.storage.k8s.io"),
+    ]
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
-        match_constraints=matching(args.namespace, [rule(["persistentvolumeclaims"], ["CREATE"])]),
+        match_constraints=matching(args.namespace, rules),
+        variables=[admission.VariableArgs(name="name", expression=source)],
         validations=[
             admission.ValidationArgs(
-                expression=f"!({is_clone}) || {_HAS_FULL_ACCESS}",
-                message_expression=f"'PVC ' + {source}.name + ' {INTERNAL}'",
+                expression=f"!variables.{_IS_CLAIM} || {_HAS_FULL_ACCESS}",
+                message_expression=f"'PVC ' + variables.name + ' {INTERNAL}'",
                 reason="Forbidden",
             )
         ],

@@ -8,6 +8,7 @@ from gluster_sidecar.contract.changes import MAINTENANCE
 
 from gluster_stack.admission.internals import INTERNAL
 from gluster_stack.resources import rbac
+from lab.csi_images import snapshot_crds
 from tests.engine.paper_machines import apply, declared
 from tests.waiting import wait_for
 
@@ -141,6 +142,27 @@ def test_an_internal_pvc_cannot_be_cloned(guarded):
 
     wait_for("the policy is in force", lambda: f"PVC gluster-1 {INTERNAL}" in clone("gluster-1"))
     assert clone("gluster-1-files") == ""
+
+
+def test_an_internal_pvc_has_snapshots_only_from_those_who_have_full_access(guarded):
+    def snapshot(who, **source):
+        manifest = {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot"}
+        return refusal(guarded, who, {**manifest, "metadata": {"name": "it"}, "spec": {"source": source}})
+
+    definitions = ("-f", str(snapshot_crds(print)))
+    guarded.kubectl("apply", "--server-side", *definitions)
+    try:
+        guarded.kubectl("wait", "--for=condition=Established", *definitions)
+        kubectl(guarded, "create", "role", "snapshots", "--verb=create", "--resource=volumesnapshots")
+        kubectl(
+            guarded, "create", "rolebinding", "snapshots", "--role=snapshots", "--group=system:authenticated"
+        )
+        wait_for("they may", lambda: not snapshot(DEVELOPER, persistentVolumeClaimName="gluster-1-files"))
+        assert f"PVC gluster-1 {INTERNAL}" in snapshot(DEVELOPER, persistentVolumeClaimName="gluster-1")
+        assert snapshot(OPERATOR, persistentVolumeClaimName="gluster-1") == ""
+        assert snapshot(DEVELOPER, volumeSnapshotContentName="imported") == ""
+    finally:
+        guarded.kubectl("delete", *definitions)
 
 
 def test_a_pod_from_before_the_policy_can_still_be_labelled(guarded):
