@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import random
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.common.gluster.gfid import gfid_at
+from gluster_sidecar.common.gluster.gfid import ELSEWHERE, gfid_at
 from gluster_sidecar.common.gluster.suspects import suspect
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.storage_node.daemon.checksums.store import Store
@@ -34,12 +35,13 @@ def flipped(storage: Storage, copies: Sequence[Copy], hit: int, *, on_image: boo
             sealed = sorted(filter(lambda file: _is_sealed(brick, file), _resting(brick)))
             chance = random.Random(hit + len(sealed))
             for file in chance.sample(sealed, min(FILES, len(sealed))):
-                right[file] = file.read_bytes()
-                offset = chance.randrange(len(right[file]))
-                if on_image:
-                    bit_rot.rot(file, offset, find_disk(storage.lab.paths, copy.node))
-                else:
-                    bit_rot.flip(file, offset)
+                if contents := _contents(file):
+                    right[file], offset = contents, chance.randrange(len(contents))
+                    with suppress(FileNotFoundError):
+                        if on_image:
+                            bit_rot.rot(file, offset, find_disk(storage.lab.paths, copy.node))
+                        else:
+                            bit_rot.flip(file, offset)
             yield
         finally:
             wait_for("the flipped bytes are repaired", lambda: _is_repaired(brick, right), HEALTHY_SECONDS)
@@ -53,12 +55,21 @@ def _resting(brick: Path) -> Iterator[Path]:
 
 def _is_sealed(brick: Path, file: Path) -> bool:
     store, gfid = Store(str(brick)), gfid_at(str(file))
-    seal = store.seal(file.stat().st_ino, gfid) if gfid else None
-    return seal is not None and seal.epoch == store.epoch() and not seal.is_partial
+    with suppress(FileNotFoundError):
+        seal = store.seal(file.stat().st_ino, gfid) if gfid else None
+        return seal is not None and seal.epoch == store.epoch() and not seal.is_partial
+    return False
+
+
+def _contents(file: Path) -> bytes:
+    """Empty if the file is moving to another set, or has moved."""
+    with suppress(FileNotFoundError):
+        return b"" if ELSEWHERE in os.listxattr(file) else file.read_bytes()
+    return b""
 
 
 def _is_repaired(brick: Path, right: dict[Path, bytes]) -> bool:
-    wrong = [file for file, contents in right.items() if file.exists() and file.read_bytes() != contents]
-    for file in wrong:
-        suspect(str(brick), gfid_at(str(file)))
+    wrong = [file for file, contents in right.items() if _contents(file) not in (b"", contents)]
+    for gfid in filter(None, (gfid_at(str(file)) for file in wrong)):
+        suspect(str(brick), gfid)
     return not wrong
