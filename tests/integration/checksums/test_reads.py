@@ -9,6 +9,7 @@ from ctypes import c_long
 
 import pytest
 from gluster_sidecar.common.system import libc
+from gluster_sidecar.storage_node.daemon.checksums.store import Store
 
 from tests.integration import bare
 from tests.integration.checksums.sealed import CLIENT, LARGE, SMALL, running
@@ -123,6 +124,34 @@ def test_no_change_looks_like_damage(volume, size, tmp_path):
                     assert file.read() == local.read_bytes()
         assert volume.state(1, name) is None
     await_equal(volume, name, local.read_bytes())
+
+
+@thorough
+@SIZES
+@pytest.mark.parametrize("end", ["deleted", "replaced"])
+def test_an_open_file_without_a_name_can_be_overwritten(volume, size, end):
+    volume.sealed(name := f"{end}-{size}", size)
+    with volume.path(name).open("r+b", buffering=0) as file:
+        os.utime(file.fileno())
+        if end == "deleted":
+            volume.path(name).unlink()
+        else:
+            volume.write("successor", 1)
+            volume.path("successor").rename(volume.path(name))
+        file.write(b"new")
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        assert os.pread(file.fileno(), 3, 0) == b"new"
+
+
+@thorough
+def test_no_seal_outlives_its_file(volume):
+    """A heal or a move can bring the GFID back, with other contents and the same inode number."""
+    volume.sealed("gone")
+    seal, inode = volume.seal(1, "gone"), (volume.brick(1) / "gone").stat().st_ino
+    volume.path("gone").unlink()
+    store = Store(str(volume.brick(1)))
+    assert (store.seal(inode, seal.gfid), store.blocks(seal.gfid).exists()) == (None, False)
 
 
 def change(path, kind, offset, data):

@@ -81,14 +81,20 @@ posix_open_inside(xlator_t *this, const char *name, int flags)
     return sys_openat(priv->dirfd, name, flags | O_CLOEXEC, 0600);
 }
 
+static char *
+posix_name_entries(seal_t *seal, char name[NAME_BYTES])
+{
+    snprintf(name, NAME_BYTES, FOLDER "/%02x/%s", seal->gfid[0],
+             uuid_utoa(seal->gfid));
+    return name;
+}
+
 static int
 posix_open_entries(xlator_t *this, seal_t *seal, int flags)
 {
     char name[NAME_BYTES];
 
-    snprintf(name, sizeof(name), FOLDER "/%02x/%s", seal->gfid[0],
-             uuid_utoa(seal->gfid));
-    return posix_open_inside(this, name, flags);
+    return posix_open_inside(this, posix_name_entries(seal, name), flags);
 }
 
 static gf_boolean_t
@@ -99,6 +105,16 @@ posix_read_seal(int table, struct stat *file, seal_t *seal)
            seal->check == posix_seal_check(seal);
 }
 
+static gf_boolean_t
+posix_is_own_seal(int fd, seal_t *seal)
+{
+    uuid_t gfid;
+
+    return sys_fgetxattr(fd, GFID_XATTR_KEY, gfid, sizeof(gfid)) ==
+               sizeof(gfid) &&
+           !gf_uuid_compare(gfid, seal->gfid);
+}
+
 /* Whether the seal is this file's, and no write can have passed it by. */
 static gf_boolean_t
 posix_is_trusted(int table, int fd, struct stat *file, seal_t *seal)
@@ -107,12 +123,9 @@ posix_is_trusted(int table, int fd, struct stat *file, seal_t *seal)
                      file->st_mtim.tv_nsec;
     posix_mdata_disk_t times;
     uint32_t epoch = 0;
-    uuid_t gfid;
 
     if (sys_pread(table, &epoch, sizeof(epoch), 0) != sizeof(epoch) ||
-        epoch != seal->epoch ||
-        sys_fgetxattr(fd, GFID_XATTR_KEY, gfid, sizeof(gfid)) != sizeof(gfid) ||
-        gf_uuid_compare(gfid, seal->gfid))
+        epoch != seal->epoch || !posix_is_own_seal(fd, seal))
         return _gf_false;
     if (!seal->disk_ctime)
         return _gf_true;
@@ -278,6 +291,10 @@ posix_drop_entries(xlator_t *this, seal_t *seal, off_t start, off_t end)
 
     if (fd < 0)
         return errno == ENOENT ? 0 : -1;
+    if (end == posix_sealed_size(seal)) { /* this is quick for any length */
+        size = sys_ftruncate(fd, at);
+        last = at;
+    }
     for (; at < last; at += size) {
         size = min(last, UP(at + 1, (off_t)sizeof(entries))) - at;
         if ((size = sys_pread(fd, entries, size, at)) > 0 &&
@@ -295,7 +312,9 @@ static int
 posix_drop_range(xlator_t *this, int table, int fd, struct stat *file,
                  off_t start, off_t end)
 {
+    struct posix_private *priv = this->private;
     gf_boolean_t is_covered = _gf_false;
+    char name[NAME_BYTES];
     seal_t seal;
 
     if (flock(table, LOCK_EX) || sys_fstat(fd, file))
@@ -307,7 +326,10 @@ posix_drop_range(xlator_t *this, int table, int fd, struct stat *file,
     is_covered = start < end;
     if (!posix_is_trusted(table, fd, file, &seal) ||
         (is_covered && (posix_sealed_block(&seal) == SMALL ||
+                        end - start == posix_sealed_size(&seal) ||
                         posix_drop_entries(this, &seal, start, end)))) {
+        if (posix_is_own_seal(fd, &seal))
+            sys_unlinkat(priv->dirfd, posix_name_entries(&seal, name));
         memset(&seal, 0, sizeof(seal));
     } else if (seal.disk_ctime) {
         seal.disk_ctime = 0;
@@ -336,7 +358,7 @@ posix_unseal(call_frame_t *frame, xlator_t *this, uuid_t gfid, off_t start,
     seal_t seal;
 
     if (table < 0)
-        return 0;
+        return errno == ENOENT ? 0 : errno;
     MAKE_HANDLE_ABSPATH_FD(handle, this, gfid, handles);
     if (start >= 0 &&
         !sys_fstatat(handles, handle, &file, AT_SYMLINK_NOFOLLOW) &&
@@ -344,7 +366,7 @@ posix_unseal(call_frame_t *frame, xlator_t *this, uuid_t gfid, off_t start,
         fd = sys_openat(handles, handle, O_RDONLY | O_NOATIME | O_CLOEXEC, 0);
         /* A heal must be able to overwrite damage. */
         if (fd < 0 ||
-            (frame->root->pid >= 0 && start < end &&
+            (frame && frame->root->pid >= 0 && start < end &&
              (posix_verify_edge(this, fd, &seal, start) ||
               posix_verify_edge(this, fd, &seal, end))) ||
             posix_drop_range(this, table, fd, &file, start, end))

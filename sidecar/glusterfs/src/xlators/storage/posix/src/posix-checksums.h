@@ -19,7 +19,10 @@ posix_verified_pread(xlator_t *this, int fd, void *out, size_t size,
 
 /* Call it before a change of the file's length or mtime, or of its bytes from
  * `start` on. A negative `length` has no end. Returns 0, or the error with
- * which the change must fail. */
+ * which the change must fail.
+ *
+ * It finds the file by its handle. So call it for all bytes, without a frame,
+ * before the handle goes: the file may stay open, or its GFID may return. */
 int
 posix_unseal(call_frame_t *frame, xlator_t *this, uuid_t gfid, off_t start,
              off_t length);
