@@ -27,7 +27,7 @@ from tests.simulation.pool import host
 
 CLIENT = 4
 SMALL, LARGE = 5_000, 2_500_000
-SHAPES = {"two copies": (2, False), "arbiter": (3, True), "three copies": (3, False)}
+SHAPES = {"one copy": (1, False), "two copies": (2, False), "arbiter": (3, True), "three copies": (3, False)}
 
 
 @dataclass
@@ -130,7 +130,8 @@ def running(folder: Path, shape: str, file_system: str = "ext4") -> Iterator[Vol
             bare.become_peers(pool, 1, node)
         volume = partial(pool.gluster, 1, "volume")
         bricks = [f"{host(node)}:/data/brick" for node in nodes]
-        volume("create", "data", "replica", str(count), *("arbiter", "1") * has_arbiter, *bricks, "force")
+        layout = (*("replica", str(count)) * (count > 1), *("arbiter", "1") * has_arbiter)
+        volume("create", "data", *layout, *bricks, "force")
         volume("set", "data", *(word for option in COMMON.items() for word in option))
         volume("start", "data")
         bare.mount(pool, CLIENT, bricks=count)

@@ -9,6 +9,7 @@ from ctypes import c_long
 
 import pytest
 from gluster_sidecar.common.system import libc
+from gluster_sidecar.storage_node.daemon.checksums.findings import State
 from gluster_sidecar.storage_node.daemon.checksums.store import Store
 
 from tests.integration import bare
@@ -152,6 +153,41 @@ def test_no_seal_outlives_its_file(volume):
     volume.path("gone").unlink()
     store = Store(str(volume.brick(1)))
     assert (store.seal(inode, seal.gfid), store.blocks(seal.gfid).exists()) == (None, False)
+
+
+@thorough
+def test_a_copy_that_awaits_its_repair_can_become_the_source_of_a_heal(volume):
+    wanted = volume.sealed("overruled") + b"more"
+    volume.pool.gluster(1, "volume", "heal", "data", "disable")
+    volume.rot(1, "overruled", 1000)
+    volume.await_verdict(1, "overruled")
+    with bare.bricks_away(volume.pool, CLIENT, (2,), "brick"), volume.path("overruled").open("ab") as file:
+        file.write(b"more")
+    volume.pool.gluster(1, "volume", "heal", "data", "enable")
+    await_equal(volume, "overruled", wanted)
+
+
+@thorough
+def test_checksums_that_a_power_cut_has_lost_are_made_again(volume):
+    volume.sealed("emptied")
+    blocks = Store(str(volume.brick(1))).blocks(volume.seal(1, "emptied").gfid)
+    entries = blocks.read_bytes()
+    os.truncate(blocks, 0)
+    volume.verify(1, "emptied")
+    assert blocks.read_bytes() == entries
+
+
+@thorough
+def test_the_only_copy_does_not_vouch_for_its_own_damage(tmp_path):
+    with running(tmp_path, "one copy") as volume:
+        volume.sealed("alone")
+        os.utime(volume.path("alone"))
+        volume.rot(1, "alone", 1000)
+        volume.await_verdict(1, "alone")
+        assert volume.state(1, "alone") is State.STUCK
+        volume.remount()
+        with pytest.raises(OSError, match=os.strerror(errno.EIO)):
+            volume.path("alone").read_bytes()
 
 
 def change(path, kind, offset, data):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gluster_sidecar.contract import OBSERVED_NAME
+from gluster_sidecar.contract import ENCRYPTED, OBSERVED_NAME
 
 from tests.integration.checksums.sealed import Volume
 from tests.integration.command import kubectl_gluster
@@ -18,6 +18,7 @@ NODES = (1, 2)
 def test_damage_is_reported_until_it_is_gone(tmp_path):
     with running(tmp_path, *NODES) as pool:
         pool.apply(declared("ConfigMap", OBSERVED_NAME, {}))
+        pool.encryption = ENCRYPTED
         pool.want(*NODES, grace=3600)
         pool.settled(*NODES)
         fill(pool, 2)

@@ -124,6 +124,20 @@ def _write_blocks(file: LocalFile, draft: Path) -> None:
             entries.writelines(entry_of(chunk[at : at + BLOCK]) for at in range(0, len(chunk), BLOCK))
 
 
+def is_covered(store: Store, file: LocalFile) -> bool:
+    """Whether each block with data has an entry. A power cut can keep a seal and lose its entries."""
+    if file.size() <= SMALL:
+        return True
+    with suppress(FileNotFoundError), opened(store.blocks(file.gfid), os.O_RDONLY) as entries:
+        for offset in _chunks_with_data(file.descriptor):
+            count = len(range(offset, min(offset + CHUNK, file.size()), BLOCK))
+            part = os.pread(entries, count * ENTRY.size, offset // BLOCK * ENTRY.size)
+            if sum(value is not None for value in digests_in(part)) < count:
+                return False
+        return True
+    return False
+
+
 def _chunks_with_data(descriptor: int) -> Iterator[int]:
     offset = 0
     while True:
@@ -173,7 +187,8 @@ def chunks(store: Store, sealed: Seal) -> Iterator[tuple[int, int, list[int | No
         yield 0, SMALL, [sealed.digest]
         return
     with suppress(FileNotFoundError), open(store.blocks(sealed.gfid), "rb") as entries:
-        for offset in range(0, sealed.size, CHUNK):
+        covered = os.fstat(entries.fileno()).st_size // ENTRY.size * BLOCK  # the rest is a hole
+        for offset in range(0, min(sealed.size, covered), CHUNK):
             if any(part := entries.read(CHUNK // BLOCK * ENTRY.size)):
                 yield offset, BLOCK, list(digests_in(part))
 

@@ -164,7 +164,7 @@ class BrickKeeper:
             files.seal(store, file)
         elif files.first_fault(store, sealed, file):
             suspect(store.brick, file.gfid)
-        elif sealed.is_partial:
+        elif sealed.is_partial or not files.is_covered(store, file):
             files.seal(store, file)
         elif (renewed := replace(sealed, stamp=file.stamp, epoch=store.epoch())) != sealed:
             with store.locked():
@@ -175,7 +175,11 @@ class BrickKeeper:
     def settle(self, report: Callable[[Damage], None]) -> None:
         """Reports the damage, and has the suspects examined if that is due."""
         report(self._report())
-        states = {finding.state for _, finding in findings.read_all(self.store.brick)}
+        brick = self.store.brick
+        states = {
+            finding.state if os.path.lexists(handle_of(brick, gfid)) else State.NEW  # its file is deleted
+            for gfid, finding in findings.read_all(brick)
+        }
         if State.NEW in states or (states and time.monotonic() >= self._retry_at):
             began = time.monotonic()
             self._repair()

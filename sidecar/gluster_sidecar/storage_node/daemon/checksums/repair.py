@@ -53,7 +53,7 @@ class Repairer:
                 with files.local_file(brick, gfid) as file:
                     with suppress(ChangedError):
                         after = self._examine(file, before) if file else None
-                    if file and after and after.state in (State.UNDECIDED, State.STUCK):
+                    if file and after and _needs_mending(before, after):
                         after = self._mend(file, after)
             except OSError as error:
                 log.warning("%r cannot be checked: %s", path_of(brick, gfid), error)
@@ -64,6 +64,8 @@ class Repairer:
 
     def _examine(self, file: LocalFile, before: Finding) -> Finding | None:
         """Returns None if nothing is wrong with the file."""
+        # The brick and the copy that is set aside read the page cache, which may differ from the disk.
+        os.posix_fadvise(file.descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
         if before.state is State.REPAIRED or (before.state is State.REPAIRING and file.is_busy()):
             return before
         if (sealed := self.store.seal(file.status.st_ino, file.gfid)) is None:
@@ -78,7 +80,8 @@ class Repairer:
             if is_written or sealed.is_partial:
                 self._reseal(file)
             return _solved(before)
-        is_certain = fault == before.fault or (file.stamp, self.store.epoch()) == (sealed.stamp, sealed.epoch)
+        is_untouched = file.stamp == sealed.stamp or not self.partners  # an only copy has no better evidence
+        is_certain = fault == before.fault or (is_untouched and sealed.epoch == self.store.epoch())
         stuck = replace(before, state=State.STUCK, fault=fault)
         others, errors = list[Fault | None](), list[int | None]()
         for partner in self.partners:
@@ -126,8 +129,6 @@ class Repairer:
         return _solved(finding) if is_whole else finding
 
     def _repair(self, file: LocalFile, finding: Finding) -> Finding:
-        # Or the copy and the heal would read good pages in place of the bad disk.
-        os.posix_fadvise(file.descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
         finding, brick = self._set_aside(file, finding), self.store.brick
         blame(brick, handle_of(brick, file.gfid).removeprefix(brick), as_doubt((1, 0, 0)), [self.own_name])
         return replace(finding, state=State.REPAIRING)
@@ -143,6 +144,11 @@ class Repairer:
             except (SidecarError, OSError) as error:  # no reason to go on serving it
                 log.warning("%r is damaged, and cannot be set aside: %s", path, error)
         return replace(finding, is_set_aside=True)
+
+
+def _needs_mending(before: Finding, after: Finding) -> bool:
+    """A repair by AFR never ends if a real mark has made this copy the source meanwhile."""
+    return after.state in (State.UNDECIDED, State.STUCK) or before.state is after.state is State.REPAIRING
 
 
 def _solved(finding: Finding) -> Finding | None:
