@@ -89,21 +89,30 @@ def test_the_lock_of_a_parent_process_counts(pool, start):
     assert "unavailable" in pool.shell(B, f"cd {PLACE}/{start.name}; flock -o . cat LOCK 2>&1 || true")
 
 
-def test_the_lock_outlasts_a_hand_over_and_a_new_graph(pool, start):
+def test_the_lock_ends_with_a_descriptor_that_was_listed(start):
+    first, second = start(0), start(1)
+    fd = lock_folder(first)
+    first.call("listdir", fd)
+    other = first.call("open", ".", os.O_RDONLY)
+    assert can_write(first)
+    first.call("close", other)
+    lock_folder(second)
+    assert not can_write(second)
+    first.call("close", fd)
+    wait_for("the second holder writes", lambda: can_write(second))
+
+
+def test_the_holder_keeps_the_lock_from_a_rival_through_a_hand_over_and_a_new_graph(pool, start):
     first, second = start(0), start(1)
     lock_folder(first)
     assert can_write(first)
-
-    def is_refused():
-        fd = lock_folder(second)
-        try:
-            return not can_write(second)
-        finally:
-            second.call("close", fd)
+    lock_folder(second)
+    assert not can_write(second)  # its client goes on trying
 
     await_successor(pool.holders[0])
-    wait_for("the successor has the lock", is_refused)
+    assert (can_write(first), can_write(second)) == (True, False)
     with option(pool, "performance.quick-read", "off"):
         await_volfile(pool, A, "quick-read", there=False)
-        wait_for("the new graph has the lock", is_refused)
-    assert can_write(first)
+        assert (can_write(first), can_write(second)) == (True, False)
+    await_volfile(pool, A, "quick-read", there=True)
+    assert (can_write(first), can_write(second)) == (True, False)

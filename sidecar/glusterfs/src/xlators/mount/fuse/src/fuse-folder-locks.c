@@ -41,9 +41,8 @@ typedef struct fuse_folder {
 
     pthread_mutex_t busy; /* guards the rest */
     fuse_locker_t locker; /* its process is 0 for none */
-    fd_t *_Atomic root;   /* with a pin of its graph, while the lock is held */
-    xlator_t *top;
-    int type;
+    fd_t *_Atomic root;   /* while the lock is held */
+    _Atomic int type;
     uint64_t taken;
 } fuse_folder_t;
 
@@ -51,6 +50,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t woken;
 static fuse_folder_t *folders[BUCKETS];
 static _Atomic int count;
+static _Atomic gf_boolean_t has_left; /* to a successor */
 
 static fuse_folder_t **
 __fuse_folder_link(uint64_t nodeid)
@@ -60,6 +60,27 @@ __fuse_folder_link(uint64_t nodeid)
     while (*link && (*link)->nodeid != nodeid)
         link = &(*link)->next;
     return link;
+}
+
+/* Returns NULL, or a folder that stays until fuse_put_folder(). */
+static fuse_folder_t *
+fuse_get_folder(uint64_t nodeid)
+{
+    fuse_folder_t *folder = NULL;
+
+    pthread_mutex_lock(&mutex);
+    if ((folder = *__fuse_folder_link(nodeid)))
+        folder->users++;
+    pthread_mutex_unlock(&mutex);
+    return folder;
+}
+
+static void
+fuse_put_folder(fuse_folder_t *folder)
+{
+    pthread_mutex_lock(&mutex);
+    folder->users--;
+    pthread_mutex_unlock(&mutex);
 }
 
 /* -- handles */
@@ -91,83 +112,110 @@ fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited)
     pthread_mutex_unlock(&mutex);
 }
 
-/* The handle is being listed or released. */
+/* The handle is being listed or released. One that was listed before may still
+ * have the lock that the search for another has found. */
 void
 fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released)
 {
     fuse_folder_t *folder = fdctx->folder;
 
-    if (!folder || (folder->needs_review && !is_released))
+    if (!count || (!is_released && (!folder || folder->needs_review)))
         return;
     fdctx->folder = NULL;
     pthread_mutex_lock(&mutex);
-    folder->unlisted--;
-    folder->has_lost_handle = _gf_true;
-    if (folder->root)
+    if (folder)
+        folder->unlisted--;
+    else
+        folder = *__fuse_folder_link(fuse_session->handles[fdctx->handle].node);
+    if (folder)
+        folder->has_lost_handle = _gf_true;
+    if (folder && folder->root)
         pthread_cond_signal(&woken);
     pthread_mutex_unlock(&mutex);
 }
 
 /* -- the lock on the bricks. The folder is busy. */
 
-static struct gf_flock
-fuse_byte_of(fuse_folder_t *folder, short type)
+static off_t
+fuse_byte_of(fuse_folder_t *folder)
 {
-    struct gf_flock byte = {
-        .l_type = type, .l_start = folder->number % (1ULL << 62), .l_len = 1};
-
-    set_lk_owner_from_ptr(&byte.l_owner, folder);
-    return byte;
+    return folder->number % (1ULL << 62);
 }
 
+/* Each descriptor is an owner, so a new one can overlap the former. */
 static int
-fuse_send_folder_lock(fuse_folder_t *folder, fd_t *root, short type)
+fuse_send_folder_lock(fuse_folder_t *folder, fd_t *root, short type,
+                      gf_lock_kind_t kind)
 {
-    struct gf_flock byte = fuse_byte_of(folder, type);
+    struct gf_flock byte = {
+        .l_type = type, .l_start = fuse_byte_of(folder), .l_len = 1};
 
+    set_lk_owner_from_ptr(&byte.l_owner, root);
     syncopctx_setfslkowner(&byte.l_owner);
-    return syncop_lk(fuse_first_set(folder->top), root, F_SETLK, &byte, NULL,
-                     NULL);
+    return gf_lock_send(fuse_first_set(root->inode->table->xl), root, &byte,
+                        kind);
+}
+
+/* Ends the descriptor. Returns whether it has had the lock all along. */
+static gf_boolean_t
+fuse_close_root(fuse_folder_t *folder, fd_t *root)
+{
+    gf_boolean_t has_had = fuse_send_folder_lock(folder, root, F_UNLCK,
+                                                 GF_LOCK_PLAIN) >= 0 &&
+                           !root->lk_ctx->is_lost;
+
+    fd_unref(root);
+    return has_had;
 }
 
 static void
-fuse_unlock_folder(xlator_t *this, fuse_folder_t *folder)
+fuse_unlock_folder(fuse_folder_t *folder)
 {
-    fd_t *root = folder->root;
-
-    if (!root)
-        return;
-    folder->root = NULL;
-    fuse_send_folder_lock(folder, root, F_UNLCK);
-    fd_unref(root);
-    fuse_unpin_graph(this, folder->top);
+    fuse_close_root(folder, atomic_exchange(&folder->root, NULL));
 }
 
-/* Returns 0 or an errno. */
+/* Returns 0 or an errno. A pin that lasted would keep the graph from ever being
+ * idle, as a hand-over needs it. */
 static int
-fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, short type)
+fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, gf_lock_kind_t kind)
 {
+    xlator_t *top = fuse_pin_graph(this);
+    uint64_t began = gf_now_ns();
     loc_t loc = {.path = "/"};
     fd_t *root = NULL;
     int ret = -ENOMEM;
 
-    folder->type = type;
-    if (!(folder->top = fuse_pin_graph(this)))
+    if (!top)
         return EAGAIN;
-    folder->taken = gf_now_ns();
-    loc.inode = folder->top->itable->root;
+    loc.inode = top->itable->root;
     gf_uuid_copy(loc.gfid, loc.inode->gfid);
     if ((root = fd_create(loc.inode, 0)))
-        ret = syncop_opendir(fuse_first_set(folder->top), &loc, root, NULL,
-                             NULL);
-    if (ret >= 0 && (ret = fuse_send_folder_lock(folder, root, type)) >= 0) {
+        ret = syncop_opendir(fuse_first_set(top), &loc, root, NULL, NULL);
+    if (ret >= 0)
+        ret = fuse_send_folder_lock(folder, root, folder->type, kind);
+    if (ret >= 0) {
         folder->root = root;
-        return 0;
-    }
-    if (root)
+        folder->taken = began;
+    } else if (root) {
         fd_unref(root);
-    fuse_unpin_graph(this, folder->top);
-    return -ret;
+    }
+    fuse_unpin_graph(this, top);
+    return -min(ret, 0);
+}
+
+/* Brings the lock to a new graph, or to a copy that has come back and so counts
+ * as a change. It is never free meanwhile: another mount may be trying for it.
+ */
+static void
+fuse_renew_folder_lock(xlator_t *this, fuse_folder_t *folder)
+{
+    fd_t *former = folder->root;
+
+    if ((former->inode->table->xl != fuse_active_subvol(this) ||
+         fuse_last_change(former->inode->gfid) >= folder->taken) &&
+        !fuse_lock_folder(this, folder, GF_LOCK_RETAKEN) &&
+        !fuse_close_root(folder, former))
+        fuse_unlock_folder(folder);
 }
 
 /* -- the lock in the kernel. The folder is busy. */
@@ -186,10 +234,12 @@ fuse_find_locker(fuse_folder_t *folder, uint64_t number, uint32_t caller)
             fuse_find_flock(handle->pid, number, &folder->locker))
             return _gf_true;
     }
-    /* Unless a new handle has asked for the next one. */
-    atomic_compare_exchange_strong(
-        &folder->next_search, &began,
-        began + (gf_now_ns() - began) * SEARCH_SHARE);
+    /* Unless a new handle has asked for the next one. A review may come between
+     * a program's open of the folder and its lock, so it delays none. */
+    if (caller)
+        atomic_compare_exchange_strong(
+            &folder->next_search, &began,
+            began + (gf_now_ns() - began) * SEARCH_SHARE);
     return _gf_false;
 }
 
@@ -223,15 +273,15 @@ fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
     int type = 0;
 
     pthread_mutex_lock(&folder->busy);
-    type = fuse_local_lock(this, folder, caller);
+    type = has_left ? F_UNLCK : fuse_local_lock(this, folder, caller);
     folder->needs_review = type != F_UNLCK;
-    /* A copy that comes back lacks the lock, and counts as a change. */
-    if (folder->root &&
-        (type != folder->type || folder->top != fuse_active_subvol(this) ||
-         fuse_last_change(folder->root->inode->gfid) >= folder->taken))
-        fuse_unlock_folder(this, folder);
+    if (folder->root && (type != folder->type || folder->root->lk_ctx->is_lost))
+        fuse_unlock_folder(folder);
+    folder->type = type;
+    if (folder->root)
+        fuse_renew_folder_lock(this, folder);
     if (type != F_UNLCK && !folder->root)
-        error = fuse_lock_folder(this, folder, type);
+        error = fuse_lock_folder(this, folder, GF_LOCK_PLAIN);
     pthread_mutex_unlock(&folder->busy);
     return error;
 }
@@ -241,11 +291,11 @@ fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
 static void
 fuse_report_folder(fuse_state_t *state, fuse_folder_t *folder)
 {
-    struct gf_flock byte = fuse_byte_of(folder, F_WRLCK);
     inode_t *inode = fuse_ino_to_inode(folder->nodeid, state->this);
 
     if (inode)
-        fuse_report_holder(state, inode, state->itable->root, byte.l_start);
+        fuse_report_holder(state, inode, state->itable->root,
+                           fuse_byte_of(folder));
     inode_unref(inode);
 }
 
@@ -262,9 +312,7 @@ fuse_judge_open(fuse_state_t *state)
         gf_nanosleep(POLL);
     if (error == EAGAIN)
         fuse_report_folder(state, folder);
-    pthread_mutex_lock(&mutex);
-    folder->users--;
-    pthread_mutex_unlock(&mutex);
+    fuse_put_folder(folder);
     if (error) {
         send_fuse_err(state->this, state->finh, error);
         free_fuse_state(state);
@@ -290,7 +338,9 @@ fuse_checks_folder_lock(fuse_state_t *state)
 
     pthread_mutex_lock(&mutex);
     folder = *__fuse_folder_link(nodeid);
-    if (folder && folder->unlisted && !folder->root &&
+    /* A shared lock may just have become an exclusive one. */
+    if (folder && folder->unlisted &&
+        (!folder->root || folder->type != F_WRLCK) &&
         gf_now_ns() >= folder->next_search)
         (state->locked_folder = folder)->users++;
     pthread_mutex_unlock(&mutex);
@@ -298,6 +348,61 @@ fuse_checks_folder_lock(fuse_state_t *state)
         return _gf_false;
     fuse_in_thread(state, fuse_judge_open);
     return _gf_true;
+}
+
+/* -- hand-overs. Both clients hold the locks for a moment. */
+
+void
+fuse_folder_locks_offer(void)
+{
+    fuse_handle_record_t *handle = &fuse_session->handles[FUSE_FIRST_RECORD];
+    fuse_folder_t *folder = NULL;
+
+    for (; handle < fuse_session->handles + fuse_session->handle_end;
+         handle++) {
+        handle->locks_folder = 0;
+        if (!(folder = fuse_get_folder(handle->node)))
+            continue;
+        pthread_mutex_lock(&folder->busy);
+        handle->locks_folder = folder->root && !folder->root->lk_ctx->is_lost;
+        handle->shares_folder = folder->type == F_RDLCK;
+        pthread_mutex_unlock(&folder->busy);
+        fuse_put_folder(folder);
+    }
+}
+
+/* Returns 0 or a negative errno. Changes no record. */
+int
+fuse_folder_locks_inherit(xlator_t *this)
+{
+    fuse_handle_record_t *handle = &fuse_session->handles[FUSE_FIRST_RECORD];
+    fuse_folder_t *folder = NULL;
+    int error = 0;
+
+    for (; !error && handle < fuse_session->handles + fuse_session->handle_end;
+         handle++) {
+        if (!handle->locks_folder || !(folder = fuse_get_folder(handle->node)))
+            continue;
+        pthread_mutex_lock(&folder->busy);
+        if (!folder->root) {
+            folder->type = handle->shares_folder ? F_RDLCK : F_WRLCK;
+            error = fuse_lock_folder(this, folder, GF_LOCK_RETAKEN);
+        }
+        pthread_mutex_unlock(&folder->busy);
+        fuse_put_folder(folder);
+    }
+    return -error;
+}
+
+/* The process lingers, and its locks would stand in its successor's way. */
+void
+fuse_folder_locks_leave(void)
+{
+    pthread_mutex_lock(&mutex);
+    has_left = _gf_true;
+    if (count)
+        pthread_cond_signal(&woken);
+    pthread_mutex_unlock(&mutex);
 }
 
 /* -- reviews, which notice an unlock */

@@ -41,6 +41,12 @@ void
 fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released);
 gf_boolean_t
 fuse_checks_folder_lock(fuse_state_t *state);
+void
+fuse_folder_locks_offer(void);
+int
+fuse_folder_locks_inherit(xlator_t *this);
+void
+fuse_folder_locks_leave(void);
 int
 fuse_folder_locks_start(xlator_t *this);
 

@@ -143,6 +143,7 @@ fuse_offer(xlator_t *this)
     }
     fuse_settle_handles(this);
     fuse_claims_flush(this);
+    fuse_folder_locks_offer();
     if (fuse_locks_offer() || fuse_listings_offer(this) ||
         fuse_lengths_offer(this))
         return "too many locks or listings are open";
@@ -197,6 +198,7 @@ fuse_hand_over(xlator_t *this)
         return;
     }
     fuse_each_handle(this, fuse_leave_handle);
+    fuse_folder_locks_leave();
     gf_log(this->name, GF_LOG_INFO, "handed over after a pause of %.2f s",
            (double)(gf_now_ns() - since) / GF_SEC_IN_NS);
     fuse_session_report("left");
@@ -307,9 +309,9 @@ fuse_accept_handle(xlator_t *this, fd_t *base)
 static void
 fuse_accept_offer(xlator_t *this)
 {
-    int ret = fuse_locks_inherit(this)
-                  ?: fuse_each_handle(this, fuse_accept_handle);
+    int ret = fuse_locks_inherit(this) ?: fuse_folder_locks_inherit(this);
 
+    ret = ret ?: fuse_each_handle(this, fuse_accept_handle);
     if (ret)
         fuse_give_up(this, "a lock cannot be taken again", -ret);
     fuse_advance(FUSE_OFFERED, FUSE_READY);

@@ -68,6 +68,9 @@ typedef struct {
     uint8_t is_dirty : 1;        /* has writes that no flush has confirmed */
     uint8_t is_loss_counted : 1; /* none is under way, but its close fails */
     uint8_t probed_users : 2;    /* see fuse-databases.c; 0.4.0 writes 0 */
+    /* Only in an offer: see fuse-folder-locks.c. */
+    uint8_t locks_folder : 1;
+    uint8_t shares_folder : 1;
     uint8_t has_locks;
     uint8_t is_broken; /* has lost locks or writes */
     /* Only in an offer: its part of the listings. */
