@@ -89,8 +89,7 @@ def _set_words(one: Set) -> str:
         return "its files cannot be used"
     if one.is_in_sync:
         return "all copies in sync"
-    said = f"{len(one.in_sync)} of {len(one.copies)} copies in sync"
-    return said if one.available else f"{said}; whether its files can be used is not known"
+    return one.tally if one.available else f"{one.tally}; whether its files can be used is not known"
 
 
 def _copy(copy: Copy, *, needed: bool) -> Element:

@@ -163,21 +163,19 @@ def _data(facts: Facts) -> Iterator[str]:
 
 
 def _weak(weak: Sequence[Set], sets: tuple[Set, ...]) -> str:
-    which, copies = numbers(weak, sets), len(weak[0].copies)
+    which = numbers(weak, sets)
     if len(weak) > 1:
-        least = min(len(one.in_sync) for one in weak)
-        return (
-            f"Some copies are out of sync in {which}. Each has at least {least} of {copies} copies in sync."
-        )
+        worst = min(weak, key=lambda one: (sum(not copy.arbiter for copy in one.in_sync), len(one.in_sync)))
+        return f"Some copies are out of sync in {which}. Each has at least {worst.tally}."
     (one,) = weak
-    said = f"{which[0].upper()}{which[1:]} has {len(one.in_sync)} of {copies} copies in sync"
+    said = f"{which[0].upper()}{which[1:]} has {one.tally}"
     match one.critical:
         case ():
             return f"{said}."
         case (only,):
             return f"{said}, on {place(only)}: if that fails too, its files cannot be used."
         case _:
-            return f"{said}: if one more fails, its files cannot be used until it is back."
+            return f"{said}: if one more node fails, its files cannot be used until it is back."
 
 
 def _heal(sets: tuple[Set, ...]) -> Iterator[str]:

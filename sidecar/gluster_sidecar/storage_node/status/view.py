@@ -146,6 +146,16 @@ class Set:
         return f"{len(self.copies)} copies"
 
     @property
+    def tally(self) -> str:
+        """Counts no witness as a copy, because it has no contents."""
+        last = self.copies[-1]
+        in_sync, copies = (sum(not copy.arbiter for copy in some) for some in (self.in_sync, self.copies))
+        said = f"{in_sync} of {copies} copies in sync"
+        if last.arbiter and last not in self.in_sync:
+            return f"{said}, without its {'witness' if is_witness(last.node) else 'arbiter'}"
+        return said
+
+    @property
     def critical(self) -> tuple[Copy, ...]:
         """The in-sync copies that a degraded set cannot afford to lose."""
         return self.in_sync if not self.is_in_sync and len(self.in_sync) <= self.needed else ()
