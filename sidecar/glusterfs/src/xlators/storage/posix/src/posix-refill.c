@@ -327,7 +327,8 @@ posix_refill_get(const char *path, uuid_t gfid, dict_t *xdata, dict_t *reply)
 {
     data_t *batch = xdata ? dict_get_sizen(xdata, GF_REFILL) : NULL;
     int8_t whole = batch && dict_get_sizen(xdata, GF_REFILL_WHOLE);
-    gf_boolean_t empty = batch && !dict_get_int8(xdata, GF_REFILL_EMPTY, &whole);
+    gf_boolean_t empty = batch &&
+                         !dict_get_int8(xdata, GF_REFILL_EMPTY, &whole);
     wish_t wish = {.whole = whole, .empty = empty};
     int folder = batch ? posix_open_folder(path, gfid) : -1;
     char *out = NULL;
