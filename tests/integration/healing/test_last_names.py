@@ -47,6 +47,9 @@ def move_on_one_copy(pool, source, target):
     if target.exists():
         os.unlink(handle_of(str(brick(pool, 1)), gfid_at(str(target))))
     source.rename(target)
+    for key in os.listxattr(target):
+        if key.startswith("trusted.gfid2path."):  # a brick's rename drops this record of the old name
+            os.removexattr(target, key)
     if target.is_dir():
         handle, parent = handle_of(str(brick(pool, 1)), gfid_at(str(target))), gfid_at(str(target.parent))
         os.unlink(handle)
