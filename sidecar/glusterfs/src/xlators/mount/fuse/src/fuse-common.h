@@ -10,7 +10,7 @@
 #ifndef _GF_FUSE_COMMON_H_
 #define _GF_FUSE_COMMON_H_
 
-/* What all layers use. docs/design/client.md has the map of the layers. */
+/* What all layers use. design/client.md has the map of the layers. */
 
 #include <glusterfs/sharing.h>
 #include <glusterfs/monotonic.h>
