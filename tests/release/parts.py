@@ -33,7 +33,7 @@ PARTS = {
         ["tests/engine", "tests/samples", "tests/integration", "tests/sidecar/csi", "tests/lab"],
         (
             *SIDE_BY_SIDE,
-            *main_tests_and("samples", "test_interrupted.py"),
+            *main_tests_and("samples", "test_interrupted.py", "test_databases.py"),
             *(f"--ignore={file}" for file in OF_PATCHES),
         ),
     ),
@@ -42,6 +42,7 @@ PARTS = {
     "guard": Run(
         ["tests/e2e/guard/test_guard.py::test_an_up_interrupted_at_random_under_load_loses_no_file"]
     ),
+    "dead-node": Run(["tests/e2e/dead_nodes"], (*ON_REAL_PARTS, "-k", "power_off")),
     "maintenance": Run(
         [
             "tests/e2e/maintenance/test_maintenance.py::test_a_database_a_lock_and_a_listing_go_through_every_change"

@@ -25,6 +25,7 @@ def test_it_ends_its_old_healers_and_goes_on(tmp_path):
         with bricks_away(pool, CLIENT, (SINK,), "brick"):
             pool.shell(CLIENT, f"cd /m; for file in $(seq {FILES}); do head -c 3M /dev/urandom > $file; done")
         daemons = [pool.shell(node, f"echo {DAEMON}") for node in NODES]
+        for_one_set = healers(pool, SINK + 1)
         copies = [pool.files(SINK) / f"data/brick/{file + 1}" for file in range(FILES)]
         wait_for("the heals have begun", lambda: any(map(os.path.getsize, copies)))
         pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/more" for n in NODES), "force")
@@ -32,4 +33,6 @@ def test_it_ends_its_old_healers_and_goes_on(tmp_path):
         pool.gluster(1, "volume", "set", "data", "delay-gen.delay-duration", "1")
         heal(pool, *NODES)
         assert [pool.shell(node, f"cd /proc/{DAEMON} && basename $PWD") for node in NODES] == daemons
-        wait_for("each has one healer for each set", lambda: {healers(pool, node) for node in NODES} == {2})
+        wait_for(
+            "only the healers of two sets run", lambda: {healers(pool, n) for n in NODES} == {2 * for_one_set}
+        )

@@ -1,5 +1,7 @@
 """Of two machines that make the same rename, one succeeds."""
 
+from collections import Counter
+
 import pytest
 
 from tests.integration.sharing.pools import shared_volume, start  # noqa: F401
@@ -60,7 +62,10 @@ def test_each_job_of_a_queue_is_taken_once(workers):
     assert sorted(first + second) == sorted(jobs)
 
 
-def test_calls_that_race_for_two_names_fail_only_if_a_name_is_missing(start):  # noqa: F811
+def test_calls_that_race_for_two_names_seldom_fail_unless_a_name_is_missing(start):  # noqa: F811
+    """The manual allows a rare ESTALE. With the kernel's one repetition alone, every eighth round has one."""
     steps = [("write", "x"), ("rename", "x", "y"), ("unlink", "y")]
     results = together(*((start(machine % 2), "repeat", steps, 12) for machine in range(4)))
-    assert {name for result in results for name in result} == {"done", "ENOENT"}
+    counts = sum(map(Counter, results), Counter())
+    assert counts.keys() - {"ESTALE"} == {"done", "ENOENT"}
+    assert counts["ESTALE"] < counts.total() / len(steps) / 20
