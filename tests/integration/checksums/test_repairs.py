@@ -138,4 +138,5 @@ def test_a_power_cut_among_writes_causes_no_repair(volume):
 @thorough
 def test_the_daemon_seals_a_new_file_by_itself(volume):
     volume.write("new")
+    volume.heal()  # the client may not yet be back on a brick that an earlier test has restarted
     wait_for("it is sealed", lambda: all(volume.seal(node, "new") for node in volume.copies))
