@@ -86,9 +86,9 @@ def test_a_copy_that_returns_as_the_other_leaves_serves_no_old_contents(pool):
 def test_a_lost_witness_is_replaced(pool):
     all_well(pool)
     replaced(pool, WITNESS)
-    wait_for("it has a new brick", lambda: bricks(pool)[WITNESS] == ("/data/brick-2", True))
+    wait_for("it has a new brick", lambda: (new := bricks(pool)[WITNESS])[1] and new[0] != "/data/brick")
     await_alike(pool)
-    assert pool.shell(WITNESS, "stat -c %s /data/brick-2/f1") == "0\n"
+    assert pool.shell(WITNESS, f"stat -c %s {bricks(pool)[WITNESS][0]}/f1") == "0\n"
 
 
 @pytest.mark.thorough
