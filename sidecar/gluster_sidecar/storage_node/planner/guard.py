@@ -12,8 +12,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from gluster_sidecar.common.model import Cluster
-from gluster_sidecar.contract import node_of_host
+from gluster_sidecar.contract import node_of_host, third_copy
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.contract.witnesses import is_witness
 
 from .actions import FreeVolume, HoldData, LiftFinalizer, NoteReplaced, ReleaseData, Step, Wait
 from .engine import is_in_backoff, retry
@@ -106,6 +107,8 @@ def release_node(cluster: Cluster, node: int, *, in_sync: bool) -> Iterator[Step
     member = cluster.members[node]
     if member.terminating and member.held:
         yield LiftFinalizer(node, named, "drained")
+        if is_witness(node) and cluster.plan and cluster.plan.third_copy == third_copy.FULL:
+            return  # its note fences the clients that would write past the copy that takes its place
         # Drop the note only now: it is why the files left on the disk do not block the release.
         mine = f"{cluster.host(node)}:"
         if forgotten := {brick for brick in cluster.notes.replaced if brick.startswith(mine)}:
