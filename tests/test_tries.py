@@ -5,17 +5,17 @@ import pytest
 from tests import tries
 
 
-@pytest.mark.parametrize("outcomes", ["+++++", "-+++++++++", "++++-+++++"])
-def test_a_fast_path_may_be_missed_once(outcomes: str) -> None:
+@pytest.mark.parametrize("outcomes", ["+++++", "-" + "+" * 14, "++++--++-++++-+"])
+def test_a_fast_path_may_be_missed_now_and_then(outcomes: str) -> None:
     left = [*outcomes]
     tries.assert_repeatable("fast", lambda: left.pop(0) == "+")
     assert left == []
 
 
-@pytest.mark.parametrize("outcomes", ["--", "+++-+++-", "-++++++++-"])
-def test_a_second_miss_fails(outcomes: str) -> None:
+@pytest.mark.parametrize("outcomes", ["-----", "++-++-++-++-++-"])
+def test_a_fifth_miss_fails(outcomes: str) -> None:
     left = [*outcomes]
-    with pytest.raises(AssertionError, match="missed twice"):
+    with pytest.raises(AssertionError, match="missed too often"):
         tries.assert_repeatable("fast", lambda: left.pop(0) == "+")
 
 

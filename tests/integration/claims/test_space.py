@@ -53,14 +53,14 @@ def allocate(folder, size):
 
 
 def test_a_write_takes_the_room_of_a_backups_snapshot_but_not_that_of_a_deleted_pvc(claims):
-    deleted, saved, writer = (claims.new(size * MIB) for size in (300, 200, 900))
+    deleted, saved, writer, holes = (claims.new(size * MIB) for size in (300, 200, 900, 900))
     allocate(claims.path(deleted), 250 * MIB)
     claims.provisioner.delete(deleted.id, is_snapshot=False)
     append(claims.path(saved) / "file", 100)
     snapshot = claims.snapshot(saved, title=f"team/{BACKUP_PREFIX}1")
     claims.provisioner.delete(snapshot.id, is_snapshot=True)
     leader = Leader(claims)
-    with (claims.path(writer) / "sparse").open("wb") as sparse:
+    with (claims.path(holes) / "sparse").open("wb") as sparse:
         leader.beside(os.pwrite, sparse.fileno(), b"x", 590 * MIB)
     os.unlink(sparse.name)
     assert leader.events == [], "neither a start nor a hole removes anything"
