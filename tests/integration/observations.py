@@ -88,7 +88,7 @@ def all_well(pool: Pool) -> None:
 
 def starts(pool: Pool, *nodes: int) -> dict[int, str]:
     """Returns the identity of the brick process that each node last reported."""
-    return {node: pool.data(f"gluster-member-{node}")["process"] for node in nodes}
+    return {node: pool.data(f"gluster-member-{node}").get("process", "") for node in nodes}
 
 
 def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
@@ -96,7 +96,9 @@ def await_copies(pool: Pool, before: dict[int, str], *nodes: int) -> None:
 
     def caught_up() -> bool:
         now = {node: pool.data(f"gluster-member-{node}") for node in nodes}
-        return all(said["caughtUp"] and said["process"] != before[node] for node, said in now.items())
+        return all(
+            said.get("caughtUp") and said.get("process", "") != before[node] for node, said in now.items()
+        )
 
     wait_for("they have caught up", caught_up)
 

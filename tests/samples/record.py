@@ -39,7 +39,9 @@ OF_A_MACHINE = ("sourcePosition", "stackTrace", "created", "modified")
 def test_storage(release, tmp_path):
     (sample := tmp_path / "sample").mkdir()
     rootfs.unpack(releases.image_archive(release, print), image := tmp_path / "image")
-    with unstarted(tmp_path, rootfs=image) as pool:
+    # The first release refuses that setting, and `export -n` takes it back.
+    exports = "-n GLUSTER_SIDECAR_ACCESS" if release == releases.FIRST else ""
+    with unstarted(tmp_path, environment=exports, rootfs=image) as pool:
         pool.checkout = releases.source(release)
         pool.start()
         for node in NODES:
