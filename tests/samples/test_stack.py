@@ -18,6 +18,7 @@ def test_up_keeps_every_disk_of_a_release(release, plane, installed, tmp_path):
     project = Project(tmp_path / "project", *installed, plane, namespace=f"sample-{release}")
     for name in ("disks", "Pulumi.dev.yaml"):
         shutil.move(sample / name, project.folder / name)
+    project.configure(image="gluster-stack:1")  # the changelog's step for a checkout
     state = sample / "state.json"
     state.write_text(state.read_text().replace(KUBECONFIG, str(plane.kubeconfig)))
     project.run("stack", "import", "--file", str(state)).ok()
@@ -30,6 +31,7 @@ def test_up_keeps_every_disk_of_a_release(release, plane, installed, tmp_path):
     before = identities()
     assert len(project.disks()) == 3
     with project.agent():
-        project.go().ok()
+        # The state may name the cluster of its recording, so the stack is moved on purpose.
+        project.go("--replace", "**::kubernetes-cluster", "--run-program").ok()
         assert before.items() <= identities().items()
         project.unchanged()
