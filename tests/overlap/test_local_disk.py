@@ -2,6 +2,9 @@
 
 import pytest
 
+from tests.overlap.calls import Call
+from tests.overlap.histories import History
+from tests.overlap.processes import Process
 from tests.overlap.runs import running, seeds
 
 pytestmark = pytest.mark.tools
@@ -12,3 +15,13 @@ def test_a_local_disk_fits_the_model(tmp_path):
         assert run.bad_seeds(seeds(1, 25)) == {}
     assert set(run.successes) == set(run.calls)
     assert run.waits["standstills"]
+
+
+def test_a_stat_of_a_folder_fits_the_model(tmp_path):
+    """A folder can take the name of a file, which few histories of a run get to see."""
+    script = [Call("mkdir", "/a"), Call("rename", "/a", "/f"), Call("stat", "/f")]
+    with running("local disk", [(), ()], tmp_path, allowed=()) as run:
+        run.processes = [Process(0, 0, ())]
+        history = History(run.processes, str(tmp_path), run.verdict, run.patience)
+        history.run([script])
+        assert history.judge(history.calls)

@@ -36,6 +36,11 @@ def checked(result):
         raise OSError(ctypes.get_errno(), "")
 
 
+def number(status):
+    """The model does not know the numbers of folders."""
+    return 0 if stat.S_ISDIR(status.st_mode) else status.st_ino
+
+
 def cells(call):
     return range(call["first"], call["last"] + 1)
 
@@ -63,7 +68,7 @@ class Worker:
         os.close(fd)
 
     def stat(self, call):
-        call["inode"] = os.stat(self.path(call)).st_ino
+        call["inode"] = number(os.stat(self.path(call)))
 
     def list(self, call):
         with os.scandir(self.top) as entries:
@@ -116,7 +121,7 @@ class Worker:
                 if (path := f"{folder}/{name}") in call["tree"]:
                     call["result"] = f"{path} listed twice"
                 status = os.lstat(self.top + path)
-                call["tree"][path] = 0 if stat.S_ISDIR(status.st_mode) else status.st_ino
+                call["tree"][path] = number(status)
                 if stat.S_ISDIR(status.st_mode):
                     add(path)
 
