@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -33,6 +34,7 @@ WITNESSES = "role=gluster-witness"
 GLUSTER_PODS = ("get", "pods", "-l", "role in (gluster,gluster-witness)", "-o", "name")
 CLIENT_PODS = ("get", "pods", "-l", "name=gluster-client", "-o", "name")
 CLIENT = "hostname; cat /etc/hosts; grep -h '^\\[.*] [WE] ' /var/log/glusterfs/clients/*.log | tail -n 60"
+CRASH = re.compile(r"^(?:\S+ ended with status|fatal error:|panic:|F\d{4} ).*", re.MULTILINE)
 PROJECT_FILES = (
     "__main__.py",
     "gluster_stack",
@@ -244,7 +246,7 @@ class Stack:
     def as_it_is(self) -> str:
         """Returns basic diagnostics: the pods, our ConfigMaps, and the latest sidecar and client logs."""
         data = "jsonpath={range .items[*]}{.metadata.name}: {.data}{'\\n'}{end}"
-        return "\n".join(
+        return self._restarts() + "\n".join(
             self._try(*command)
             for command in (
                 ("get", "pods", "-o", "wide"),
@@ -254,6 +256,12 @@ class Stack:
                 *(("exec", pod, "--", "sh", "-c", CLIENT) for pod in self._try(*CLIENT_PODS).split()),
             )
         )
+
+    def _restarts(self) -> str:
+        """A kubelet or containerd that has crashed explains many failures."""
+        logs = sorted(self.lab.paths.logs.glob("kn*.log"))
+        lines = (f"{log.stem}: {line}\n" for log in logs for line in CRASH.findall(log.read_text("latin-1")))
+        return "".join(lines)
 
     def _try(self, *words: str) -> str:
         try:

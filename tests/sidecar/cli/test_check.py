@@ -5,6 +5,7 @@ import os
 import subprocess
 import sys
 from types import SimpleNamespace
+from unittest.mock import DEFAULT, Mock
 
 import pytest
 from gluster_sidecar.cli.__main__ import main
@@ -19,6 +20,7 @@ from gluster_sidecar.cli.commands.check.results import (
     not_checked,
     passed,
 )
+from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model.disk_usage import Usage
 
 from tests.sidecar.storage_node.status import states
@@ -103,6 +105,14 @@ def test_a_shared_disk_is_named_and_fails_when_it_is_low(usage, outcome, warns):
 def test_slow_requests_cannot_falsify_the_verdict_on_a_clock(offset, delay, outcome):
     times = itertools.count(1_800_000_000.5, delay)
     assert clocks.compare(lambda: next(times) + offset, lambda: int(next(times))).outcome == outcome
+
+
+@pytest.mark.parametrize(("status", "outcome"), [(500, "passed"), (0, "not-checked"), (403, "not-checked")])
+def test_a_probe_is_repeated_only_if_the_kubelet_was_away(tmp_path, status, outcome):
+    pod, error = local_pod(tmp_path), Unavailable("connection refused")
+    error.status = status
+    pod.sandbox.api.execute = Mock(wraps=pod.sandbox.api.execute, side_effect=[error, DEFAULT])
+    assert attempt(Check.FSYNC, lambda: file_checks.fsync(pod, 60_000)).outcome == outcome
 
 
 def test_folders_that_are_not_the_same_pvc_fail(tmp_path):

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import json
 import secrets
-from collections.abc import Mapping
+import time
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import partial
+from http import HTTPStatus
 from typing import Any, Final
 
 from gluster_sidecar.common.kube.access import Unavailable
 
 from .manifests import CONTAINER, PROBE_FILE, PROBE_FOLDER, probe_pod
 from .results import Failure
-from .sandbox import POD, REQUEST_SECONDS, Sandbox
+from .sandbox import POD, POLL_SECONDS, REQUEST_SECONDS, Sandbox
 
 ADVICE: Final = "Look the error up in docs/how-to/pod-cannot-mount.md."
 MOST_ERRORS: Final = 2
@@ -46,9 +49,9 @@ class ProbePod:
             raise Unavailable(f"The pod on {self.node_name} is given up after repeated errors.")
         seconds = self.sandbox.timeout
         command = ("python3", f"{PROBE_FOLDER}/{PROBE_FILE}", f"{seconds:g}", operation, *map(str, arguments))
+        execute = partial(self.sandbox.api.execute, self.name, CONTAINER, command, seconds + REQUEST_SECONDS)
         try:
-            output = self.sandbox.api.execute(self.name, CONTAINER, command, seconds + REQUEST_SECONDS)
-            answer = json.loads(output)
+            answer = json.loads(_once_it_begins(execute, seconds))
         except (Unavailable, ValueError) as error:
             self._errors += 1
             raise Unavailable(f"The pod on {self.node_name} does not answer: {error}") from error
@@ -69,3 +72,15 @@ class ProbePod:
         if (status := sandbox.status(POD, self.name))["phase"] != "Running":
             why = status.get("message") or "its container has ended. Is the image for this architecture?"
             raise Unavailable(f"The node does not run the check's pod: {why}")
+
+
+def _once_it_begins(execute: Callable[[], str], seconds: float) -> str:
+    """Outlasts a restart of the kubelet. Only a command that has not begun gets an HTTP error."""
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            return execute()
+        except Unavailable as error:
+            if error.status < HTTPStatus.INTERNAL_SERVER_ERROR or time.monotonic() > deadline:
+                raise
+        time.sleep(POLL_SECONDS)
