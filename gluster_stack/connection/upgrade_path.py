@@ -1,4 +1,4 @@
-"""Refuses an upgrade that skips a release, or that would begin in the middle of a recovery.
+"""Refuses an upgrade that skips a release, would begin during a recovery, or would stall the old clients.
 
 It asks the pods, because only programs that run side by side must fit. Stored data of every release opens.
 """
@@ -12,8 +12,8 @@ from typing import Final
 
 import pulumi
 from gluster_sidecar import __version__
-from gluster_sidecar.contract import RECOVERY_ANNOTATION, STATUS_NAME
-from gluster_sidecar.contract.releases import ASK, PARTS, PREVIOUS, Part, is_too_old
+from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, STATUS_NAME
+from gluster_sidecar.contract.releases import ASK, CLIENTS, PARTS, PREVIOUS, Part, is_too_old
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.connection import Object
@@ -22,6 +22,7 @@ from gluster_stack.connection.kubectl import Kubectl, Unreadable
 PODS_ASKED: Final = 3
 """For each image. A pod that does not answer may take the whole timeout."""
 GUIDE: Final = "docs/how-to/upgrade.md"
+_RESOLVE: Final = ("sh", "-c", 'timeout 7 getent ahostsv4 kubernetes.default.svc || echo "$0"', "unanswered")
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +53,7 @@ def check_upgrade(namespace: str, image: pulumi.Input[str], context: str | None 
     declaring anything. It checks nothing if it cannot list the pods, as before the first `up`."""
     try:
         kubectl = Kubectl.find(context)
-        running = list(_running(kubectl, namespace))
+        running = [group for part in PARTS for group in _running(kubectl, namespace, part)]
     except (Unreadable, *MALFORMED_OBJECT_ERRORS):
         return
     if old := [f"{group} run {group.release}" for group in running if _skips_a_release(group)]:
@@ -77,15 +78,37 @@ def check_upgrade(namespace: str, image: pulumi.Input[str], context: str | None 
         )
 
 
+def check_old_clients(namespace: str, context: str | None = None) -> None:
+    """Raises RunError if clients of the previous release cannot find a witness. They look for it in the
+    cluster's DNS, and their mounts stall while that is silent."""
+    try:
+        kubectl = Kubectl.find(context)
+        old = [
+            pod["metadata"]["name"]
+            for group in _running(kubectl, namespace, CLIENTS)
+            if group.release == PREVIOUS
+            for pod in filter(_is_ready, group.pods[:PODS_ASKED])
+        ]
+        answers = (kubectl.execute(namespace, name, CLIENT_CONTAINER, _RESOLVE).strip() for name in old)
+        is_silent = bool(old) and all(answer == _RESOLVE[-1] for answer in answers)
+    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
+        return
+    if is_silent:
+        raise pulumi.RunError(
+            f"nothing was changed: the client {old[0]} gets no answer from the cluster's DNS, which the"
+            f" clients of {PREVIOUS} need to find the new witnesses. Let pods on the host network reach that"
+            " DNS until the upgrade has ended: on GKE with Dataplane V2, turn NodeLocal DNSCache off"
+        )
+
+
 def _skips_a_release(group: _Running) -> bool:
     return bool(group.release) and is_too_old(group.release)
 
 
-def _running(kubectl: Kubectl, namespace: str) -> Iterator[_Running]:
-    for part in PARTS:
-        listed = kubectl.items(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": part.selector})
-        for _, pods in part.by_image(listed):
-            yield _ask(kubectl, namespace, part, sorted(pods, key=_is_ready, reverse=True))
+def _running(kubectl: Kubectl, namespace: str, part: Part) -> Iterator[_Running]:
+    listed = kubectl.items(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": part.selector})
+    for _, pods in part.by_image(listed):
+        yield _ask(kubectl, namespace, part, sorted(pods, key=_is_ready, reverse=True))
 
 
 def _ask(kubectl: Kubectl, namespace: str, part: Part, pods: Sequence[Object]) -> _Running:

@@ -39,10 +39,8 @@ class Part:
         return [(image, found[image, digest]) for image, digest in sorted(found)]
 
 
-PARTS: Final = (
-    Part("storage nodes", NODE_LABEL, SIDECAR_CONTAINER),
-    Part("clients", f"name={CLIENT}", CLIENT_CONTAINER),
-)
+CLIENTS: Final = Part("clients", f"name={CLIENT}", CLIENT_CONTAINER)
+PARTS: Final = (Part("storage nodes", NODE_LABEL, SIDECAR_CONTAINER), CLIENTS)
 
 
 def is_too_old(release: str) -> bool:

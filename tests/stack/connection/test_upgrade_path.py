@@ -36,8 +36,11 @@ def pod(name: str, container: str, release: str, *, ready: bool) -> Object:
 
 
 def execute(folder: Path, request) -> None:
-    _, *words = parse_qs(urlsplit(request.path).query)["command"]
-    prints(subprocess.check_output([sys.executable, "-B", *words], cwd=folder, text=True))(request)
+    program, *words = parse_qs(urlsplit(request.path).query)["command"]
+    if program == "python3":
+        prints(subprocess.check_output([sys.executable, "-B", *words], cwd=folder, text=True))(request)
+    else:
+        prints("unanswered\n" if "deaf" in request.path else "10.96.0.1 STREAM kubernetes\n")(request)
 
 
 @pytest.fixture
@@ -45,7 +48,7 @@ def preview(http_api) -> Preview:
     """Runs the program beside pods, which are given as releases by name."""
 
     def run(
-        pods: Mapping[str, str], recovery: Phase | None = None, *, ready: bool = True, image: str = TODAY
+        pods: Mapping[str, str], recovery: Phase | None = None, *, ready: bool = True, **config: object
     ) -> Recording:
         for kind, container in (("node", SIDECAR_CONTAINER), ("client", CLIENT_CONTAINER)):
             items = [pod(name, container, pods[name], ready=ready) for name in pods if name.startswith(kind)]
@@ -57,7 +60,7 @@ def preview(http_api) -> Preview:
                 http_api.routes[f"/{name}/exec"] = partial(execute, folder)
         marks = {RECOVERY_ANNOTATION: Recovery(SINCE, recovery).text()} if recovery else {}
         http_api.routes["/configmaps.*metadata.name"] = {"items": [{"metadata": {"annotations": marks}}]}
-        return record_main(settings(image=image, namespace="gluster"), preview=True)
+        return record_main(settings(**{"image": TODAY, "namespace": "gluster", **config}), preview=True)
 
     return run
 
@@ -117,3 +120,17 @@ def test_no_upgrade_begins_during_a_recovery(
     found = preview({"node-1": NEWEST, "node-2": second}, phase)
     assert f"recover -n gluster` of release {PREVIOUS}" in found.refusal if is_refused else not found.refusal
     assert bool(found.requests) is not is_refused
+
+
+@pytest.mark.parametrize(
+    ("clients", "replication", "is_refused"),
+    [
+        ({"client-deaf": NEWEST}, 2, True),
+        ({"client-deaf": NEWEST}, 3, False),
+        ({"client-deaf": TODAY}, 2, False),
+        ({"client-deaf": NEWEST, "client-2": NEWEST}, 2, False),
+    ],
+)
+def test_old_clients_need_dns_to_find_the_witnesses(preview, clients, replication, is_refused):
+    found = preview({"node-1": NEWEST, **clients}, nodeCount=6, replication=replication)
+    assert "no answer from the cluster's DNS" in found.refusal if is_refused else not found.refusal
