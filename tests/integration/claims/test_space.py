@@ -4,6 +4,7 @@ import errno
 import itertools
 import os
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract.claims import State
@@ -98,24 +99,26 @@ def test_a_job_starts_on_disks_that_a_killed_one_has_filled(tmp_path):
 
 
 @pytest.mark.thorough
-def test_no_claim_takes_the_inodes_of_the_others(tmp_path):
+@pytest.mark.parametrize(("layout", "create"), [("1x3", Path.touch), ("2x2", Path.mkdir)])
+def test_no_claim_takes_the_inodes_of_the_others(tmp_path, layout, create):
     """The writer and the leader take turns, so that neither's speed decides. A file counts as a second."""
     created = 0
 
     def create_files(folder):
         nonlocal created
         for created in itertools.count():
-            (folder / str(created)).touch()
+            create(folder / str(created))
             if created % 500 == 0:
                 leader.round()
 
-    with claims_on(tmp_path, "1x3", disk_size="600M") as claims:
+    with claims_on(tmp_path, layout, disk_size="600M") as claims:
         volume = os.statvfs(claims.provisioner.store.root)
         greedy, other = (claims.new(volume.f_blocks * volume.f_frsize * share // 4) for share in (1, 3))
+        (claims.path(greedy) / "old").touch()
         leader = Leader(claims, Recount(claims.provisioner.store, wall=lambda: 1.0 + created))
         with pytest.raises(OSError, match=os.strerror(errno.EDQUOT)):
             create_files(claims.path(greedy))
         assert leader.events == [(space.INODES_REASON, greedy.id)]
         assert os.statvfs(claims.path(other)).f_ffree > 0.4 * volume.f_files
         (claims.path(other) / "file").touch()
-        (claims.path(greedy) / "0").write_text("still grows")
+        (claims.path(greedy) / "old").write_text("still grows")

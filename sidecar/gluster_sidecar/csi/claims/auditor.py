@@ -17,6 +17,7 @@ from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import SidecarError
 
 from . import doubts, tree
+from .bricks import Bricks
 from .meter import NAME_BYTES, Audit, Counters, Meter
 from .records import Record
 from .store import Store
@@ -66,7 +67,7 @@ class _Count:
     before: Counters
     usage: int | None
     """None if the count has failed."""
-    names: int
+    inodes: int
     took: float
     ended: float
 
@@ -91,7 +92,7 @@ class _Watched:
         """About how many a count will find."""
         changed = (self.counters.turnover - self.audit.turnover) % 2**64
         most = self.used // NAME_BYTES
-        return min(most, self.audit.names + changed // NAME_BYTES) if self.audit.counted_at else most
+        return min(most, self.audit.inodes + changed // NAME_BYTES) if self.audit.counted_at else most
 
     def correction(self, usage: int, used: int, during: Counters, limit: int) -> int:
         """A client adds the limit to both counters when it renames a folder, which a count can miss or see
@@ -115,7 +116,7 @@ class Auditor:
         self._store, self._clock, self._wall = store, clock, wall
         self._watched: dict[str, _Watched] = {}
         self._choosing = threading.Lock()
-        self.names: dict[str, int] = {}
+        self.inodes: dict[str, int] = {}
         """By the last count."""
         self.is_urgent = False
         """While inodes are scarce, each claim that has changed is counted."""
@@ -125,7 +126,7 @@ class Auditor:
         claims = {record.id: record for record in self._store.all() if has_meter(record)}
         for gone in self._watched.keys() - claims.keys():
             del self._watched[gone]
-            self.names.pop(gone, None)
+            self.inodes.pop(gone, None)
         try:
             outage = doubts.last_outage(self._store.root)
         except OSError as error:
@@ -138,7 +139,7 @@ class Auditor:
                     self._apply(meter, watched, watched.count, record.size)
                 if not watched.audit.doubts and meter.is_blank():
                     watched.audit = doubts.doubted(meter, watched.audit, "its meter has lost its terms")
-                self.names[record.id] = watched.audit.names
+                self.inodes[record.id] = watched.audit.inodes
                 watched.is_due = self._is_due(watched)
             except (OSError, SidecarError) as error:
                 log.warning("cannot tell whether the usage of %s is right: %s", record.id, error)
@@ -193,18 +194,20 @@ class Auditor:
         )
 
     def _count(self, identity: str, watched: _Watched) -> _Count:
-        def check() -> None:
+        def add(listing: tree.Listing[int]) -> None:
+            nonlocal inodes
+            inodes += len(listing.files) + per_folder * len(listing.folders)
             if self._watched.get(identity) is not watched:
                 raise _Unwanted
 
         meter, audit, began = Meter(self._store.folder(identity)), watched.audit, self._clock()
-        before, usage, names = watched.counters, None, [audit.names]
+        before, usage, inodes = watched.counters, None, 0
         try:
-            before = meter.counters()
-            usage = tree.usage(meter.folder / DATA, names.append, check)
+            before, per_folder = meter.counters(), Bricks(self._store.root).inodes_per_folder()
+            usage = tree.usage(meter.folder / DATA, add)
         except OSError as error:
             log.warning("the files of %s cannot be counted: %s", identity, error)
-        return _Count(audit, before, usage, names[-1], self._clock() - began, self._clock())
+        return _Count(audit, before, usage, inodes, self._clock() - began, self._clock())
 
     def _apply(self, meter: Meter, watched: _Watched, count: _Count, limit: int) -> None:
         audit = replace(watched.audit, counted_at=self._wall(), took=count.took, serial=secrets.randbits(64))
@@ -226,7 +229,7 @@ class Auditor:
                 doubts=max(audit.doubts - asked.doubts, watched.unconfirmed != 0),
                 suspicions=max(audit.suspicions - asked.suspicions, 0),
                 is_rough=bool(had_reason and during != Counters()),
-                names=count.names,
+                inodes=count.inodes,
                 turnover=count.before.turnover,
             )
         unconfirmed, watched.unconfirmed = watched.unconfirmed, 0  # a repetition must not confirm itself

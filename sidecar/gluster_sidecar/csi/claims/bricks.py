@@ -58,6 +58,10 @@ class Bricks:
         volume = os.statvfs(top or self.folder)
         return [Room(volume.f_blocks * volume.f_frsize, volume.f_bavail * volume.f_frsize)]
 
+    def inodes_per_folder(self) -> int:
+        """A folder is on every replica set, and its handle there is a symbolic link."""
+        return 2 * len(self.rooms())
+
     def page(self, brick: str, position: int) -> Page | None:
         """Returns None for a brick that is down. Position 0 starts no journal."""
         try:

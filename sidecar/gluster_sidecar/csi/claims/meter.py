@@ -111,7 +111,8 @@ class Audit:
     counted_at: float = 0.0
     """In seconds since the epoch."""
     took: float = 0.0
-    names: int = 0
+    inodes: int = 0
+    """What its files and folders take on one copy of each replica set."""
     turnover: int = 0
     """That of the counters when the last count began."""
 

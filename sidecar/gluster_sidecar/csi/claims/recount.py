@@ -13,7 +13,7 @@ from gluster_sidecar.contract.claims import State
 from gluster_sidecar.errors import SidecarError
 
 from .auditor import Auditor, has_meter
-from .meter import NAME_BYTES, Meter, QuotaSettings
+from .meter import Meter, QuotaSettings
 from .records import Record
 from .store import Store
 
@@ -38,10 +38,9 @@ class Recount:
         """By ID. A claim is absent if its meter cannot be read, or is new and awaits a count."""
 
     @property
-    def names(self) -> dict[str, int]:
-        """By the last count, but no more than the usage allows."""
-        names, used = self.auditor.names.copy(), self.used.copy()
-        return {key: min(names[key], used[key] // NAME_BYTES) if key in used else names[key] for key in names}
+    def inodes(self) -> dict[str, int]:
+        """By the last count."""
+        return self.auditor.inodes.copy()
 
     @property
     def is_urgent(self) -> bool:

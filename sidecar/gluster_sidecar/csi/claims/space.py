@@ -29,11 +29,11 @@ INODES_REASON: Final = "ClaimOutOfInodes"
 
 
 def inode_balances(
-    sizes: Mapping[str, int], names: Mapping[str, int], volume: os.statvfs_result
+    sizes: Mapping[str, int], inodes: Mapping[str, int], volume: os.statvfs_result
 ) -> dict[str, float]:
     """Returns how many inodes of its share each claim has left; negative if it has taken more."""
     per_byte = SHARED_OUT * volume.f_files / max(volume.f_blocks * volume.f_frsize, sum(sizes.values()))
-    return {identity: per_byte * limit - names.get(identity, 0) for identity, limit in sizes.items()}
+    return {identity: per_byte * limit - inodes.get(identity, 0) for identity, limit in sizes.items()}
 
 
 @contextmanager
@@ -65,7 +65,7 @@ class Space:
             for record in records
             if record.state is State.READY and record.promised and not record.is_snapshot
         ]
-        balances = inode_balances({claim.id: claim.size for claim in claims}, self.recount.names, volume)
+        balances = inode_balances({claim.id: claim.size for claim in claims}, self.recount.inodes, volume)
         lacks_inodes = volume.f_ffree < sum(max(0, balance) for balance in balances.values())
         self.recount.is_urgent = lacks_inodes
         backed = self._purger.round(claims)
@@ -84,9 +84,9 @@ class Space:
             self.announce(
                 claim,
                 INODES_REASON,
-                f"PVC {claim.title} has {self.recount.names.get(claim.id)} files and folders and cannot"
-                " create more, because the free inodes are reserved for other PVCs: enlarge it, delete"
-                " files, discard the trash, or add disk space",
+                f"the files and folders of PVC {claim.title} take {self.recount.inodes.get(claim.id)} inodes,"
+                " and it cannot create more, because the free ones are reserved for other PVCs: enlarge it,"
+                " delete files, discard the trash, or add disk space",
             )
 
     def _purge(self, record: Record, cause: str) -> None:

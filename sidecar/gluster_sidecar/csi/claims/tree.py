@@ -105,11 +105,8 @@ def _list(names: Names, handle: int, look: Callable[[os.DirEntry[str]], T]) -> L
     return listing
 
 
-def usage(
-    top: Path, on_names: Callable[[int], None] = lambda count: None, check: Callable[[], None] = lambda: None
-) -> int:
-    """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once. `check` is
-    called after each folder, and may raise."""
+def usage(top: Path, on_folder: Callable[[Listing[int]], None] = lambda listing: None) -> int:
+    """Counts as the clients charge: `NAME_BYTES` for each name, and the length of each file once."""
     linked = set[int]()
 
     def length(entry: os.DirEntry[str]) -> int:
@@ -124,8 +121,7 @@ def usage(
     for listing in walk(top, length):
         names += len(listing.files) + len(listing.folders)
         lengths += sum(listing.files.values())
-        check()
-    on_names(names)
+        on_folder(listing)
     return NAME_BYTES * names + lengths
 
 

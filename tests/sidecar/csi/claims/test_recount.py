@@ -114,7 +114,7 @@ def test_each_cause_leads_to_one_count_although_the_controller_restarts(claim, c
     claim.counter.auditor.watch()
     claim.restart()
     assert claim.rounds(5 * MINUTE)[-1] == lost
-    assert (claim.walks.call_count, claim.counter.names) == (1, {claim.id: 1})
+    assert (claim.walks.call_count, claim.counter.inodes) == (1, {claim.id: 1})
 
 
 def test_a_count_beside_changes_is_repeated_once_the_claim_rests(claim):
@@ -196,7 +196,7 @@ def test_scarce_inodes_get_each_changed_claim_counted(claim):
     assert claim.walks.call_count == 0
     claim.charge(claim.lose_charge(), 0)
     claim.rounds(2)
-    assert claim.counter.names == {claim.id: 1}
+    assert claim.counter.inodes == {claim.id: 1}
 
 
 def test_the_count_of_a_claim_ends_when_it_is_deleted(claim):
