@@ -4,6 +4,7 @@ import json
 import os
 import threading
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli.__main__ import main
@@ -220,6 +221,19 @@ def test_status_has_the_marks_of_our_pvcs_among_others_of_the_same_name(kubernet
     wait_for("the PVCs are listed", lambda: cluster.marks() == {"web/files": "revert to monday"})
     whole = replace(reported(kubernetes.provisioner), marks=cluster.marks())
     assert "not backed up: PVC web/files." in " ".join(summary(provisioned(whole, now())))
+
+
+def test_a_pvc_that_borrows_nothing_is_not_withdrawn_by_one_of_another_driver(kubernetes):
+    foreign = {**volume("foreign", "files"), "metadata": {"name": "disk"}}
+    foreign["spec"]["csi"]["driver"] = "pd.csi.storage.gke.io"
+    kubernetes.volumes.append(foreign)
+    for item, name in zip(kubernetes.claims, ("static", "disk"), strict=True):
+        item["spec"]["volumeName"] = name
+    kubernetes.merge = Mock()
+    cluster = Cluster(kubernetes, "default")
+    wait_for("the PVCs are listed", cluster.marks_by_handle)
+    cluster.note_withdrawals()
+    kubernetes.merge.assert_not_called()
 
 
 @pytest.mark.parametrize(("noted", "mark"), [("", "revert to monday"), ("recovery of 2026-03-01", "")])

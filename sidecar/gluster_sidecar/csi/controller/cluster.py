@@ -89,7 +89,6 @@ class Cluster:
         return {
             handle: replace(claim["bound"], is_withdrawn=handle in withdrawn)
             for handle, claim in self._bound().items()
-            if handle
         }
 
     def _bound(self) -> dict[str, Object]:
@@ -97,7 +96,7 @@ class Cluster:
         return {
             volume["handle"]: bound[key]
             for volume in self._volumes.known() or ()
-            if (key := (volume["title"], volume["metadata"]["name"])) in bound
+            if volume["handle"] and (key := (volume["title"], volume["metadata"]["name"])) in bound
         }
 
     def deleted(self) -> dict[str, str]:
