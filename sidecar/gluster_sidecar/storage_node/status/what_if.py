@@ -124,7 +124,8 @@ def may_lose(cluster: Cluster, nodes: frozenset[int]) -> Answer:
             )
             continue
         for brick in lost:
-            others = ", ".join(f"storage node {other.node}" for other in one if other != brick)
+            copies = (other for other in volume.contents[number - 1] if other != brick)
+            others = " and ".join(f"storage node {other.node}" for other in copies)
             if why := _why_not_lost(cluster, volume, brick):
                 bad.append(f"files of set {number} could be lost: {short(why, cluster.namespace)}.")
             else:
