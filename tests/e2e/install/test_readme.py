@@ -37,3 +37,4 @@ def test_the_installation_works_as_written(stack, tmp_path_factory):
         installed.set(protectDisks=False)
         installed.up()
         installed.destroy()
+        installed.pulumi("stack", "rm", "--yes")  # the test of a release takes the same name
