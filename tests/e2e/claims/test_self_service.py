@@ -65,7 +65,13 @@ def test_a_viewer_gets_all_that_an_administrator_does(team, tmp_path):
     team.apply(claim("files"))
     team.run("app", "files")
     wait_for("the storage is healthy", lambda: stack.status()["exitCode"] == 0)
-    wait_for("`top` has the PVC", lambda: f"{team.namespace}/files" in stack.command("top", token))
+
+    def is_measured():
+        """A node has no figures in the interval after its plugin or its client has started."""
+        shown = stack.command("top", token)
+        return f"{team.namespace}/files" in shown and not re.search("traffic of .* not known", shown)
+
+    wait_for("`top` has the PVC and all nodes", is_measured, 300)
     for words in (["status"], ["claims"], ["claims", "trash"], ["top"], ["explain"], ["explain", "files"]):
         assert not re.search("forbidden|not known", stack.checked(*words, token))
     assert "forbidden" in stack.checked("scrub", token, code=2)
