@@ -131,6 +131,11 @@ def test_the_list_names_the_pods_that_still_mount_a_withdrawn_share(teams, claim
     teams.run_pod(READER)
     waiting = {"metadata": {"namespace": "web", "name": "new"}, "status": {"phase": "Pending"}}
     teams.pods.append(teams.pods[0] | waiting)
+    on_host = teams.pods[0]["spec"] | {"hostNetwork": True}
+    for name, has_sandbox in (("refused", "False"), ("init", "True")):
+        conditions = [{"type": "PodReadyToStartContainers", "status": has_sandbox}]
+        status = {"phase": "Pending", "podIP": "10.0.0.1", "conditions": conditions}
+        teams.pods.append({"metadata": {"namespace": "web", "name": name}, "spec": on_host, "status": status})
     (line,) = (line for line in claims() if "withdrawn" in line)
     assert line.startswith(READER)
-    assert "the share is withdrawn, but still mounted by app;" in line
+    assert "the share is withdrawn, but still mounted by app, init;" in line

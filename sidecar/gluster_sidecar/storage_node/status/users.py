@@ -32,7 +32,7 @@ class User:
     client: str | None = None
     """The pod that runs its FUSE process. Empty if none runs on its Kubernetes node; None if not known."""
     has_started: bool = True
-    """False until it has an address, which it gets after its mounts."""
+    """False until it has a sandbox, which it gets after its mounts."""
 
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
@@ -45,11 +45,21 @@ def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple
                 named = claims_of(item).values()
                 if claim.name in named and phase not in ("Succeeded", "Failed"):
                     pod = f"{claim.namespace}/{item['metadata']['name']}"
-                    has_started = phase != "Pending" or "podIP" in item["status"]
+                    has_started = phase != "Pending" or _has_sandbox(item)
                     found.append(User(pod, str(spec.get("nodeName") or ""), claim, has_started=has_started))
             except MALFORMED_OBJECT_ERRORS:
                 continue
     return tuple(found)
+
+
+def _has_sandbox(pod: Object) -> bool:
+    """An address proves it, except on the host network, where a pod has one from the start."""
+    if not pod["spec"].get("hostNetwork"):
+        return "podIP" in pod["status"]
+    conditions = pod["status"].get("conditions") or ()
+    return not any(
+        one["type"] == "PodReadyToStartContainers" and one["status"] == "False" for one in conditions
+    )
 
 
 def with_client_pods(using: Iterable[User], pods: Mapping[str, str]) -> tuple[User, ...]:
