@@ -194,6 +194,8 @@ class Auditor:
         )
 
     def _count(self, identity: str, watched: _Watched) -> _Count:
+        before, usage, inodes = watched.counters, None, 0
+
         def add(listing: tree.Listing[int]) -> None:
             nonlocal inodes
             inodes += len(listing.files) + per_folder * len(listing.folders)
@@ -201,7 +203,6 @@ class Auditor:
                 raise _Unwanted
 
         meter, audit, began = Meter(self._store.folder(identity)), watched.audit, self._clock()
-        before, usage, inodes = watched.counters, None, 0
         try:
             before, per_folder = meter.counters(), Bricks(self._store.root).inodes_per_folder()
             usage = tree.usage(meter.folder / DATA, add)
