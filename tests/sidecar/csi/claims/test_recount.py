@@ -200,11 +200,11 @@ def test_scarce_inodes_get_each_changed_claim_counted(claim):
 
 
 def test_the_count_of_a_claim_ends_when_it_is_deleted(claim):
-    def delete(top, on_names, check):
+    def delete(top, on_folder):
         claim.provisioner.delete(claim.id, is_snapshot=False)
         claim.counter._store.refresh(claim.id)
         claim.counter.auditor.watch()
-        check()
+        on_folder(tree.Listing((), 0, {}, []))
         raise AssertionError("it goes on")
 
     claim.walks.side_effect = delete
