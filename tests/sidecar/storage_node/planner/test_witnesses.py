@@ -2,16 +2,22 @@
 
 from dataclasses import replace
 from datetime import timedelta
+from unittest.mock import Mock, patch
 
 import pytest
 from gluster_sidecar.common.kube import parse
+from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import NODE_LABEL
+from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.storage_node import planner
 from gluster_sidecar.storage_node.controller.memory import Memory
 from gluster_sidecar.storage_node.controller.node_watcher import for_placement
+from gluster_sidecar.storage_node.controller.observe.observer import Observer
+from gluster_sidecar.storage_node.controller.observe.volume_status import Details
 from gluster_sidecar.storage_node.planner import actions as do
 from gluster_sidecar.storage_node.report.budgets import budgets
 
+from tests.sidecar.large import Answers
 from tests.sidecar.storage_node.planner.worlds import formed, silence
 from tests.sidecar.world import World
 
@@ -88,6 +94,15 @@ def test_a_witness_leaves_the_node_of_its_copy_and_is_retried_later():
         cluster = world.cluster(1)
         own = replace(cluster.own, resting=memory.added_to(cluster).own.resting)
         assert planner.plan(replace(cluster, own=own), world.settings).steps == steps
+
+
+def test_the_leader_knows_the_free_nodes_when_it_decides_whether_to_ask_for_heals(tmp_path):
+    nodes = Mock(known=lambda: [for_placement({"metadata": {"name": "kn3"}})])
+    observer = Observer(Settings(), Identity(1, "pod"), Answers(range(1, 3), 1), list, list, tmp_path)
+    observer = replace(observer, kube_nodes=nodes)
+    with patch.object(Cluster, "crowded", True), patch.object(Details, "added_to") as details:
+        observer.observe(holds_lease=True)
+    assert details.call_args.args[0].open_zones == {"kn3": ""}
 
 
 def test_it_stays_without_a_free_node_in_its_zone_and_while_its_set_needs_it():

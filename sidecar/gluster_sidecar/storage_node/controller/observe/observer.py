@@ -185,10 +185,11 @@ class Observer:
             claims = _guarded(self.claims, self._read.claims)
             if claims:
                 claims |= {n: self._bound(n, claim) for n, claim in claims.items() if claim.released}
-            cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
             if cluster.crowded and self.kube_nodes:
                 zones = parse.open_zones(self.kube_nodes.known() or (), self.pods())
                 cluster = replace(cluster, open_zones=zones)
+            # Last, because all the rest decides which details are needed.
+            cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
         return Seen(cluster, maps, usage)
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:
