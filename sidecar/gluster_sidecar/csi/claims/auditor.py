@@ -85,7 +85,6 @@ class _Watched:
     unconfirmed: int = 0
     """The correction that the last count asked for while folders were renamed."""
     used: int = 0
-    """Known only before the first count."""
 
     @property
     def names(self) -> int:
@@ -117,7 +116,7 @@ class Auditor:
         self._watched: dict[str, _Watched] = {}
         self._choosing = threading.Lock()
         self.inodes: dict[str, int] = {}
-        """By the last count."""
+        """By the last count, or as many as the usage allows if that has fallen since."""
         self.is_urgent = False
         """While inodes are scarce, each claim that has changed is counted."""
 
@@ -139,7 +138,7 @@ class Auditor:
                     self._apply(meter, watched, watched.count, record.size)
                 if not watched.audit.doubts and meter.is_blank():
                     watched.audit = doubts.doubted(meter, watched.audit, "its meter has lost its terms")
-                self.inodes[record.id] = watched.audit.inodes
+                self.inodes[record.id] = self._inodes(watched)
                 watched.is_due = self._is_due(watched)
             except (OSError, SidecarError) as error:
                 log.warning("cannot tell whether the usage of %s is right: %s", record.id, error)
@@ -178,6 +177,12 @@ class Auditor:
         watched.audit, watched.counters = audit, counters
         watched.used = meter.used()
         return watched
+
+    def _inodes(self, watched: _Watched) -> int:
+        counted, names = watched.audit.inodes, watched.used // NAME_BYTES
+        if counted <= names:
+            return counted
+        return min(counted, names * Bricks(self._store.root).inodes_per_folder())
 
     def _is_due(self, watched: _Watched) -> bool:
         audit, is_at_rest = watched.audit, self._clock() - watched.changed_at >= IDLE_SECONDS

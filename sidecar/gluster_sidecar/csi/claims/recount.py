@@ -39,7 +39,6 @@ class Recount:
 
     @property
     def inodes(self) -> dict[str, int]:
-        """By the last count."""
         return self.auditor.inodes.copy()
 
     @property

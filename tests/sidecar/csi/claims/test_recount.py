@@ -199,6 +199,16 @@ def test_scarce_inodes_get_each_changed_claim_counted(claim):
     assert claim.counter.inodes == {claim.id: 1}
 
 
+def test_a_claim_that_deletes_its_files_frees_their_inodes_before_the_next_count(claim):
+    claim.charge(claim.lose_charge(), 0)
+    claim.signal(alarms=1)
+    claim.rounds(MINUTE)
+    assert claim.counter.inodes == {claim.id: 1}
+    claim.charge(0, claim.meter.used())
+    claim.rounds(1)
+    assert claim.counter.inodes == {claim.id: 0}
+
+
 def test_the_count_of_a_claim_ends_when_it_is_deleted(claim):
     def delete(top, on_folder):
         claim.provisioner.delete(claim.id, is_snapshot=False)
