@@ -20,6 +20,7 @@ from gluster_sidecar.cli.commands.check.results import (
     not_checked,
     passed,
 )
+from gluster_sidecar.cli.commands.check.sandbox import Sandbox
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model.disk_usage import Usage
 
@@ -39,9 +40,7 @@ def local_pod(folder, timeout=60):
         return subprocess.check_output([sys.executable, "-IS", probe.__file__, *words], timeout=60)
 
     folder.mkdir(exist_ok=True)
-    sandbox = SimpleNamespace(
-        api=SimpleNamespace(execute=execute), timeout=timeout, require_open=lambda: None
-    )
+    sandbox = Sandbox(SimpleNamespace(execute=execute), None, timeout)
     return ProbePod(sandbox, folder.name, "pod")
 
 

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import json
 import secrets
-import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
 from http import HTTPStatus
@@ -15,7 +14,7 @@ from gluster_sidecar.common.kube.access import Unavailable
 
 from .manifests import CONTAINER, PROBE_FILE, PROBE_FOLDER, probe_pod
 from .results import Failure
-from .sandbox import POD, POLL_SECONDS, REQUEST_SECONDS, Sandbox
+from .sandbox import POD, REQUEST_SECONDS, Sandbox
 
 ADVICE: Final = "Look the error up in docs/how-to/pod-cannot-mount.md."
 MOST_ERRORS: Final = 2
@@ -51,7 +50,8 @@ class ProbePod:
         command = ("python3", f"{PROBE_FOLDER}/{PROBE_FILE}", f"{seconds:g}", operation, *map(str, arguments))
         execute = partial(self.sandbox.api.execute, self.name, CONTAINER, command, seconds + REQUEST_SECONDS)
         try:
-            answer = json.loads(_once_it_begins(execute, seconds))
+            (text,) = self.sandbox.wait(lambda: [execute()], _has_not_begun)  # an empty text is final, too
+            answer = json.loads(text)
         except (Unavailable, ValueError) as error:
             self._errors += 1
             raise Unavailable(f"The pod on {self.node_name} does not answer: {error}") from error
@@ -74,13 +74,6 @@ class ProbePod:
             raise Unavailable(f"The node does not run the check's pod: {why}")
 
 
-def _once_it_begins(execute: Callable[[], str], seconds: float) -> str:
-    """Outlasts a restart of the kubelet. Only a command that has not begun gets an HTTP error."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            return execute()
-        except Unavailable as error:
-            if error.status < HTTPStatus.INTERNAL_SERVER_ERROR or time.monotonic() > deadline:
-                raise
-        time.sleep(POLL_SECONDS)
+def _has_not_begun(error: Unavailable) -> bool:
+    """As during a restart of the kubelet. A command that has begun gets no HTTP error."""
+    return error.status >= HTTPStatus.INTERNAL_SERVER_ERROR

@@ -49,6 +49,10 @@ _BACKING: Final = {
 T = TypeVar("T")
 
 
+def _may_pass(error: Unavailable) -> bool:
+    return error.status != HTTPStatus.FORBIDDEN
+
+
 class Sandbox:
     """Methods raise Unavailable."""
 
@@ -89,9 +93,9 @@ class Sandbox:
     def warning(self, name: str) -> str:
         return warning(self.api, self.api.namespace, name) or "no Event says why."
 
-    def wait(self, condition: Callable[[], T]) -> T:
+    def wait(self, condition: Callable[[], T], repeats: Callable[[Unavailable], bool] = _may_pass) -> T:
         """Returns the first true value, or the last one after the timeout."""
-        return poll(condition, self.timeout, self._released)
+        return poll(condition, self.timeout, self._released, repeats)
 
     def require_open(self) -> None:
         if self._released.is_set():
@@ -150,16 +154,21 @@ class Sandbox:
                     self._renewal_error = f"its deadline could not be moved: {error}"
 
 
-def poll(condition: Callable[[], T], seconds: float, stop: threading.Event | None = None) -> T:
+def poll(
+    condition: Callable[[], T],
+    seconds: float,
+    stop: threading.Event | None = None,
+    repeats: Callable[[Unavailable], bool] = _may_pass,
+) -> T:
     """Returns the first true value, or the last one after `seconds`. Raises Unavailable only from the last
-    attempt, for a missing permission, or once `stop` is set."""
+    attempt, for an error that it does not repeat, or once `stop` is set."""
     deadline, stop = time.monotonic() + seconds, stop or threading.Event()
     while time.monotonic() < deadline:
         try:
             if value := condition():
                 return value
         except Unavailable as error:
-            if error.status == HTTPStatus.FORBIDDEN:
+            if not repeats(error):
                 raise
         if stop.wait(POLL_SECONDS):
             raise Unavailable("The check was stopped.")
