@@ -14,7 +14,7 @@ from gluster_stack.config.validation import problems
 from gluster_stack.connection.cluster_identity import same_cluster
 from gluster_stack.connection.placement import read_placements
 from gluster_stack.connection.providers import kubernetes_provider
-from gluster_stack.connection.upgrade_path import check_old_clients, check_upgrade
+from gluster_stack.connection.upgrade_path import check_upgrade
 from gluster_stack.preflight import check_cluster
 from gluster_stack.progress.multi_attached import say_multi_attached
 from gluster_stack.progress.preview import say_cost
@@ -35,9 +35,9 @@ def deploy(
     _stop_quietly()
     config = StackConfig(args, load_context()) if args else StackConfig.load()
     context = config.kube_context
-    check_upgrade(config.cluster.namespace, config.cluster.image, context)
-    if config.cluster.replication == 2:
-        check_old_clients(config.cluster.namespace, context)
+    check_upgrade(
+        config.cluster.namespace, config.cluster.image, context, replication=config.cluster.replication
+    )
     at_home = pulumi.ResourceOptions(depends_on=[same_cluster(context)])
     own = pulumi.ResourceOptions(providers=[kubernetes_provider("kubernetes", context, at_home)])
     options = pulumi.ResourceOptions.merge(opts, own)

@@ -13,7 +13,7 @@ from typing import Final
 import pulumi
 from gluster_sidecar import __version__
 from gluster_sidecar.contract import CLIENT_CONTAINER, RECOVERY_ANNOTATION, STATUS_NAME
-from gluster_sidecar.contract.releases import ASK, CLIENTS, PARTS, PREVIOUS, Part, is_too_old
+from gluster_sidecar.contract.releases import ASK, PARTS, PREVIOUS, Part, is_too_old
 from gluster_sidecar.errors import MALFORMED_OBJECT_ERRORS
 
 from gluster_stack.connection import Object
@@ -48,7 +48,9 @@ class _Running:
         )
 
 
-def check_upgrade(namespace: str, image: pulumi.Input[str], context: str | None = None) -> None:
+def check_upgrade(
+    namespace: str, image: pulumi.Input[str], context: str | None = None, *, replication: int = 2
+) -> None:
     """Raises RunError if this release must not take over the storage in that namespace. Call it before
     declaring anything. It checks nothing if it cannot list the pods, as before the first `up`."""
     try:
@@ -76,29 +78,27 @@ def check_upgrade(namespace: str, image: pulumi.Input[str], context: str | None 
             f"nothing was changed: a recovery is unfinished. Finish it with `kubectl gluster recover -n"
             f" {namespace}` of release {min(releases)}, and then upgrade ({GUIDE})"
         )
-
-
-def check_old_clients(namespace: str, context: str | None = None) -> None:
-    """Raises RunError if clients of the previous release cannot find a witness. They look for it in the
-    cluster's DNS, and their mounts stall while that is silent."""
-    try:
-        kubectl = Kubectl.find(context)
-        old = [
-            pod["metadata"]["name"]
-            for group in _running(kubectl, namespace, CLIENTS)
-            if group.release == PREVIOUS
-            for pod in filter(_is_ready, group.pods[:PODS_ASKED])
-        ]
-        answers = (kubectl.execute(namespace, name, CLIENT_CONTAINER, _RESOLVE).strip() for name in old)
-        is_silent = bool(old) and all(answer == _RESOLVE[-1] for answer in answers)
-    except (Unreadable, *MALFORMED_OBJECT_ERRORS):
-        return
-    if is_silent:
+    if replication == 2 and (client := _client_without_dns(kubectl, namespace, running)):
         raise pulumi.RunError(
-            f"nothing was changed: the client {old[0]} gets no answer from the cluster's DNS, which the"
+            f"nothing was changed: the client {client} gets no answer from the cluster's DNS, which the"
             f" clients of {PREVIOUS} need to find the new witnesses. Let pods on the host network reach that"
             " DNS until the upgrade has ended: on GKE with Dataplane V2, turn NodeLocal DNSCache off"
         )
+
+
+def _client_without_dns(kubectl: Kubectl, namespace: str, running: Sequence[_Running]) -> str:
+    """Names an old client if DNS is silent for all that are asked. Their mounts would stall on a witness."""
+    old = [
+        pod["metadata"]["name"]
+        for group in running
+        if group.part.container == CLIENT_CONTAINER and group.release == PREVIOUS
+        for pod in filter(_is_ready, group.pods[:PODS_ASKED])
+    ]
+    answers = (kubectl.execute(namespace, name, CLIENT_CONTAINER, _RESOLVE).strip() for name in old)
+    try:
+        return old[0] if old and all(answer == _RESOLVE[-1] for answer in answers) else ""
+    except Unreadable:
+        return ""
 
 
 def _skips_a_release(group: _Running) -> bool:

@@ -39,8 +39,10 @@ class Part:
         return [(image, found[image, digest]) for image, digest in sorted(found)]
 
 
-CLIENTS: Final = Part("clients", f"name={CLIENT}", CLIENT_CONTAINER)
-PARTS: Final = (Part("storage nodes", NODE_LABEL, SIDECAR_CONTAINER), CLIENTS)
+PARTS: Final = (
+    Part("storage nodes", NODE_LABEL, SIDECAR_CONTAINER),
+    Part("clients", f"name={CLIENT}", CLIENT_CONTAINER),
+)
 
 
 def is_too_old(release: str) -> bool:
