@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from gluster_stack.resources.csi_controller import NO_GROUP_SNAPSHOTS
 from lab import classes, clock, disk_driver, down, environment, faults, machine, network, objects, pki, supply
 from lab.api import Api
 from lab.control_plane import ControlPlane
@@ -254,7 +255,8 @@ class Start:
         """As GKE does: the CRDs, and the snapshot controller beside the control plane."""
         paths = self.lab.paths
         self.lab.kubectl("apply", "--server-side", "-f", str(self.supply.snapshot_crds))
-        argv = [str(self.supply.snapshot_controller), f"--kubeconfig={paths.pki / 'hub.kubeconfig'}"]
+        kubeconfig = f"--kubeconfig={paths.pki / 'hub.kubeconfig'}"
+        argv = [str(self.supply.snapshot_controller), kubeconfig, NO_GROUP_SNAPSHOTS]
         self.lab.registry.ensure("snapshot-controller", argv, paths.hub, {}, self.phases.say)
 
     def _write_access(self) -> None:

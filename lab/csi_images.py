@@ -1,11 +1,12 @@
 """Kubernetes' CSI sidecars as images, built from their Go modules, and its snapshot controller.
 
 The machines reach no registry. So the images get the very names that the stack asks for, although their
-digests differ. The resizer is v2.2.0 under the name of v2.2.1.
+digests differ.
 """
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Sequence
 from pathlib import Path
@@ -51,8 +52,7 @@ def archive_of(program: Path, name: str, archive: Path, say: Say) -> None:
 
 def references() -> dict[str, str]:
     """Returns the name under which a kubelet looks for each sidecar: with a digest, it drops the tag."""
-    named = {name: image(default("csi_registry"), name) for name in IMAGES}
-    return {name: f"{full.partition(':')[0]}@{full.partition('@')[2]}" for name, full in named.items()}
+    return {name: re.sub(r":[^:]*@", "@", image(default("csi_registry"), name)) for name in IMAGES}
 
 
 def install(ctr: Sequence[str], folder: Path) -> None:

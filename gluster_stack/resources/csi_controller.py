@@ -22,11 +22,13 @@ from gluster_stack.resources.traffic_report import declare_traffic_report
 from gluster_stack.values.outputs import when_known
 
 IMAGES: Final[Mapping[str, str]] = {
-    "csi-provisioner": "v6.3.0@sha256:a4b0b1a37605b7b04a293e136edf7006ec1786a8eb3f4e5a945f81d667dcc371",
-    "csi-resizer": "v2.2.1@sha256:ea1d25e23479000c7e8eeb92d827df66258df4e482ca054c5e7ce3fc0f5c41a5",
-    "csi-snapshotter": "v8.6.0@sha256:42af0929bcd60a43499825c078a60ff0534e08af8fbeb283aa391be40feb9f3e",
+    "csi-provisioner": "v6.4.1@sha256:9e76a2c599ffd7a66f08feeb62ddec61e3545eaa442f8f8f6a495569c0b06829",
+    "csi-resizer": "v2.3.1@sha256:d5b040c2f6ffb25127169feeb845aaf1fa3279e510d71fbebe386b5becc625cc",
+    "csi-snapshotter": "v8.7.1",
 }
-"""The tag and digest of each sidecar."""
+"""The tag of each sidecar, which Kubernetes' registry never moves, and its digest where that is known."""
+NO_GROUP_SNAPSHOTS: Final = "--feature-gates=CSIVolumeGroupSnapshot=false"
+"""The driver makes none, and a cluster may lack their CRDs."""
 _SHARED_FLAGS: Final = (
     f"--csi-address={claims.CSI_SOCKET}",
     "--timeout=30s",
@@ -42,7 +44,7 @@ _FLAGS: Final[Mapping[str, tuple[str, ...]]] = {
         "--snapshot-orphan-sweep-interval=30s",
     ),
     "csi-resizer": ("--handle-volume-inuse-error=false",),  # it would watch all pods
-    "csi-snapshotter": ("--extra-create-metadata",),
+    "csi-snapshotter": ("--extra-create-metadata", NO_GROUP_SNAPSHOTS),
 }
 FAILOVER_SECONDS: Final = 10
 """How long the pod stays on a Kubernetes node that Kubernetes has given up."""

@@ -35,7 +35,7 @@ KUBE_NAMES: Final = (
 
 CSI: Final = Program(
     "csi",
-    "(attacher v4.12.0, provisioner v6.3.0, resizer v2.2.0, snapshotter v8.6.0)",
+    "(attacher v4.13.1, provisioner v6.4.1, resizer v2.3.1, snapshotter v8.7.1)",
     (
         "github.com/kubernetes-csi/external-attacher/v4/cmd/csi-attacher",
         "github.com/kubernetes-csi/external-provisioner/v6/cmd/csi-provisioner",
