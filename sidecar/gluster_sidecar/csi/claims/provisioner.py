@@ -22,7 +22,7 @@ from gluster_sidecar.contract.refusal import Code, Refusal
 from . import drafts, folder_notes, records
 from .copies import Copies, Job
 from .locks import Locks
-from .meter import Meter
+from .meter import Audit, Meter
 from .records import Lending, Record
 from .store import LOCK_SECONDS, Store
 
@@ -175,7 +175,9 @@ class Provisioner:
                 return self.copies.start(record, is_still=is_still)
             elif not record.is_for_backup:
                 drafts.remove(data.parent)
-            Meter(data.parent).set(limit=record.size)
+            (meter := Meter(data.parent)).set(limit=record.size)
+            if not (record.is_snapshot or record.is_view):
+                meter.begin_audit(Audit())  # only then do clients reserve their room
             return self.store.move(record, State.READY)
 
     def expand(self, identity: str, wanted: int) -> Record:

@@ -13,7 +13,8 @@
  * client charges a request before it is sent. So all copies get it or none
  * does, and heals and rebalances are not concerned. Clients learn of each
  * other's charges through the claim's meter. The controller counts the files
- * if a charge may be lost or wrong: see fuse-meter.c.
+ * if a charge may be lost or wrong: see fuse-meter.c. Before a charge, the
+ * client reserves the room there: see fuse-credit.c.
  *
  * Several machines may extend one file, and each knows only an old length. So
  * growth is only reserved, on this machine, until a brick says what it was.
@@ -31,6 +32,8 @@
 #define STALE_AGE MILLISECONDS(1000)
 /* but no longer than this: the meter may be on a set that hangs. */
 #define PATIENCE MILLISECONDS(1000)
+/* Without credit it waits longer, but not for a frozen client's lock. */
+#define CREDIT_PATIENCE MILLISECONDS(10000)
 /* Charges are sent after this time, or with the next reading if many. */
 #define SEND_AGE MILLISECONDS(1000)
 #define SEND_BYTES (16 * GF_UNIT_MB)
@@ -64,6 +67,7 @@ typedef struct fuse_claim {
     fuse_traffic_t traffic;
     fuse_budget_t budget;
 
+    fuse_credit_t credit;
     fuse_ticket_t ticket;
     uint64_t writes_until;     /* when the ticket goes back */
     gf_boolean_t is_announced; /* it has the ticket, or has tried */
@@ -97,14 +101,21 @@ fuse_limits_claims(xlator_t *this)
 
 /* -- usage */
 
+/* The usage by this reading, once these charges are added. */
+static int64_t
+fuse_metered(fuse_reading_t *reading, fuse_counters_t unsent)
+{
+    fuse_counters_t *shared = &reading->counters;
+    int64_t used = reading->base + shared->taken - shared->freed +
+                   unsent.taken - unsent.freed;
+
+    return max(used, 0);
+}
+
 static int64_t
 __fuse_claim_used(fuse_claim_t *claim)
 {
-    fuse_counters_t *shared = &claim->reading.counters;
-    int64_t used = claim->reading.base + shared->taken - shared->freed +
-                   claim->unsent.taken - claim->unsent.freed;
-
-    return max(used, 0) + claim->local;
+    return fuse_metered(&claim->reading, claim->unsent) + claim->local;
 }
 
 static uint64_t
@@ -113,6 +124,15 @@ __fuse_claim_room(fuse_claim_t *claim)
     int64_t room = claim->reading.limit - __fuse_claim_used(claim);
 
     return max(room, 0);
+}
+
+/* The room that no other client has reserved. */
+static uint64_t
+__fuse_claim_free(fuse_claim_t *claim)
+{
+    uint64_t room = __fuse_claim_room(claim);
+
+    return room - min(claim->credit.others, room);
 }
 
 static gf_boolean_t
@@ -262,53 +282,81 @@ __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
 
 /* -- exchanges with the meter */
 
+/* What a reading leaves for this client's credit. It can be negative. */
+static int64_t
+fuse_unreserved(fuse_reading_t *reading, fuse_ticket_t *ticket,
+                fuse_counters_t unsent, uint64_t local)
+{
+    return reading->limit - fuse_metered(reading, unsent) - local -
+           fuse_meter_reserved(reading, ticket);
+}
+
 static int
 fuse_claim_exchange(void *opaque)
 {
     fuse_claim_t *claim = opaque;
+    fuse_credit_t *credit = &claim->credit;
     xlator_t *this = THIS;
     xlator_t *top = NULL;
     fuse_counters_t sent = {0};
+    fuse_counters_t none = {0};
     fuse_reading_t reading = {0};
-    fuse_ticket_t ticket = {0};
+    fuse_ticket_t ticket = claim->ticket;
     gf_boolean_t is_writing = _gf_false;
+    gf_boolean_t is_shared = _gf_false;
+    uint64_t own = 0; /* the local bytes and the credit that it asks for */
+    int64_t room = 0;
     int64_t wanted = 0;
+    int added = 0;
     int ret = 0;
 
     while (!(top = fuse_pin_graph(this)))
         synctask_usleep(10000);
 
+    ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
+    if (ret == -ESTALE)
+        ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
+    is_shared = reading.is_audited && reading.tickets != ticket.amount;
+
     pthread_mutex_lock(&mutex);
-    ticket = claim->ticket;
     is_writing = claim->asked_at < claim->writes_until;
     claim->is_announced &= is_writing;
-    if (!is_writing || claim->asked_at >= claim->sent_at + SEND_AGE ||
+    if (!is_writing || !ticket.amount || is_shared ||
+        fuse_credit_is_low(credit) ||
+        claim->asked_at >= claim->sent_at + SEND_AGE ||
         claim->unsent.taken + claim->unsent.freed >= SEND_BYTES) {
         sent = claim->unsent;
         claim->sent_at = claim->asked_at;
+        room = fuse_unreserved(&reading, &ticket, sent, claim->local);
+        ticket.bytes = claim->local +
+                       fuse_credit_renew(credit, is_writing ? max(room, 0) : 0,
+                                         is_shared);
+        own = claim->local + credit->left + credit->asked;
     }
     wanted = claim->wanted;
     claim->wanted = 0;
     pthread_mutex_unlock(&mutex);
 
-    ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
-    if (ret == -ESTALE)
-        ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
     if (!ret && reading.backed && wanted)
         fuse_meter_want(top, claim->meter, wanted);
-    /* Charges are sent once: a count finds what is lost, and the claim may be
-     * gone. But with a meter in split-brain, they alone keep the limit. */
     if (ret)
         fuse_meter_fail(&ticket, is_writing || sent.taken || sent.freed, -ret);
-    else if (fuse_meter_add(top, claim->meter, &reading, &sent, &ticket,
-                            is_writing) == -EIO)
-        sent = (fuse_counters_t){0};
+    else
+        added = fuse_meter_add(top, claim->meter, &reading, &sent, &ticket,
+                               is_writing);
     if (ret)
         gf_log(this->name, GF_LOG_WARNING, "the meter of claim %s: %s",
                claim->name, strerror(-ret));
     fuse_unpin_graph(this, top);
 
     pthread_mutex_lock(&mutex);
+    credit->is_needed = !ret && !added && reading.is_audited;
+    credit->others = credit->is_needed ? fuse_meter_reserved(&reading, &ticket)
+                                       : 0;
+    room = fuse_unreserved(&reading, &ticket, none, own);
+    fuse_credit_renewed(credit, max(-room, 0));
+    if (!ticket.amount)
+        credit->left = 0;
     if (!ret) {
         if (reading.hold != claim->reading.hold)
             claim->held_at = gf_now_ns();
@@ -320,8 +368,14 @@ fuse_claim_exchange(void *opaque)
     } else if (claim->error) {
         claim->error = (ret == -ENOTCONN) ? ENOTCONN : EIO;
     }
-    claim->reading.counters.taken += sent.taken;
-    claim->reading.counters.freed += sent.freed;
+    /* Charges are sent once: a count finds what is lost, and the claim may be
+     * gone. But with a meter in split-brain, they alone keep the limit. */
+    if (added == -EIO)
+        sent = none;
+    if (ret || added) {
+        claim->reading.counters.taken += sent.taken;
+        claim->reading.counters.freed += sent.freed;
+    }
     claim->unsent.taken -= sent.taken;
     claim->unsent.freed -= sent.freed;
     claim->ticket = ticket;
@@ -410,17 +464,22 @@ __fuse_awaits_room(fuse_request_t *request, uint64_t now)
 }
 
 /* A refusal needs a reading from after this time. It lets the claim grow, and
- * the other clients that write send what they have freed. */
+ * the other clients that write send what they have freed or no longer need. */
 static uint64_t
 __fuse_refusal_time(fuse_request_t *request)
 {
     fuse_claim_t *claim = request->member->claim;
     gf_boolean_t is_shared = claim->reading.is_audited &&
                              claim->reading.tickets != claim->ticket.amount;
+    gf_boolean_t is_reserved = __fuse_growth(request->finh, request->member) <=
+                               __fuse_claim_room(claim);
 
-    return request->arrived + (is_shared ? SEND_AGE + 2 * TICK : 0);
+    /* An idle client's second renewal gives back all. */
+    return request->arrived + (is_shared ? SEND_AGE + 2 * TICK : 0) +
+           (is_reserved ? 2 * TICKET_AGE : 0);
 }
 
+/* Once it returns false, the request has spent its credit. */
 static gf_boolean_t
 __fuse_must_wait(fuse_request_t *request)
 {
@@ -430,8 +489,8 @@ __fuse_must_wait(fuse_request_t *request)
                             now < claim->held_at + HOLD_TIME &&
                             fuse_is_change(request->finh)) ||
                            __fuse_awaits_room(request, now);
-    gf_boolean_t lacks_room = __fuse_growth(request->finh, request->member) >
-                              __fuse_claim_room(claim);
+    uint64_t growth = __fuse_growth(request->finh, request->member);
+    gf_boolean_t lacks_room = growth > __fuse_claim_free(claim);
     uint64_t needed = lacks_room
                           ? __fuse_refusal_time(request)
                           : fuse_ago(request->arrived, STALE_AGE / MILLISECOND);
@@ -445,8 +504,19 @@ __fuse_must_wait(fuse_request_t *request)
     }
     if (is_due || now >= claim->read_at + (is_held ? TICK : READ_AGE))
         __fuse_claim_ask(claim);
-    return is_held || (is_due && claim->asked_at &&
-                       (claim->error || now < claim->asked_at + PATIENCE));
+    if (!is_held && !lacks_room &&
+        !fuse_credit_covers(&claim->credit, growth)) {
+        __fuse_claim_ask(claim);
+        is_held = now < claim->asked_at + CREDIT_PATIENCE;
+    }
+    if (is_held || (is_due && claim->asked_at &&
+                    (claim->error || now < claim->asked_at + PATIENCE)))
+        return _gf_true;
+
+    fuse_credit_spend(&claim->credit, lacks_room ? 0 : growth);
+    if (fuse_credit_is_low(&claim->credit))
+        __fuse_claim_ask(claim);
+    return _gf_false;
 }
 
 static gf_boolean_t
@@ -612,7 +682,7 @@ fuse_claim_charge(fuse_state_t *state)
     if (growth && finh->opcode == FUSE_FALLOCATE &&
         (state->flags & FALLOC_FL_KEEP_SIZE)) {
         error = EOPNOTSUPP; /* no count would see blocks past the end */
-    } else if (growth > __fuse_claim_room(claim) ||
+    } else if (growth > __fuse_claim_free(claim) ||
                (claim->reading.no_names && fuse_adds_name(finh))) {
         error = claim->error ?: EDQUOT;
     } else {

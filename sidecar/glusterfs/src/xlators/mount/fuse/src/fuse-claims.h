@@ -44,17 +44,30 @@ typedef struct {
     int no_names;   /* the other claims need the free inodes */
     fuse_counters_t counters;
     gf_boolean_t is_audited;
-    int bucket;       /* in which the controller wants the tickets */
-    uint64_t tickets; /* the sum of those that are out */
+    int bucket;           /* in which the controller wants the tickets */
+    uint64_t tickets;     /* the sum of those that are out */
+    uint64_t written_off; /* what the buckets have without them */
 } fuse_reading_t;
 
-/* Tells the controller that this client may have charges that it has not sent.
- */
+/* Tells the controller that this client may have charges that it has not sent,
+ * and the other clients how many at most. */
 typedef struct {
     uint64_t amount; /* 0 for none */
     int bucket;
     gf_boolean_t has_doubt; /* which the meter does not know yet */
+    uint64_t bytes;         /* that it reserves, or is about to */
 } fuse_ticket_t;
+
+/* See fuse-credit.c. All numbers are bytes. */
+typedef struct {
+    gf_boolean_t is_needed; /* the meter takes reservations */
+    uint64_t left;
+    uint64_t spent;  /* since the last renewal */
+    uint64_t needed; /* by the largest request that waits */
+    uint64_t spare;  /* what the last renewal asked for beyond that */
+    uint64_t asked;  /* by the running renewal, beyond what is left */
+    uint64_t others; /* what the other clients have reserved */
+} fuse_credit_t;
 
 /* Since they were last sent. */
 typedef struct {
@@ -100,8 +113,22 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
                gf_boolean_t is_writing);
 void
 fuse_meter_fail(fuse_ticket_t *ticket, gf_boolean_t is_writing, int error);
+uint64_t
+fuse_meter_reserved(fuse_reading_t *reading, fuse_ticket_t *own);
 int
 fuse_meter_want(xlator_t *top, inode_t *meter, int64_t bytes);
+
+/* fuse-credit.c, under the mutex of the claims */
+gf_boolean_t
+fuse_credit_covers(fuse_credit_t *credit, uint64_t bytes);
+void
+fuse_credit_spend(fuse_credit_t *credit, uint64_t bytes);
+gf_boolean_t
+fuse_credit_is_low(fuse_credit_t *credit);
+uint64_t
+fuse_credit_renew(fuse_credit_t *credit, uint64_t room, gf_boolean_t is_shared);
+void
+fuse_credit_renewed(fuse_credit_t *credit, uint64_t excess);
 
 /* fuse-claims-folder.c */
 int

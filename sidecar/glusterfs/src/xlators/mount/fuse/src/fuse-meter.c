@@ -14,7 +14,9 @@
  * (doubts.py in gluster_sidecar/claims). A client that writes holds a ticket: a
  * random amount in one of two buckets. The controller names the buckets in
  * turn, and living clients move their tickets. What stays behind is the ticket
- * of a client that has died or is cut off, and may have lost charges. */
+ * of a client that has died or is cut off, and may have lost charges.
+ *
+ * A ticket's low bits are the pages that its client has reserved. */
 
 #include <endian.h>
 
@@ -30,6 +32,9 @@ enum {
 /* The start of FUSE_METER_AUDIT, after what the buckets have without tickets.
  */
 enum { AUDIT_BUCKET = 2, AUDIT_COUNT };
+
+#define PAGE_BYTES 4096
+#define PAGES_MASK ((1ULL << 44) - 1)
 
 /* Asks the bricks. The caller gets a reference of the linked inode. */
 static int
@@ -85,12 +90,25 @@ fuse_meter_numbers(dict_t *answer, char *key, uint64_t *numbers, int count)
     return _gf_true;
 }
 
+/* Returns whether the answer has the signals. */
+static gf_boolean_t
+fuse_meter_parse_sums(dict_t *answer, fuse_reading_t *reading)
+{
+    uint64_t counters[2] = {0};
+    uint64_t signals[SIGNAL_COUNT] = {0};
+
+    fuse_meter_numbers(answer, FUSE_METER_COUNTERS, counters, 2);
+    reading->counters = (fuse_counters_t){counters[0], counters[1]};
+    if (!fuse_meter_numbers(answer, FUSE_METER_SIGNALS, signals, SIGNAL_COUNT))
+        return _gf_false;
+    reading->tickets = signals[0] + signals[1] - reading->written_off;
+    return _gf_true;
+}
+
 static int
 fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
 {
     data_t *terms = dict_get_sizen(answer, FUSE_METER_TERMS);
-    uint64_t counters[2] = {0};
-    uint64_t signals[SIGNAL_COUNT] = {0};
     uint64_t audit[AUDIT_COUNT] = {0};
     char text[128] = "";
 
@@ -102,14 +120,11 @@ fuse_meter_parse(dict_t *answer, fuse_reading_t *reading)
                &reading->backed, &reading->no_names) < 3)
         return -EIO;
 
-    fuse_meter_numbers(answer, FUSE_METER_COUNTERS, counters, 2);
-    reading->counters = (fuse_counters_t){counters[0], counters[1]};
-    reading->is_audited = fuse_meter_numbers(answer, FUSE_METER_SIGNALS,
-                                             signals, SIGNAL_COUNT) &&
-                          fuse_meter_numbers(answer, FUSE_METER_AUDIT, audit,
+    reading->is_audited = fuse_meter_numbers(answer, FUSE_METER_AUDIT, audit,
                                              AUDIT_COUNT);
     reading->bucket = audit[AUDIT_BUCKET] % 2;
-    reading->tickets = signals[0] + signals[1] - audit[0] - audit[1];
+    reading->written_off = audit[0] + audit[1];
+    reading->is_audited &= fuse_meter_parse_sums(answer, reading);
     return 0;
 }
 
@@ -148,14 +163,11 @@ fuse_meter_read(xlator_t *top, const char *claim, inode_t **meter,
     return ret;
 }
 
-/* Leaves out numbers that are all 0. */
 static int
 fuse_meter_put(dict_t *change, char *key, uint64_t *numbers, int count)
 {
     uint64_t *value = NULL;
 
-    if (!mem_0filled((char *)numbers, count * sizeof(*numbers)))
-        return 0;
     if (!(value = GF_MALLOC(count * sizeof(*value), gf_fuse_mt_claim_t)))
         return -ENOMEM;
     for (int i = 0; i < count; i++)
@@ -188,6 +200,18 @@ fuse_meter_lacks_a_set(xlator_t *top)
     return _gf_false;
 }
 
+/* The bytes that the other clients have reserved. The sum makes no sense beside
+ * a ticket of release 0.4.0, or after one was written off too early. */
+uint64_t
+fuse_meter_reserved(fuse_reading_t *reading, fuse_ticket_t *own)
+{
+    uint64_t pages = (reading->tickets - own->amount) & PAGES_MASK;
+
+    return reading->is_audited && pages / 8 <= reading->limit / PAGE_BYTES
+               ? pages * PAGE_BYTES
+               : 0;
+}
+
 /* Takes, moves or returns the ticket. Amounts are random, so that what two
  * clients leave behind does not cancel out. */
 static void
@@ -195,6 +219,7 @@ fuse_meter_signal(fuse_reading_t *reading, fuse_counters_t *counters,
                   fuse_ticket_t *ticket, gf_boolean_t is_writing,
                   uint64_t *signals)
 {
+    uint64_t pages = (ticket->bytes + PAGE_BYTES - 1) / PAGE_BYTES;
     uuid_t random;
 
     signals[SIGNAL_DOUBTS] = ticket->has_doubt;
@@ -202,17 +227,17 @@ fuse_meter_signal(fuse_reading_t *reading, fuse_counters_t *counters,
                             reading->tickets != ticket->amount;
     signals[SIGNAL_TURNOVER] = counters->taken + counters->freed;
     signals[ticket->bucket] -= ticket->amount;
-    if (!is_writing) {
-        ticket->amount = 0;
-    } else if (!ticket->amount) {
+    if (!ticket->amount) {
         gf_uuid_generate(random);
-        ticket->amount = gfid_to_ino(random) | 1;
+        ticket->amount = gfid_to_ino(random) | (PAGES_MASK + 1);
     }
+    ticket->amount = is_writing ? (ticket->amount & ~PAGES_MASK) + pages : 0;
     ticket->bucket = reading->bucket;
     signals[ticket->bucket] += ticket->amount;
 }
 
-/* Sends the counters and the signals in one change, if there is any. */
+/* Sends the counters and the signals in one change, if there is any. The
+ * reading gets the sums as they are after it. */
 int
 fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
                fuse_counters_t *counters, fuse_ticket_t *ticket,
@@ -221,6 +246,7 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
     uint64_t charges[] = {counters->taken, counters->freed};
     uint64_t signals[SIGNAL_COUNT] = {0};
     dict_t *change = dict_new();
+    dict_t *sums = NULL;
     loc_t loc = {.inode = inode_ref(meter)};
     int ret = -ENOMEM;
 
@@ -233,12 +259,17 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
 
     gf_uuid_copy(loc.gfid, meter->gfid);
     if (change && inode_path(meter, NULL, (char **)&loc.path) > 0)
-        ret = fuse_meter_put(change, FUSE_METER_COUNTERS, charges, 2)
-                  ?: fuse_meter_put(change, FUSE_METER_SIGNALS, signals,
-                                    SIGNAL_COUNT);
-    if (!ret && change->count)
+        ret = fuse_meter_put(change, FUSE_METER_COUNTERS, charges, 2);
+    if (!ret && reading->is_audited)
+        ret = fuse_meter_put(change, FUSE_METER_SIGNALS, signals, SIGNAL_COUNT);
+    if (!ret && (mem_0filled((char *)charges, sizeof(charges)) ||
+                 mem_0filled((char *)signals, sizeof(signals))))
         ret = syncop_xattrop(top, &loc, GF_XATTROP_ADD_ARRAY64, change, NULL,
-                             NULL, NULL);
+                             &sums, NULL);
+    if (ret >= 0 && sums)
+        fuse_meter_parse_sums(sums, reading);
+    if (sums)
+        dict_unref(sums);
     if (ret < 0)
         fuse_meter_fail(ticket, _gf_true, -ret);
     if (change)
