@@ -33,7 +33,8 @@ def test_the_next_holder_finds_the_replaced_file(start, way, name):  # noqa: F81
     holders, (lock, unlock) = (start(0), start(1)), WAYS[way]
     holders[0].each([("call", "mkdir", "below"), ("write", "token", ""), ("write", name, "")])
     for size in range(12):
-        save = [("write", "new", "x" * (size + 1)), ("call", "rename", "new", name), ("stat", name)]
+        draft = f"new-{size}"  # on either replica set
+        save = [("write", draft, "x" * (size + 1)), ("call", "rename", draft, name), ("stat", name)]
         assert holders[size % 2].each([lock, ("stat", name), *save, unlock])[1]["size"] == size
 
 

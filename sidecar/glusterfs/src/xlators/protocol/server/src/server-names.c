@@ -47,12 +47,13 @@ server_losses_in(inode_t *folder)
 void
 server_names_note(call_frame_t *frame, loc_t *loc)
 {
+    uint64_t client = server_client_of(frame);
     stamp_t *latest = NULL;
     loss_t *loss = NULL;
     uint64_t position = 0;
 
     /* A heal or a rebalance takes no name away that the volume shows. */
-    if (frame->root->pid < 0 || !loc->inode || !loc->parent || !loc->name)
+    if (client == SERVER_NOBODY || !loc->inode || !loc->parent || !loc->name)
         return;
 
     pthread_mutex_lock(&mutex);
@@ -60,7 +61,7 @@ server_names_note(call_frame_t *frame, loc_t *loc)
     overwritten = loss->by.time;
     gf_uuid_copy(loss->gfid, loc->inode->gfid);
     loss->name = gf_entry_hash(loc->parent->gfid, loc->name);
-    loss->by = (stamp_t){server_client_of(frame), server_now_ms()};
+    loss->by = (stamp_t){client, server_now_ms()};
     latest = server_losses_in(loc->parent);
     if (latest[0].client != loss->by.client)
         latest[1] = latest[0];

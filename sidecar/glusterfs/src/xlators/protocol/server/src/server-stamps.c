@@ -28,8 +28,11 @@ server_client_of(call_frame_t *frame)
     client_t *client = frame->root->client;
     uint64_t hash = 14695981039346656037ULL; /* FNV-1a */
     const char *letter = NULL;
+    /* DHT takes a step of an application's rename across sets as root. */
+    gf_boolean_t is_rename = frame->root->op == GF_FOP_RENAME &&
+                             frame->root->pid == GF_CLIENT_PID_NO_ROOT_SQUASH;
 
-    if (!client || frame->root->pid < 0)
+    if (!client || (frame->root->pid < 0 && !is_rename))
         return SERVER_NOBODY;
     for (letter = client->client_uid; *letter; letter++)
         hash = (hash ^ (unsigned char)*letter) * 1099511628211ULL;
