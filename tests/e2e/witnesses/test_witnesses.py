@@ -1,7 +1,9 @@
 """A witness on the pod network: it keeps away from its copies, and is closed to pods without TLS, too."""
 
+import re
+
 import pytest
-from gluster_sidecar.contract import BRICK_PORT_FIRST, GLUSTERD_PORT
+from gluster_sidecar.contract import GLUSTERD_PORT
 from gluster_sidecar.contract.witnesses import FIRST_WITNESS as WITNESS
 
 from lab.addresses import node_name
@@ -44,7 +46,9 @@ def test_without_tls_the_firewalls_admit_the_witness_and_no_other_pod(cluster, a
         stranger = apps(f"stranger-{machine}").sleep(machine=machine).ready()
         for node in (1, WITNESS):
             address = cluster.kubectl("get", "pod", cluster.pod(node), "-o", "jsonpath={.status.podIP}")
-            for port in (GLUSTERD_PORT, BRICK_PORT_FIRST):
+            status = cluster.gluster("volume", "status", "data", "detail")
+            brick_port = re.search(rf"gluster-{node}\..*\nTCP Port *: (\d+)", status)[1]
+            for port in (GLUSTERD_PORT, brick_port):
                 script = f'python3 -c "{CONNECT.format(address, port)}"'
                 assert (cluster.brick(script, 2), stranger.shell(script)) == ("True\n", "False\n")
         stranger.shell(f"cd {PLACE} && touch {stranger.name} && rm {stranger.name}")
