@@ -2,6 +2,7 @@
 
 import errno
 import os
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -60,3 +61,20 @@ def test_an_idle_node_gives_back_the_room_that_it_has_reserved(claims):
         os.posix_fallocate(file.fileno(), 0, 180 * MIB - 2 * NAME_BYTES)
     with pytest.raises(OSError, match="quota"):
         (claims.path(claim) / "third").touch()
+
+
+def test_a_busy_node_leaves_most_of_the_room_to_another(claims):
+    claim, is_done = claims.new(200 * MIB), threading.Event()
+
+    def churn():
+        while not is_done.is_set():
+            (claims.path(claim, B) / "scratch").write_bytes(bytes(4 * MIB))
+
+    with ThreadPoolExecutor() as threads, (claims.path(claim) / "large").open("wb") as file:
+        busy = threads.submit(churn)
+        try:
+            wait_for("the other node writes", lambda: claims.used(claim) > MIB)
+            os.posix_fallocate(file.fileno(), 0, 180 * MIB)
+        finally:
+            is_done.set()
+        busy.result()

@@ -304,7 +304,6 @@ fuse_claim_exchange(void *opaque)
     fuse_ticket_t ticket = claim->ticket;
     gf_boolean_t is_writing = _gf_false;
     gf_boolean_t is_shared = _gf_false;
-    uint64_t own = 0; /* the local bytes and the credit that it asks for */
     int64_t room = 0;
     int64_t wanted = 0;
     int added = 0;
@@ -328,10 +327,9 @@ fuse_claim_exchange(void *opaque)
         sent = claim->unsent;
         claim->sent_at = claim->asked_at;
         room = fuse_unreserved(&reading, &ticket, sent, claim->local);
-        ticket.bytes = claim->local +
-                       fuse_credit_renew(credit, is_writing ? max(room, 0) : 0,
-                                         is_shared);
-        own = claim->local + credit->left + credit->asked;
+        ticket.bytes = claim->local + fuse_credit_renew(credit,
+                                                        is_writing ? room : 0,
+                                                        is_shared);
     }
     wanted = claim->wanted;
     claim->wanted = 0;
@@ -353,7 +351,7 @@ fuse_claim_exchange(void *opaque)
     credit->is_needed = !ret && !added && reading.is_audited;
     credit->others = credit->is_needed ? fuse_meter_reserved(&reading, &ticket)
                                        : 0;
-    room = fuse_unreserved(&reading, &ticket, none, own);
+    room = fuse_unreserved(&reading, &ticket, none, ticket.bytes);
     fuse_credit_renewed(credit, max(-room, 0));
     if (!ticket.amount)
         credit->left = 0;
@@ -682,7 +680,9 @@ fuse_claim_charge(fuse_state_t *state)
     if (growth && finh->opcode == FUSE_FALLOCATE &&
         (state->flags & FALLOC_FL_KEEP_SIZE)) {
         error = EOPNOTSUPP; /* no count would see blocks past the end */
-    } else if (growth > __fuse_claim_free(claim) ||
+    } else if (growth > (fuse_credit_redeem(&claim->credit, growth)
+                             ? __fuse_claim_room(claim)
+                             : __fuse_claim_free(claim)) ||
                (claim->reading.no_names && fuse_adds_name(finh))) {
         error = claim->error ?: EDQUOT;
     } else {

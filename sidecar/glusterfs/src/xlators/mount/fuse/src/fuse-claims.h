@@ -67,6 +67,10 @@ typedef struct {
     uint64_t spare;  /* what the last renewal asked for beyond that */
     uint64_t asked;  /* by the running renewal, beyond what is left */
     uint64_t others; /* what the other clients have reserved */
+
+    uint64_t uncharged; /* spent by requests that are on their way */
+    uint64_t lately;    /* spent since: */
+    uint64_t aged_at;
 } fuse_credit_t;
 
 /* Since they were last sent. */
@@ -124,9 +128,11 @@ fuse_credit_covers(fuse_credit_t *credit, uint64_t bytes);
 void
 fuse_credit_spend(fuse_credit_t *credit, uint64_t bytes);
 gf_boolean_t
+fuse_credit_redeem(fuse_credit_t *credit, uint64_t bytes);
+gf_boolean_t
 fuse_credit_is_low(fuse_credit_t *credit);
 uint64_t
-fuse_credit_renew(fuse_credit_t *credit, uint64_t room, gf_boolean_t is_shared);
+fuse_credit_renew(fuse_credit_t *credit, int64_t room, gf_boolean_t is_shared);
 void
 fuse_credit_renewed(fuse_credit_t *credit, uint64_t excess);
 

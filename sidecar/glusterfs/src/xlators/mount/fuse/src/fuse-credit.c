@@ -22,6 +22,10 @@
 /* The spare is so many times the last period's growth, and at most this part
  * of the free room. A client that dies keeps it until the controller's turn. */
 #define FACTOR 4
+/* The part beside another writer, who may need the rest in one piece. */
+#define SHARED_PART 32
+/* A request that is not charged in this time has probably failed. */
+#define CHARGE_TIME (1000 * MILLISECOND)
 
 /* If not, the next renewal asks for these bytes. */
 gf_boolean_t
@@ -37,6 +41,18 @@ fuse_credit_spend(fuse_credit_t *credit, uint64_t bytes)
 {
     credit->left -= min(bytes, credit->left);
     credit->spent += bytes;
+    credit->uncharged += bytes;
+    credit->lately += bytes;
+}
+
+/* For a charge. Returns whether credit was spent on it. */
+gf_boolean_t
+fuse_credit_redeem(fuse_credit_t *credit, uint64_t bytes)
+{
+    if (bytes > credit->uncharged)
+        return _gf_false;
+    credit->uncharged -= bytes;
+    return _gf_true;
 }
 
 gf_boolean_t
@@ -48,22 +64,28 @@ fuse_credit_is_low(fuse_credit_t *credit)
 }
 
 /* `room` is what nobody uses or has reserved, but for this credit. Returns the
- * bytes to reserve. They include what was spent, which may not be charged yet.
- */
+ * bytes to reserve. */
 uint64_t
-fuse_credit_renew(fuse_credit_t *credit, uint64_t room, gf_boolean_t is_shared)
+fuse_credit_renew(fuse_credit_t *credit, int64_t room, gf_boolean_t is_shared)
 {
-    uint64_t spent = credit->spent;
-    uint64_t wanted = credit->needed <= room ? credit->needed : 0;
+    uint64_t wanted = 0;
 
-    credit->spare = min(max(spent * FACTOR, LEAST_SPARE), room / FACTOR);
-    if (is_shared && !spent && !wanted)
+    if (gf_now_ns() >= credit->aged_at + CHARGE_TIME) {
+        credit->uncharged = min(credit->uncharged, credit->lately);
+        credit->lately = 0;
+        credit->aged_at = gf_now_ns();
+    }
+    room = max(room - (int64_t)credit->uncharged, 0);
+    wanted = credit->needed <= room ? credit->needed : 0;
+    credit->spare = min(max(credit->spent * FACTOR, LEAST_SPARE),
+                        room / (is_shared ? SHARED_PART : FACTOR));
+    if (is_shared && !credit->spent && !wanted)
         credit->spare = 0;
     wanted = min(wanted + credit->spare, room);
     credit->left = min(credit->left, wanted);
     credit->asked = wanted - credit->left;
     credit->spent = 0;
-    return spent + wanted;
+    return credit->uncharged + wanted;
 }
 
 /* `excess` is by how much the reservations now exceed the room. */

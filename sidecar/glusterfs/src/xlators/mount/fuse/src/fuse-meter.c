@@ -34,7 +34,7 @@ enum {
 enum { AUDIT_BUCKET = 2, AUDIT_COUNT };
 
 #define PAGE_BYTES 4096
-#define PAGES_MASK ((1ULL << 44) - 1)
+#define PAGES_MASK ((1ULL << 50) - 1)
 
 /* Asks the bricks. The caller gets a reference of the linked inode. */
 static int
@@ -270,20 +270,23 @@ fuse_meter_add(xlator_t *top, inode_t *meter, fuse_reading_t *reading,
         fuse_meter_parse_sums(sums, reading);
     if (sums)
         dict_unref(sums);
-    if (ret < 0)
+    if (ret < 0) {
+        ticket->amount =
+            0; /* nobody knows what was changed, so it stays behind */
         fuse_meter_fail(ticket, _gf_true, -ret);
+    }
     if (change)
         dict_unref(change);
     loc_wipe(&loc);
     return min(ret, 0);
 }
 
-/* Nobody knows what a failed exchange has changed, so the ticket stays behind.
- * A meter that is gone needs no doubt: a new one begins with a count. */
+/* A meter that is gone needs no doubt: a new one begins with a count. */
 void
 fuse_meter_fail(fuse_ticket_t *ticket, gf_boolean_t is_writing, int error)
 {
-    ticket->amount = 0;
+    if (error == ENOENT)
+        ticket->amount = 0;
     ticket->has_doubt = error != ENOENT && (is_writing || ticket->has_doubt);
 }
 
