@@ -64,8 +64,8 @@ def test_a_withdrawn_share_stops_new_pods_and_copies_also_after_the_owner_is_del
     wait_for("`claims` has noticed", lambda: team.listed()[title]["withdrawnFrom"] is None)
 
     team.kubectl("annotate", "pvc/files", f"{WRITERS_ANNOTATION}-")
-    wait_for("`claims` names both", lambda: team.listed()[title]["withdrawnFrom"] == ["new", "old"])
     team.kubectl("delete", "pvc/files")
+    wait_for("`claims` names both", lambda: team.listed()[title]["withdrawnFrom"] == ["new", "old"])
     assert is_refused("late")
 
 

@@ -12,7 +12,7 @@ from gluster_sidecar.cli.page import lists
 from gluster_sidecar.cli.page.html import html
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
-from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, directory
+from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, directory
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.claims import folder_notes, records
 from gluster_sidecar.csi.claims.housekeeping import remove_expired
@@ -234,6 +234,25 @@ def test_a_pvc_that_borrows_nothing_is_not_withdrawn_by_one_of_another_driver(ku
     wait_for("the PVCs are listed", cluster.marks_by_handle)
     cluster.note_withdrawals()
     kubernetes.merge.assert_not_called()
+
+
+def test_an_owner_that_is_deleted_right_after_its_withdrawal_has_the_last_word(kubernetes):
+    kubernetes.volumes[0]["spec"]["csi"]["volumeAttributes"] = {OWNER_ATTRIBUTE: "pvc-owner"}
+    owner = marked("shop", "") | {"spec": {"volumeName": "pvc-owner"}}
+    owner["metadata"] |= {"deletionTimestamp": "2026-03-02T00:00:00Z", "resourceVersion": "2"}
+    is_gone = threading.Event()
+
+    def watch(path, query):
+        if path.endswith("claims"):
+            yield from ({"type": kind, "object": owner} for kind in ("MODIFIED", "DELETED"))
+            is_gone.set()
+        threading.Event().wait()
+
+    kubernetes.watch, kubernetes.merge = watch, Mock()
+    cluster = Cluster(kubernetes, "default")
+    wait_for("the owner is gone", lambda: cluster.marks() and is_gone.is_set())
+    cluster.note_withdrawals()
+    assert "PVC shop/files has withdrawn" in str(kubernetes.merge.call_args)
 
 
 @pytest.mark.parametrize(("noted", "mark"), [("", "revert to monday"), ("recovery of 2026-03-01", "")])

@@ -61,7 +61,9 @@ class Cluster:
         self._api, self._driver = api, driver_name(namespace)
         self._volumes = Informer(api, _VOLUMES, {}, _unheeded, keep=self._volume)
         self._contents = Informer(api, _CONTENTS, {}, _unheeded, CRD_SECONDS, self._content)
-        self._claims = Informer(api, _CLAIMS, {}, _unheeded, keep=_claim)
+        self._claims = Informer(api, _CLAIMS, {}, _unheeded, keep=self._claim)
+        self._leaving: dict[str, Object] = {}
+        """The PVCs that are being deleted, by their volumes' names. They can be gone before the next task."""
 
     def volumes(self) -> dict[str, User] | None:
         """By volume handle."""
@@ -118,14 +120,20 @@ class Cluster:
 
     def note_withdrawals(self) -> None:
         """Keeps each borrower's volume annotated with what its owner's PVC says. Raises ApiError."""
-        owners = self._bound()
-        for volume in self._volumes.known() or ():
+        if (volumes := self._volumes.known()) is None:
+            return
+        leaving = self._leaving.copy()
+        owners = leaving | self._bound()
+        for volume in volumes:
             if volume["handle"] and (owner := owners.get(volume["owner"])):
                 namespace, to_write = volume["title"].partition("/")[0], not volume["is_read_only"]
                 why = shares.withdrawal(owner["title"], owner["lists"], namespace, to_write=to_write)
                 if why != volume["withdrawn"]:
                     change = {"metadata": {"annotations": {WITHDRAWN_ANNOTATION: why or None}}}
                     self._api.merge(f"{_VOLUMES}/{volume['metadata']['name']}", change)
+        for name, claim in leaving.items():
+            if self._leaving[name] is claim:
+                del self._leaving[name]
 
     def has_snapshots_api(self) -> bool:
         """Raises ApiError."""
@@ -181,6 +189,12 @@ class Cluster:
             "withdrawn": annotations.get(WITHDRAWN_ANNOTATION, ""),
             "says_multi_attach": MULTI_ATTACH_ANNOTATION in attributes | annotations,
         }
+
+    def _claim(self, item: Object) -> Object:
+        claim = _claim(item)
+        if "deletionTimestamp" in item["metadata"] and claim["volume"]:
+            self._leaving[claim["volume"]] = claim
+        return claim
 
     def _content(self, item: Object) -> Object:
         handle = (item.get("status") or {}).get("snapshotHandle") or item["spec"]["source"].get(
