@@ -1,6 +1,7 @@
-"""A folder's rename is refused because its target has just got a file on one replica set."""
+"""A rename is refused because its target has just changed on one replica set."""
 
 import errno
+import os
 
 import pytest
 
@@ -61,3 +62,20 @@ def test_a_target_that_appears_during_the_rename_stays_on_all_sets(pool):
             assert sorted(worker.errno() for worker in workers.values()) == [0, errno.ENOTEMPTY]
             assert sets_with(pool, f"{top}/target") == list(SETS)
             pool.shell(CLIENTS[0], f"rm -r /m/{top}/*")
+
+
+def test_a_file_keeps_no_mark_if_its_new_name_is_taken_during_the_rename(pool):
+    """With the mark, it could not be deleted while others rename files to that name."""
+    with applications(pool) as start:
+        a, b, top = start(0), start(1), start.name
+        a.call("mkdir", "d")
+        source, target = (f"d/{name}" for name in file_for_each_set(pool, a, "d", top).values())
+        a.call("mknod", source)
+        copy = pool.files(SETS[0]) / f"data/brick/{top}/{source}"
+        a.begin("rename2", source, target)
+        wait_for("the rename has begun", lambda: copy.stat().st_nlink > 2)
+        for node in (SETS[1], SETS[1] + 1):
+            pool.shell(node, f"touch /data/brick/{top}/{target}")
+        assert a.errno() == errno.EEXIST
+        assert "trusted.glusterfs.dht.moving" not in os.listxattr(copy)
+        b.call("unlink", source)
