@@ -12,8 +12,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Of one history. A search may take exponential time, and no verdict may depend on the machine's load.
-const maxSteps = 50_000_000
+// Of one history. A search may take exponential time and memory, and no verdict may depend on the machine's load.
+const maxSteps = 15_000_000
 
 // tests/overlap/calls.py explains the fields.
 type call struct {
