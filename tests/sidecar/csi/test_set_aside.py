@@ -238,13 +238,15 @@ def test_a_pvc_that_borrows_nothing_is_not_withdrawn_by_one_of_another_driver(ku
 
 def test_an_owner_that_is_deleted_right_after_its_withdrawal_has_the_last_word(kubernetes):
     kubernetes.volumes[0]["spec"]["csi"]["volumeAttributes"] = {OWNER_ATTRIBUTE: "pvc-owner"}
-    owner = marked("shop", "") | {"spec": {"volumeName": "pvc-owner"}}
+    owner = marked("shop", "") | {"spec": {"volumeName": "pvc-owner"}, "status": {"phase": "Bound"}}
     owner["metadata"] |= {"deletionTimestamp": "2026-03-02T00:00:00Z", "resourceVersion": "2"}
+    stranger = owner | {"metadata": owner["metadata"] | {"namespace": "mine"}, "status": {"phase": "Pending"}}
     is_gone = threading.Event()
 
     def watch(path, query):
         if path.endswith("claims"):
-            yield from ({"type": kind, "object": owner} for kind in ("MODIFIED", "DELETED"))
+            for claim in (owner, stranger):
+                yield from ({"type": kind, "object": claim} for kind in ("MODIFIED", "DELETED"))
             is_gone.set()
         threading.Event().wait()
 

@@ -192,7 +192,8 @@ class Cluster:
 
     def _claim(self, item: Object) -> Object:
         claim = _claim(item)
-        if "deletionTimestamp" in item["metadata"] and claim["volume"]:
+        # Anybody can name a volume in a PVC that stays pending.
+        if "deletionTimestamp" in item["metadata"] and (item.get("status") or {}).get("phase") == "Bound":
             self._leaving[claim["volume"]] = claim
         return claim
 
