@@ -47,7 +47,8 @@ def test_two_nodes_fill_a_new_claim_and_no_more(claims, grow):
             try:
                 grow(file)
             except OSError as error:
-                assert error.errno == errno.EDQUOT
+                if error.errno != errno.EDQUOT:
+                    raise
             return os.fstat(file.fileno()).st_size
 
     with ThreadPoolExecutor() as threads:
