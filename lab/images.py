@@ -72,7 +72,7 @@ def obtain(pause: Path, say: Say, package: Path | None = None) -> Images:
         *sources,
         pause.parent.name,
         csi_images.archives_folder().name,
-        *csi_images.references().values(),
+        *csi_images.references(),
         *debian.OPTIONS,
         version,
     )

@@ -69,7 +69,7 @@ class Node:
         ctr = [*self.entry(), "ctr", "--namespace", images.NAMESPACE]
         run([*ctr, "images", "import", str(supply.image_archive)], timeout=300)
         there = run([*ctr, "images", "ls", "-q"]).split()
-        if supply.csi_images and not {*csi_images.references().values()} <= {*there}:
+        if supply.csi_images and not {*csi_images.references()} <= {*there}:
             csi_images.install(ctr, supply.csi_images)
         self._note_image(supply)
         return True
