@@ -7,6 +7,7 @@ import time
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from http import HTTPStatus
 from typing import Any, Final
 from urllib.parse import urlencode
 
@@ -22,6 +23,10 @@ V4, V5 = "v4.channel.k8s.io", "v5.channel.k8s.io"
 PING_SECONDS: Final = 5.0
 """Load balancers cut a connection that is silent for long."""
 MESSAGE_BYTES: Final = 32 * 1024
+NOT_STARTED: Final = tuple(
+    f"Internal error occurred: {cause}" for cause in ("unable to upgrade connection", "error sending request")
+)
+"""The API server accepts a WebSocket before it asks the kubelet, so these come in the status channel."""
 
 
 def path(pod: str, container: str, command: Sequence[str], stdin: str = "") -> str:
@@ -46,7 +51,8 @@ def connect(
 
 
 def output(socket: websocket.WebSocket, seconds: float, stdin: str = "") -> str:
-    """Closes the socket. Raises ApiError unless the server confirms in time that the command succeeded."""
+    """Closes the socket. Raises ApiError unless the server confirms in time that the command succeeded.
+    The error has an HTTP status only if the command has not started."""
     channels, deadline = defaultdict[bytes, bytearray](bytearray), time.monotonic() + seconds
     try:
         with _as_api_error():
@@ -60,7 +66,8 @@ def output(socket: websocket.WebSocket, seconds: float, stdin: str = "") -> str:
             status = json.loads(channels[STATUS])
             if status["status"] != "Success":
                 last_words = channels[ERRORS].decode(errors="replace").strip().splitlines()[-1:]
-                raise ApiError(": ".join([status["message"], *last_words]))
+                code = HTTPStatus.BAD_GATEWAY if status["message"].startswith(NOT_STARTED) else 0
+                raise ApiError(": ".join([status["message"], *last_words]), code)
     finally:
         socket.shutdown()
     return channels[OUTPUT].decode(errors="replace")

@@ -1,5 +1,7 @@
 """Commands in pods. tests/e2e runs them through a real API server and kubelet."""
 
+import json
+
 import pytest
 from gluster_sidecar.common.kube import pod_exec
 from gluster_sidecar.common.kube.access import Kubectl, Unavailable
@@ -56,3 +58,18 @@ def test_a_refusal_keeps_its_status_and_reason(http_api):
     with pytest.raises(Unavailable, match=r"^no such pod$") as caught:
         execute(http_api, (404, {"message": "no such pod"}))
     assert caught.value.status == 404
+
+
+@pytest.mark.parametrize(
+    ("cause", "status"),
+    [
+        ("unable to upgrade connection: pod does not exist", 502),
+        ("error sending request: dial tcp 10.0.0.1:10250: connect: connection refused", 502),
+        ("error reading from error stream: connection reset by peer", 0),
+    ],
+)
+def test_only_a_command_that_has_not_started_gets_an_http_status(http_api, cause, status):
+    failure = json.dumps({"status": "Failure", "code": 500, "message": f"Internal error occurred: {cause}"})
+    with pytest.raises(Unavailable, match=cause) as caught:
+        execute(http_api, lambda request: request.upgrade(b"\x03" + failure.encode()))
+    assert caught.value.status == status
