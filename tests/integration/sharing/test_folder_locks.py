@@ -2,12 +2,13 @@
 
 import os
 from contextlib import ExitStack
+from errno import EIO
 
 import pytest
 
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, await_successor, held_mount
-from tests.integration.sharing.pools import CLIENTS, await_volfile, option, shared_volume
+from tests.integration.sharing.pools import CLIENTS, LAYOUTS, await_volfile, cut_off, option, shared_volume
 from tests.sharing import remote
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -71,6 +72,24 @@ def test_the_lock_moves_when_its_holder_ends(pool, start, end):
     if end == "crash":
         assert pool.holders[0].replace() is None
         assert not can_write(first)
+
+
+def test_a_holder_that_was_cut_off_changes_no_file_until_it_locks_again(pool, start):
+    first, second = start(0), start(1)
+    locks = lock_folder(first), lock_folder(second)
+    log = first.call("open", "log", os.O_WRONLY | os.O_CREAT | os.O_SYNC)
+    with cut_off(pool, A, *LAYOUTS["2x2"][0]):
+        wait_for("the second holder writes", lambda: can_write(second))
+        second.write("log", "second")
+    wait_for("the first is back", lambda: not first.begin("call", "mkdir", os.urandom(4).hex()).errno())
+    second.call("close", locks[1])
+    assert first.begin("pwrite", log, "first").errno() == EIO
+    await_successor(pool.holders[0])
+    assert first.begin("pwrite", log, "first").errno() == first.begin("call", "unlink", "log").errno() == EIO
+    first.call("close", locks[0])
+    lock_folder(first)
+    wait_for("it reads", lambda: not first.begin("read", "log").errno())
+    assert first.read("log") == "second"
 
 
 def test_readers_share_the_lock_and_keep_a_writer_out(start):

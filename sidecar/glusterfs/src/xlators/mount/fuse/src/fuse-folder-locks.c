@@ -13,6 +13,9 @@
  * program that has locked a folder goes on to open a file in it. Before such an
  * open, the client takes the lock on the bricks, or refuses the open.
  *
+ * If the bricks lose an exclusive lock, another machine may have used the
+ * folder. Its files then give EIO here, until the program has unlocked it.
+ *
  * It looks for a lock only while the folder has a handle that was never listed.
  * On the bricks, the lock is a byte of the root on the first replica set: a
  * folder is on all sets, and its removal would wait for a lock of its own. */
@@ -38,10 +41,11 @@ typedef struct fuse_folder {
     _Atomic uint64_t next_search;
     _Atomic gf_boolean_t has_lost_handle; /* since the last look */
     _Atomic gf_boolean_t needs_review;
+    _Atomic gf_boolean_t is_broken;
 
     pthread_mutex_t busy; /* guards the rest */
     fuse_locker_t locker; /* its process is 0 for none */
-    fd_t *_Atomic root;   /* while the lock is held */
+    fd_t *_Atomic root;   /* while the lock is held; set with the mutex */
     _Atomic int type;
     uint64_t taken;
 } fuse_folder_t;
@@ -168,10 +172,28 @@ fuse_close_root(fuse_folder_t *folder, fd_t *root)
     return has_had;
 }
 
+/* Returns the former one. */
+static fd_t *
+fuse_set_root(fuse_folder_t *folder, fd_t *root)
+{
+    pthread_mutex_lock(&mutex);
+    root = atomic_exchange(&folder->root, root);
+    pthread_mutex_unlock(&mutex);
+    return root;
+}
+
 static void
 fuse_unlock_folder(fuse_folder_t *folder)
 {
-    fuse_close_root(folder, atomic_exchange(&folder->root, NULL));
+    fuse_close_root(folder, fuse_set_root(folder, NULL));
+}
+
+/* With the mutex, or if the folder is busy. */
+static gf_boolean_t
+fuse_folder_is_broken(fuse_folder_t *folder)
+{
+    return folder->is_broken || (folder->root && folder->type == F_WRLCK &&
+                                 folder->root->lk_ctx->is_lost);
 }
 
 /* Returns 0 or an errno. A pin that lasted would keep the graph from ever being
@@ -194,7 +216,7 @@ fuse_lock_folder(xlator_t *this, fuse_folder_t *folder, gf_lock_kind_t kind)
     if (ret >= 0)
         ret = fuse_send_folder_lock(folder, root, folder->type, kind);
     if (ret >= 0) {
-        folder->root = root;
+        fuse_set_root(folder, root);
         folder->taken = began;
     } else if (root) {
         fd_unref(root);
@@ -214,8 +236,10 @@ fuse_renew_folder_lock(xlator_t *this, fuse_folder_t *folder)
     if ((former->inode->table->xl != fuse_active_subvol(this) ||
          fuse_last_change(former->inode->gfid) >= folder->taken) &&
         !fuse_lock_folder(this, folder, GF_LOCK_RETAKEN) &&
-        !fuse_close_root(folder, former))
+        !fuse_close_root(folder, former)) {
+        folder->is_broken = folder->type == F_WRLCK;
         fuse_unlock_folder(folder);
+    }
 }
 
 /* -- the lock in the kernel. The folder is busy. */
@@ -269,24 +293,34 @@ fuse_local_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
 static int
 fuse_copy_folder_lock(xlator_t *this, fuse_folder_t *folder, uint32_t caller)
 {
+    gf_boolean_t is_lost = _gf_false;
+    fuse_locker_t locker;
     int error = 0;
     int type = 0;
 
     pthread_mutex_lock(&folder->busy);
+    locker = folder->locker;
     type = has_left ? F_UNLCK : fuse_local_lock(this, folder, caller);
     folder->needs_review = type != F_UNLCK;
-    if (folder->root && (type != folder->type || folder->root->lk_ctx->is_lost))
+    is_lost = folder->root && folder->root->lk_ctx->is_lost;
+    folder->is_broken = (is_lost || folder->is_broken) && type == F_WRLCK &&
+                        folder->type == F_WRLCK &&
+                        (!locker.process ||
+                         !memcmp(&locker, &folder->locker, sizeof(locker)));
+    if (folder->root && (type != folder->type || is_lost))
         fuse_unlock_folder(folder);
     folder->type = type;
     if (folder->root)
         fuse_renew_folder_lock(this, folder);
-    if (type != F_UNLCK && !folder->root)
+    if (folder->is_broken)
+        error = EIO;
+    else if (type != F_UNLCK && !folder->root)
         error = fuse_lock_folder(this, folder, GF_LOCK_PLAIN);
     pthread_mutex_unlock(&folder->busy);
     return error;
 }
 
-/* -- opens */
+/* -- requests */
 
 static void
 fuse_report_folder(fuse_state_t *state, fuse_folder_t *folder)
@@ -300,7 +334,19 @@ fuse_report_folder(fuse_state_t *state, fuse_folder_t *folder)
 }
 
 static void
-fuse_judge_open(fuse_state_t *state)
+fuse_end_judgement(fuse_state_t *state, int error)
+{
+    fuse_put_folder(state->locked_folder);
+    if (error) {
+        send_fuse_err(state->this, state->finh, error);
+        free_fuse_state(state);
+    } else {
+        fuse_fop_resume(state);
+    }
+}
+
+static void
+fuse_judge_request(fuse_state_t *state)
 {
     fuse_folder_t *folder = state->locked_folder;
     uint64_t until = gf_now_ns() + PATIENCE;
@@ -312,13 +358,26 @@ fuse_judge_open(fuse_state_t *state)
         gf_nanosleep(POLL);
     if (error == EAGAIN)
         fuse_report_folder(state, folder);
-    fuse_put_folder(folder);
-    if (error) {
-        send_fuse_err(state->this, state->finh, error);
-        free_fuse_state(state);
-    } else {
-        fuse_fop_resume(state);
+    fuse_end_judgement(state, error);
+}
+
+/* Returns the folder in which the request opens or changes a file, or 0. */
+static uint64_t
+fuse_used_folder(fuse_state_t *state)
+{
+    switch (state->finh->opcode) {
+        case FUSE_CREATE:
+        case FUSE_RENAME:
+        case FUSE_RENAME2:
+        case FUSE_UNLINK:
+            return state->finh->nodeid;
+        case FUSE_FALLOCATE:
+        case FUSE_OPEN:
+        case FUSE_SETATTR:
+        case FUSE_WRITE:
+            return fuse_session->nodes[state->finh->nodeid].parent;
     }
+    return 0;
 }
 
 /* Returns true if it has taken the request over, to refuse or resume it. */
@@ -326,27 +385,29 @@ gf_boolean_t
 fuse_checks_folder_lock(fuse_state_t *state)
 {
     uint32_t opcode = state->finh->opcode;
-    uint64_t nodeid = state->finh->nodeid;
+    gf_boolean_t opens = opcode == FUSE_OPEN || opcode == FUSE_CREATE;
     fuse_folder_t *folder = NULL;
+    uint64_t nodeid = 0;
 
-    if (!count || state->locked_folder ||
-        (opcode != FUSE_OPEN && opcode != FUSE_CREATE) ||
+    if (!count || state->locked_folder || !(nodeid = fuse_used_folder(state)) ||
         !fuse_first_set(state->active_subvol))
         return _gf_false;
-    if (opcode == FUSE_OPEN)
-        nodeid = fuse_session->nodes[nodeid].parent;
 
     pthread_mutex_lock(&mutex);
     folder = *__fuse_folder_link(nodeid);
     /* A shared lock may just have become an exclusive one. */
-    if (folder && folder->unlisted &&
-        (!folder->root || folder->type != F_WRLCK) &&
-        gf_now_ns() >= folder->next_search)
+    if (folder && (fuse_folder_is_broken(folder) ||
+                   (opens && folder->unlisted &&
+                    (!folder->root || folder->type != F_WRLCK) &&
+                    gf_now_ns() >= folder->next_search)))
         (state->locked_folder = folder)->users++;
     pthread_mutex_unlock(&mutex);
     if (!state->locked_folder)
         return _gf_false;
-    fuse_in_thread(state, fuse_judge_open);
+    if (fuse_keep_payload(state))
+        fuse_in_thread(state, fuse_judge_request);
+    else
+        fuse_end_judgement(state, ENOMEM);
     return _gf_true;
 }
 
@@ -360,12 +421,13 @@ fuse_folder_locks_offer(void)
 
     for (; handle < fuse_session->handles + fuse_session->handle_end;
          handle++) {
-        handle->locks_folder = 0;
+        handle->locks_folder = handle->has_lost_folder = 0;
         if (!(folder = fuse_get_folder(handle->node)))
             continue;
         pthread_mutex_lock(&folder->busy);
         handle->locks_folder = folder->root && !folder->root->lk_ctx->is_lost;
         handle->shares_folder = folder->type == F_RDLCK;
+        handle->has_lost_folder = fuse_folder_is_broken(folder);
         pthread_mutex_unlock(&folder->busy);
         fuse_put_folder(folder);
     }
@@ -381,10 +443,14 @@ fuse_folder_locks_inherit(xlator_t *this)
 
     for (; !error && handle < fuse_session->handles + fuse_session->handle_end;
          handle++) {
-        if (!handle->locks_folder || !(folder = fuse_get_folder(handle->node)))
+        if (!(handle->locks_folder || handle->has_lost_folder) ||
+            !(folder = fuse_get_folder(handle->node)))
             continue;
         pthread_mutex_lock(&folder->busy);
-        if (!folder->root) {
+        if (handle->has_lost_folder) {
+            folder->type = F_WRLCK;
+            folder->is_broken = _gf_true;
+        } else if (!folder->root) {
             folder->type = handle->shares_folder ? F_RDLCK : F_WRLCK;
             error = fuse_lock_folder(this, folder, GF_LOCK_RETAKEN);
         }

@@ -71,6 +71,7 @@ typedef struct {
     /* Only in an offer: see fuse-folder-locks.c. */
     uint8_t locks_folder : 1;
     uint8_t shares_folder : 1;
+    uint8_t has_lost_folder : 1;
     uint8_t has_locks;
     uint8_t is_broken; /* has lost locks or writes */
     /* Only in an offer: its part of the listings. */
