@@ -282,6 +282,12 @@ __fuse_lose_name(fuse_claim_t *claim, fuse_member_t *member)
 
 /* -- exchanges with the meter */
 
+static gf_boolean_t
+fuse_has_other_writers(fuse_reading_t *reading, fuse_ticket_t *ticket)
+{
+    return reading->is_audited && reading->tickets != ticket->amount;
+}
+
 /* What a reading leaves for this client's credit. It can be negative. */
 static int64_t
 fuse_unreserved(fuse_reading_t *reading, fuse_ticket_t *ticket,
@@ -315,7 +321,7 @@ fuse_claim_exchange(void *opaque)
     ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
     if (ret == -ESTALE)
         ret = fuse_meter_read(top, claim->name, &claim->meter, &reading);
-    is_shared = reading.is_audited && reading.tickets != ticket.amount;
+    is_shared = fuse_has_other_writers(&reading, &ticket);
 
     pthread_mutex_lock(&mutex);
     is_writing = claim->asked_at < claim->writes_until;
@@ -467,8 +473,8 @@ static uint64_t
 __fuse_refusal_time(fuse_request_t *request)
 {
     fuse_claim_t *claim = request->member->claim;
-    gf_boolean_t is_shared = claim->reading.is_audited &&
-                             claim->reading.tickets != claim->ticket.amount;
+    gf_boolean_t is_shared = fuse_has_other_writers(&claim->reading,
+                                                    &claim->ticket);
     gf_boolean_t is_reserved = __fuse_growth(request->finh, request->member) <=
                                __fuse_claim_room(claim);
 
