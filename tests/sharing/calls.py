@@ -28,8 +28,8 @@ def read(name):
     return Path(name).read_text()
 
 
-def pread(fd, length=1 << 20):
-    return os.pread(fd, length, 0).decode()
+def pread(fd, length=1 << 20, offset=0):
+    return os.pread(fd, length, offset).decode()
 
 
 def pwrite(fd, text, offset=0):

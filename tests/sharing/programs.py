@@ -19,6 +19,7 @@ from tests.sharing.calls import call, exists, lock, pread, pwrite, read, rename2
 
 LINE = 100
 """The length of a line of a log. Pages end in the middle of lines."""
+RECORD = 100_000
 
 
 def resume_upload(name, text):
@@ -328,6 +329,49 @@ def count_padded_reads(name):
     while not (content := Path(name).read_bytes()).startswith(b"end"):
         padded += 0 in content
     return padded
+
+
+def reread_uncached(fd, last):
+    """Returns how many reads had zeros, and how many failed."""
+    padded = failed = 0
+    while not exists(last):
+        os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+        try:
+            padded += 0 in os.pread(fd, 1 << 20, 0)
+        except OSError as error:
+            if error.errno != errno.EIO:
+                raise
+            failed += 1
+    return padded, failed
+
+
+def write_pieces(fd, pieces, size):
+    for _ in range(pieces):
+        os.write(fd, b"x" * size)
+
+
+def count_zeros_while_following(fd, size):
+    zeros = done = 0
+    while done < size:
+        data = os.read(fd, 4 << 20)
+        zeros, done = zeros + data.count(0), done + len(data)
+    return zeros
+
+
+def publish_records(fd, count):
+    """As HDF5's SWMR mode: a record is written first, and then its number in the header."""
+    for number in range(1, count + 1):
+        os.pwrite(fd, b"x" * RECORD, number * RECORD)
+        os.pwrite(fd, number.to_bytes(8), 0)
+        os.close(os.dup(fd))
+
+
+def count_missing_records(fd, count):
+    missing = number = 0
+    while number < count:
+        if number := int.from_bytes(os.pread(fd, 8, 0)):
+            missing += os.pread(fd, 1, number * RECORD) != b"x"
+    return missing
 
 
 def grow_until_it_exists(names, last):

@@ -153,6 +153,15 @@ def test_another_close_does_not_swallow_the_error_of_a_full_disk(pool, applicati
     assert two_syncs(application, opened(application)) == [0, 0]
 
 
+def test_a_read_ends_although_its_page_was_written_after_a_failed_write(pool, application):
+    writer = opened(application)
+    with full_disks(pool):
+        application.pwrite(writer, "x" * 500_000, 0)
+        application.begin("pwrite", writer, "later", 1 << 20).errno()
+        assert application.begin("pread", writer, 5, 1 << 20).errno() in (0, errno.ENOSPC)
+        assert errno_of(application, "close", writer) == errno.ENOSPC
+
+
 def test_a_second_crash_does_not_repeat_the_error(holder, application):
     writer, syncer = opened(application), opened(application)
     application.pwrite(writer, "page")

@@ -5,9 +5,10 @@ import subprocess
 
 import pytest
 
+from tests.integration.bare import slow_disk
 from tests.integration.commands import wait_for
 from tests.integration.mounts.held_mounts import PLACE, held_mount
-from tests.integration.sharing.pools import CLIENTS, shared_volume, start  # noqa: F401
+from tests.integration.sharing.pools import CLIENTS, applications, shared_volume, start  # noqa: F401
 from tests.sharing import remote
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -63,6 +64,53 @@ def test_readers_get_no_zeros_from_a_file_that_is_rewritten_again_and_again(star
     writer.rewrite("f", [*(1 + turn * 77_777 % 300_000 for turn in range(400))])
     writer.write("f", "end")
     assert [reader.end() for reader in readers] == [0, 0, 0]
+
+
+@pytest.mark.parametrize("writers_node", [0, 1])
+def test_readers_that_came_before_a_truncation_get_no_zeros(start, writers_node):  # noqa: F811
+    writer, readers, results = start(writers_node), [start(1) for _ in range(3)], []
+    for name in map(str, range(60)):
+        fd = writer.call("open", name, os.O_WRONLY | os.O_CREAT)
+        writer.each([("write_pieces", fd, 3, 100_000), ("call", "close", fd)])
+        for reader, fd in [(it, it.call("open", name, os.O_RDWR)) for it in readers]:
+            reader.begin("reread_uncached", fd, f"{name}.end")
+        writer.rewrite(name, [1 + turn * 77_777 % 300_000 for turn in range(10)])
+        writer.write(f"{name}.end", "")
+        results += [reader.end() for reader in readers]
+    padded, failed = map(sum, zip(*results, strict=True))
+    assert padded == 0
+    assert writers_node == 0 or failed == 0
+
+
+def test_a_follower_gets_no_zeros_from_a_file_that_is_written_in_order(start):  # noqa: F811
+    writer, reader = start(0), start(1)
+    fd = writer.call("open", "f", os.O_WRONLY | os.O_CREAT)
+    reader.begin("count_zeros_while_following", reader.call("open", "f", os.O_RDONLY), 1000 * 100_000)
+    writer.each([("write_pieces", fd, 1000, 100_000), ("call", "close", fd)])
+    assert reader.end() == 0
+
+
+def test_a_reader_beside_a_writer_gets_no_old_page_after_a_new_one(start):  # noqa: F811
+    writer, reader = start(0), start(1)
+    fd = writer.call("open", "f", os.O_RDWR | os.O_CREAT | os.O_SYNC)
+    writer.each([("pwrite", fd, "old", offset) for offset in (0, 64 * MIB)])
+    source = reader.call("open", "f", os.O_RDONLY)
+    assert reader.pread(source, 3, 0) == "old"
+    writer.each([("pwrite", fd, "new", offset) for offset in (0, 64 * MIB)])
+    assert [reader.pread(source, 3, offset) for offset in (64 * MIB, 0)] == ["new", "new"]
+
+
+def test_a_reader_finds_each_record_that_a_header_names(tmp_path):
+    with (
+        shared_volume(tmp_path, "1x3", slow_disk("write", 0.05, percent=40)) as pool,
+        applications(pool) as new,
+    ):
+        writer, reader, records = new(0), new(1), 100
+        fd = writer.call("open", "f", os.O_RDWR | os.O_CREAT)
+        writer.each([("call", "ftruncate", fd, 200 * MIB), ("call", "fsync", fd)])
+        reader.begin("count_missing_records", reader.call("open", "f", os.O_RDONLY | os.O_DIRECT), records)
+        writer.publish_records(fd, records)
+        assert reader.end() == 0
 
 
 def test_a_crash_keeps_the_length_that_the_kernel_knows(pool, start):  # noqa: F811

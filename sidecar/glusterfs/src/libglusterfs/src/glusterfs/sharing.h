@@ -24,8 +24,12 @@
  * another one changes it. */
 #define GF_CREATORS_VERSION 1
 
-/* In that reply: another client appends to the file, or truncates it. */
+/* In that reply: another client has the file open for writing, or has lately
+ * appended to it or truncated it. */
 #define GF_FOREIGN_APPENDS "glusterfs.foreign-appends"
+
+/* In the reply to a write: another client has the file open. */
+#define GF_FOREIGN_OPENS "glusterfs.foreign-opens"
 
 /* In that reply: no copy is known to be right. */
 #define GF_NO_GOOD_COPY "glusterfs.no-good-copy"

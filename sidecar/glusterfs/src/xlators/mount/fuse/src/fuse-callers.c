@@ -13,6 +13,7 @@
  * has run. */
 
 #include <sys/syscall.h>
+#include <sys/uio.h>
 
 #include <glusterfs/syscall.h>
 
@@ -191,18 +192,47 @@ fuse_caller_only_looks(fuse_state_t *state)
     return _gf_false;
 }
 
-gf_boolean_t
-fuse_caller_renames(fuse_state_t *state)
+/* Returns the address of a rename's old path in the caller, or 0. */
+static unsigned long
+fuse_renamed_path(fuse_call_t call)
 {
-    switch (fuse_call_of(state).number) {
+    switch (call.number) {
 #ifdef SYS_rename
         case SYS_rename:
+            return call.arguments[0];
 #endif
         case SYS_renameat:
         case SYS_renameat2:
-            return _gf_true;
+            return call.arguments[1];
     }
-    return _gf_false;
+    return 0;
+}
+
+gf_boolean_t
+fuse_caller_renames(fuse_state_t *state)
+{
+    return fuse_renamed_path(fuse_call_of(state)) != 0;
+}
+
+/* Whether the call is known to rename another name than this one. */
+gf_boolean_t
+fuse_caller_renames_other(fuse_state_t *state, const char *name)
+{
+    char path[PATH_MAX + 1] = "";
+    struct iovec here = {path, PATH_MAX};
+    struct iovec there = {(void *)fuse_renamed_path(fuse_call_of(state)),
+                          PATH_MAX};
+    char *last = NULL;
+    char *rest = NULL;
+    char *part = NULL;
+
+    if (!there.iov_base ||
+        process_vm_readv(state->finh->pid, &here, 1, &there, 1, 0) <= 0)
+        return _gf_false;
+    for (part = strtok_r(path, "/", &rest); part;
+         part = strtok_r(NULL, "/", &rest))
+        last = part;
+    return last && strcmp(last, name);
 }
 
 /* Whether a lookup's ESTALE is known to reach the application. The kernel

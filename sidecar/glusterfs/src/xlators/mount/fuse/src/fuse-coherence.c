@@ -266,6 +266,26 @@ fuse_finds_renamed(fuse_state_t *state, struct iatt *attr)
     return finds && !state->is_retry;
 }
 
+/* After fuse_finds_renamed(), with state->attr. Whether the lookup must succeed
+ * anyway. It blocks. */
+gf_boolean_t
+fuse_spares_lookup(fuse_state_t *state)
+{
+    inode_t *inode = fuse_known_inode(state->attr.ia_gfid);
+    char former[NAME_MAX + 1] = "";
+
+    if (inode) {
+        WITH_NODE(node, state->this, inode)
+        {
+            snprintf(former, sizeof(former), "%s", node->name ?: "");
+        }
+        inode_unref(inode);
+    }
+    return fuse_caller_cannot_retry(state) ||
+           (state->is_retry && *former &&
+            fuse_caller_renames_other(state, former));
+}
+
 uint64_t
 fuse_digest(struct iatt *attr)
 {
@@ -341,8 +361,8 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
-        if (opcode == FUSE_GETATTR)
-            fuse_note_reading_thread(state, node);
+        fuse_note_reading_thread(state, node);
+        node->tell_time = now;
         if (only_reads && state->began < node->check_start && node->check_end)
             *attr = node->attr;
 

@@ -126,6 +126,8 @@ gf_boolean_t
 fuse_is_forced_lookup(fuse_state_t *state);
 gf_boolean_t
 fuse_finds_renamed(fuse_state_t *state, struct iatt *attr);
+gf_boolean_t
+fuse_spares_lookup(fuse_state_t *state);
 uint64_t
 fuse_digest(struct iatt *attr);
 uint64_t
@@ -184,12 +186,14 @@ void
 fuse_watch_reader(fuse_node_t *node, inode_t *inode);
 int
 fuse_readers_start(xlator_t *this);
+
+/* fuse-short-reads.c */
 void
 fuse_list_read(fuse_state_t *state);
 void
 fuse_unlist_read(fuse_state_t *state);
 gf_boolean_t
-fuse_delays_read(fuse_state_t *state, size_t bytes);
+fuse_delays_read(fuse_state_t *state, struct iovec *found, int count);
 
 /* fuse-opens.c */
 void

@@ -30,7 +30,7 @@ fuse_due_length(fuse_node_t *node)
 gf_boolean_t
 fuse_node_exposes_zeros(fuse_node_t *node, struct iatt *attr)
 {
-    return node->readers && attr->ia_size > node->i_size;
+    return node->readers && attr->ia_size > fuse_least_length(node);
 }
 
 /* Whether only a check may give the kernel this length. A shorter one may be
@@ -124,6 +124,8 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
                               length >= node->i_size;
     if (length > node->i_size)
         node->growth.time = gf_now_ns();
+    else if (length < node->i_size && node->readers)
+        node->former_size = max(node->former_size, node->i_size);
     node->i_size = length;
     node->growth.length = 0;
     fuse_node_save_size(node);
@@ -145,6 +147,7 @@ fuse_announce_length(fuse_state_t *state)
         if (node->index.id != finh->nodeid ||
             (!holds_inode_lock && node->truncate_time > state->check.began))
             state->drop.length = 0;
+        node->touch_time = gf_now_ns();
         if (state->drop.length > fuse_due_length(node)) {
             node->growth.length = state->drop.length;
             node->growth.time = gf_now_ns();
@@ -160,12 +163,12 @@ fuse_announce_length(fuse_state_t *state)
 /* read() takes a page, and then looks at the length. If it is preempted in
  * between, it keeps the dropped page, and would copy its zeros. The drop
  * provokes that, because the reader wakes it by unlocking the page. So growth
- * waits for the caller of this READ or GETATTR. */
+ * waits for the callers that have asked about the file. */
 void
 fuse_note_reading_thread(fuse_state_t *state, fuse_node_t *node)
 {
     if (node->readers)
-        fuse_note_caller(state, state->finh->nodeid);
+        fuse_note_caller(state, node->index.id);
 }
 
 /* Gives the kernel state->drop.length, or clears that if a truncation has
@@ -196,6 +199,7 @@ fuse_contents_changed(fuse_state_t *state, off_t end)
             node->growth.time = gf_now_ns();
             fuse_node_save_size(node);
         }
+        node->short_read_end = max(node->short_read_end, end);
         node->was_changed = _gf_true;
     }
 }

@@ -148,11 +148,16 @@ typedef struct fuse_node {
      * the end of the file would return nothing instead of EIO. */
     gf_boolean_t has_broken_handle;
 
-    /* -- fuse-readers.c */
-    struct list_head reads;  /* the READs under way */
+    /* -- fuse-short-reads.c */
+    struct list_head reads;  /* the READs and truncations under way */
     gf_boolean_t was_read;   /* the kernel may have the pages of a hole */
     gf_boolean_t has_shrunk; /* one has ended before i_size: */
     uint64_t short_read_end;
+    uint64_t touch_time;  /* when the kernel's attributes were last touched */
+    uint64_t tell_time;   /* of an answer that may yet touch them */
+    uint64_t former_size; /* that the kernel has until then, if it is larger */
+
+    /* -- fuse-readers.c */
     struct {
         struct list_head list;
         inode_t *inode; /* with a reference; NULL if it is in no list */
@@ -186,6 +191,14 @@ fuse_attr_is_cached(fuse_node_t *node, uint64_t now)
 {
     return node->lease.attr ||
            (node->attr_expiry && now < node->attr_expiry + SLACK);
+}
+
+/* The kernel may have taken a READ's end for the length. */
+static inline uint64_t
+fuse_least_length(fuse_node_t *node)
+{
+    return node->has_shrunk ? min(node->short_read_end, node->i_size)
+                            : node->i_size;
 }
 
 static inline uint64_t

@@ -82,38 +82,10 @@ fuse_reader_settled(fuse_state_t *state)
 }
 
 static void
-fuse_reader_settle(fuse_state_t *state)
-{
-    fuse_settle_reader(state, fuse_reader_settled);
-}
-
-/* If a READ is about to find that the file is shorter, an invalidation makes
- * the kernel ignore that, and pad the file with zeros. */
-static gf_boolean_t
-fuse_no_read_finds_end(fuse_state_t *state)
-{
-    uint64_t end = state->check.attr.ia_size;
-    gf_boolean_t finds = _gf_false;
-    fuse_state_t *read = NULL;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        if (state->check.error || (node->is_size_valid && end >= node->i_size))
-            continue;
-        /* A stream of later ones must not starve it. */
-        list_for_each_entry(read, &node->reads, reads)
-            finds |= read->off + read->size > end &&
-                     read->began < state->wait.since + SLACK;
-    }
-    return !finds;
-}
-
-static void
 fuse_reader_checked(fuse_state_t *state)
 {
     fuse_count_check(-1);
-    state->wait.since = gf_now_ns();
-    fuse_wait(state, fuse_no_read_finds_end, fuse_reader_settle);
+    fuse_settle_reader(state, fuse_reader_settled);
 }
 
 /* Checks the file as if the kernel had asked. Returns false without memory. */
@@ -219,81 +191,4 @@ fuse_readers_start(xlator_t *this)
     fuse_cond_init(&checked);
     return gf_thread_create_detached(&thread, fuse_reader_thread, this,
                                      "fuseread");
-}
-
-/* -- files that another machine has shortened
- *
- * Nothing tells the kernel a shorter length unasked. It takes it from the first
- * READ that ends early, and fills the others that are under way with zeros. So
- * one that begins past the end waits for all that begin before it. */
-
-/* For those that the kernel is about to send. */
-#define READ_DELAY (10 * MILLISECOND)
-
-void
-fuse_list_read(fuse_state_t *state)
-{
-    WITH_NODE(node, state->this, state->resolve.fd->inode)
-    {
-        list_add(&state->reads, &node->reads);
-        /* Only direct I/O names its owner. */
-        node->was_read |= !state->lk_owner;
-    }
-}
-
-void
-fuse_unlist_read(fuse_state_t *state)
-{
-    if (state->reads.next) {
-        WITH_NODE(node, state->this, state->resolve.fd->inode)
-        {
-            list_del(&state->reads);
-        }
-    }
-}
-
-static gf_boolean_t
-fuse_is_lowest_read(fuse_state_t *state)
-{
-    uint64_t waited = gf_now_ns() - state->wait.since;
-    gf_boolean_t is_lowest = waited > READ_DELAY;
-    fuse_state_t *other = NULL;
-
-    WITH_NODE(node, state->this, state->resolve.fd->inode)
-    {
-        /* A stream of later ones must not starve it. */
-        list_for_each_entry(other, &node->reads, reads)
-            is_lowest &= other->off >= state->off ||
-                         other->began > state->wait.since + SLACK;
-    }
-    return is_lowest;
-}
-
-/* For a READ that has found so many bytes. Returns true if it will answer it,
- * and free the state. */
-gf_boolean_t
-fuse_delays_read(fuse_state_t *state, size_t bytes)
-{
-    uint64_t end = state->off + bytes;
-    gf_boolean_t is_early = _gf_false;
-
-    if (bytes == state->size)
-        return _gf_false;
-
-    WITH_NODE(node, state->this, fuse_kernel_inode(state))
-    {
-        fuse_note_reading_thread(state, node);
-        /* sendfile() reads pages even through a direct descriptor. */
-        is_early = end < node->i_size;
-        if (is_early && (!node->has_shrunk || end < node->short_read_end))
-            node->short_read_end = end;
-        node->has_shrunk |= is_early;
-        is_early |= !node->is_size_valid && node->readers;
-    }
-    if (!is_early || bytes)
-        return _gf_false;
-
-    state->wait.since = gf_now_ns();
-    fuse_wait(state, fuse_is_lowest_read, fuse_send_success);
-    return _gf_true;
 }

@@ -234,6 +234,8 @@ fuse_caller_only_looks(fuse_state_t *state);
 gf_boolean_t
 fuse_caller_renames(fuse_state_t *state);
 gf_boolean_t
+fuse_caller_renames_other(fuse_state_t *state, const char *name);
+gf_boolean_t
 fuse_caller_cannot_retry(fuse_state_t *state);
 
 /* fuse-flocks.c */

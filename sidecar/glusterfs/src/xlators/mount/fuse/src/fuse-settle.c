@@ -19,8 +19,13 @@ fuse_drop_now(fuse_state_t *state)
 
     if (drop->name)
         fuse_expire_dentry(state->this, drop->parent, drop->name);
-    if (drop->pages_from >= 0)
+    if (drop->pages_from >= 0) {
+        WITH_NODE(node, state->this, fuse_kernel_inode(state))
+        {
+            node->touch_time = gf_now_ns();
+        }
         fuse_drop_inode(state->this, state->finh->nodeid, drop->pages_from);
+    }
     /* After the pages: the old last one ends in zeros. */
     if (drop->length)
         fuse_raise_length(state);
@@ -77,8 +82,10 @@ fuse_settle_attr(fuse_state_t *state, fuse_node_t *node)
     if (!state->check.error && node->attr_digest == fuse_digest(&node->attr))
         return;
 
-    if (fuse_attr_is_cached(node, gf_now_ns()))
+    if (fuse_attr_is_cached(node, gf_now_ns())) {
         fuse_drop_attr(state->this, state->finh->nodeid);
+        node->touch_time = gf_now_ns();
+    }
     node->attr_expiry = 0;
     node->lease.attr = _gf_false;
     node->is_attr_unstable = _gf_true;
@@ -147,14 +154,14 @@ fuse_plan_length(fuse_state_t *state, fuse_node_t *node)
 {
     fuse_check_t *check = &state->check;
     /* It may have ignored what it was told, or have learned otherwise. */
-    uint64_t least = node->has_shrunk ? node->short_read_end : node->i_size;
+    uint64_t least = fuse_least_length(node);
     gf_boolean_t is_unsure = check->attr.ia_size >= least && node->has_pages &&
                              check->version &&
                              (node->lacks_length ||
                               fuse_pages_are_stale(node, check));
 
     if (!check->error && check->began > node->truncate_time &&
-        (check->attr.ia_size > node->i_size || is_unsure))
+        (check->attr.ia_size > least || is_unsure))
         state->drop.length = check->attr.ia_size;
 }
 

@@ -116,6 +116,34 @@ posix_note_appender(call_frame_t *frame, xlator_t *this, inode_t *inode)
     UNLOCK(&inode->lock);
 }
 
+void
+posix_note_opener(call_frame_t *frame, struct posix_fd *pfd)
+{
+    pfd->opener = posix_client_of(frame);
+}
+
+/* Whether another client has the file open with one of these flags, or in any
+ * way if there are none. */
+gf_boolean_t
+posix_is_open_elsewhere(call_frame_t *frame, xlator_t *this, inode_t *inode,
+                        int flags)
+{
+    uint64_t client = posix_client_of(frame);
+    gf_boolean_t is_open = _gf_false;
+    struct posix_fd *pfd = NULL;
+    fd_t *fd = NULL;
+
+    LOCK(&inode->lock);
+    list_for_each_entry(fd, &inode->fd_list, inode_list)
+    {
+        if ((!flags || fd->flags & flags) && (pfd = fd_ctx_get_ptr(fd, this)) &&
+            (is_open = pfd->opener != NOBODY && pfd->opener != client))
+            break;
+    }
+    UNLOCK(&inode->lock);
+    return is_open;
+}
+
 /* Call it before reading the file. Leaves the version 0 if it is unknown. */
 void
 posix_get_version(call_frame_t *frame, xlator_t *this, inode_t *inode,
@@ -135,35 +163,15 @@ posix_get_version(call_frame_t *frame, xlator_t *this, inode_t *inode,
     other = (version->appenders[0].client == client);
     *appends = gf_time() < version->appenders[other].time + APPENDS_SECONDS;
     UNLOCK(&inode->lock);
+    *appends |= posix_is_open_elsewhere(frame, this, inode, O_WRONLY | O_RDWR);
 }
 
-/* -- programs. The kernel keeps the descriptor of an execve() while they run.
- */
-
-void
-posix_note_runner(call_frame_t *frame, struct posix_fd *pfd)
-{
-    if (pfd->flags & O_FMODE_EXEC)
-        pfd->runner = posix_client_of(frame);
-}
-
-/* For an open. The caller's own kernel refuses it for its own programs. */
+/* For an open. The caller's own kernel refuses it for its own programs, and
+ * keeps the descriptor of an execve() while they run. */
 gf_boolean_t
 posix_runs_elsewhere(call_frame_t *frame, xlator_t *this, inode_t *inode,
                      dict_t *xdata)
 {
-    gf_boolean_t runs = _gf_false;
-    struct posix_fd *pfd = NULL;
-    fd_t *fd = NULL;
-
-    if (!xdata || !dict_get_sizen(xdata, GF_UNLESS_RUNNING))
-        return _gf_false;
-    LOCK(&inode->lock);
-    list_for_each_entry(fd, &inode->fd_list, inode_list)
-    {
-        if (fd->flags & O_FMODE_EXEC && (pfd = fd_ctx_get_ptr(fd, this)))
-            runs |= pfd->runner != posix_client_of(frame);
-    }
-    UNLOCK(&inode->lock);
-    return runs;
+    return xdata && dict_get_sizen(xdata, GF_UNLESS_RUNNING) &&
+           posix_is_open_elsewhere(frame, this, inode, O_FMODE_EXEC);
 }
