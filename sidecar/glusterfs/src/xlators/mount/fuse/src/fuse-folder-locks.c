@@ -127,9 +127,10 @@ fuse_folder_left(fuse_fd_ctx_t *fdctx, gf_boolean_t is_released)
         return;
     fdctx->folder = NULL;
     pthread_mutex_lock(&mutex);
-    if (folder)
-        folder->unlisted--;
-    else
+    /* The program may lock it again before the next review. */
+    if (folder && !--folder->unlisted && is_released)
+        folder->is_broken = _gf_false;
+    if (!folder)
         folder = *__fuse_folder_link(fuse_session->handles[fdctx->handle].node);
     if (folder)
         folder->has_lost_handle = _gf_true;
