@@ -12,10 +12,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
-from unittest.mock import patch
 
 from gluster_sidecar.contract.claims import DATA
-from gluster_sidecar.csi.claims.bricks import Bricks
 from gluster_sidecar.csi.claims.copy_engine.writer import Writer
 from gluster_sidecar.operations.backup.staging import Upload
 
@@ -41,30 +39,24 @@ def report(say: Callable[[str], None], sizes: Sequence[int] = SIZES) -> None:
     for files in sizes:
         with scratch() as folder, site_on(folder, "1x3", disk_size="8G") as site:
             source_tree.write(tree := folder / "tree", files)
-            theirs, ours = _plain(site, tree), _of_claim(site, tree, files == SIZES[0])
+            theirs, ours = _plain(site, tree), _of_claim(site, tree)
         for step, (seconds, memory) in ours.items():
-            local, least = theirs[step.partition(",")[0]]
+            local, least = theirs[step]
             times = f"{seconds:.1f} | {local:.1f} | {seconds / local:.1f}"
             rows.append(f"| {files:,} | {step} | {times} | {memory:.0f} | {least:.0f} |")
     say("\n".join(rows) + "\n")
 
 
-def _of_claim(site: Site, tree: Path, is_small: bool) -> Costs:
+def _of_claim(site: Site, tree: Path) -> Costs:
     backups = _watched(site)
     (claim, _), (empty, _) = backups.claim("files", ROOM), backups.claim("empty", ROOM, wish="false")
     top = site.claims.provisioner.store.folder(claim.uid) / DATA
     Upload(Writer(top), tree, top).run()
 
-    def restore_singly() -> None:
-        """As with an old client, and as in 0.2.0."""
-        with patch.object(Bricks, "runs", return_value=None):
-            backups.restore(backups.of(claim)[-1], backups.claim("other", ROOM)[0])
-
     steps: Mapping[str, Callable[[], object]] = {
         "first backup": backups.run,
         "unchanged backup": backups.run,
         "restore": lambda: backups.restore(backups.of(claim)[-1], empty),
-        **({"restore, file by file": restore_singly} if is_small else {}),
     }
     return {name: _cost(site, step) for name, step in steps.items()}
 

@@ -18,8 +18,7 @@ MOUNT_OPTIONS: Final = ("acl", "nosymfollow", SHOWS_CLAIMS)
 """The last shows the provisioned claims too. Unlike the controller's client, it lets folders be cached.
 
 restic opens files by their paths. Without `nosymfollow`, a pod that replaces a folder by a link at the right
-moment would get the credentials, or another claim's files, into its own backup. That option also keeps the
-jobs from clients of earlier releases, which do not know it, and may hide the files of a set that is away.
+moment would get the credentials, or another claim's files, into its own backup.
 """
 SECRET_FOLDER: Final = "/etc/gluster-backup"
 REPORT_KEY: Final = "report"

@@ -37,7 +37,7 @@ def after_holder(folder: Path) -> None:
 
 
 def after_plugin(folder: Path, registration: Path) -> None:
-    """Call it when the plugin's sockets are closed. A holder of an earlier release removes nothing itself."""
+    """Call it when the plugin's sockets are closed."""
     registration.unlink(missing_ok=True)
     for name in (CSI_SOCKET, KEEPER_SOCKET):
         (folder / name).unlink(missing_ok=True)

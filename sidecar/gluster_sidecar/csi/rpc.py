@@ -32,7 +32,6 @@ LONGEST_ANSWER: Final = 4 << 20
 """Enough for the traffic of 20,000 claims."""
 _LINE: Final = 65_536
 _MOST_DESCRIPTORS: Final = 8
-_NO_REQUEST: Final = "no request"
 
 Method = Callable[..., Any]
 """Takes the fields of a request as keyword arguments and returns a JSON value. Raises Refusal."""
@@ -46,10 +45,6 @@ class Descriptors(tuple[int, ...]):
 
 class NotListening(Refusal):
     """No process has the socket."""
-
-
-class UnknownMethod(Refusal):
-    """The process is of an earlier release."""
 
 
 def call(path: Path, method: str, whom: str = HOLDER, seconds: float = CALL_SECONDS, /, **words: Any) -> Any:
@@ -66,8 +61,7 @@ def call(path: Path, method: str, whom: str = HOLDER, seconds: float = CALL_SECO
         kind = NotListening if isinstance(error, FileNotFoundError | ConnectionRefusedError) else Refusal
         raise kind(Code.UNAVAILABLE, f"{whom} does not answer at {path}: {error}") from error
     if "code" in answer:
-        kind = UnknownMethod if answer["message"].startswith(_NO_REQUEST) else Refusal
-        raise kind(Code(answer["code"]), answer["message"])
+        raise Refusal(Code(answer["code"]), answer["message"])
     if len(descriptors) != answer.get("descriptors", 0):
         _close(descriptors)
         raise Refusal(Code.INTERNAL, f"{whom} has sent open files, and this process may not receive them")
@@ -87,7 +81,7 @@ class _Handler(socketserver.StreamRequestHandler):
             words = json.loads(self.rfile.readline(_LINE))
             method = self.server.methods[words.pop("method")]
         except (ValueError, KeyError, TypeError, AttributeError) as error:
-            answer: dict[str, Any] = {"code": Code.INTERNAL, "message": f"{_NO_REQUEST}: {error!r}"}
+            answer: dict[str, Any] = {"code": Code.INTERNAL, "message": f"no request: {error!r}"}
         else:
             answer = _answer(method, words)
         descriptors = Descriptors()

@@ -1,4 +1,8 @@
-"""Asks the bricks through a mount: sidecar/glusterfs has the other side in fuse-bulk.c. Raises OSError."""
+"""Asks the bricks through a mount: sidecar/glusterfs has the other side in fuse-bulk.c. Raises OSError.
+
+A client refuses with EOPNOTSUPP if the volume has `performance.nl-cache`, which these requests would bypass.
+A Job's client also refuses outside the scratch space.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +15,6 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 PREFIX: Final = "system.gluster."
-UNKNOWN: Final = (errno.EOPNOTSUPP, errno.ENODATA)
-"""What a client or a brick before 0.3.0 answers."""
 _PAGE: Final = struct.Struct(">QQQ")
 
 
@@ -49,11 +51,11 @@ class Bricks:
         return [line.split() for line in self._get("bricks/").decode().splitlines()]
 
     def rooms(self, top: Path | None = None) -> list[Room]:
-        """Of each replica set; from an old client, of the volume, as `top` or the folder shows it."""
+        """Of each replica set; if the client refuses, of the volume, as `top` or the folder shows it."""
         try:
             return [Room(*map(int, line.split())) for line in self._get("room/").splitlines()]
         except OSError as error:
-            if error.errno not in UNKNOWN:
+            if error.errno != errno.EOPNOTSUPP:
                 raise
         volume = os.statvfs(top or self.folder)
         return [Room(volume.f_blocks * volume.f_frsize, volume.f_bavail * volume.f_frsize)]
@@ -73,11 +75,11 @@ class Bricks:
         return Page._make((*_PAGE.unpack_from(reply), reply[_PAGE.size :]))
 
     def runs(self) -> dict[str, int] | None:
-        """Returns a number for each brick that runs, new at each start; None if any part is too old."""
+        """Returns a number for each brick that runs, new at each start; None if the client refuses."""
         try:
             pages = {brick: self.page(brick, 0) for copies in self.sets() for brick in copies}
         except OSError as error:
-            if error.errno not in UNKNOWN:
+            if error.errno != errno.EOPNOTSUPP:
                 raise
             return None
         return {brick: page.run for brick, page in pages.items() if page}

@@ -16,7 +16,7 @@ from gluster_sidecar.contract.amounts import size
 from gluster_sidecar.contract.claims import DATA, State
 from gluster_sidecar.errors import SidecarError
 
-from . import drafts, records, tree
+from . import drafts, records
 from .copy_engine.instant import PointInTimeCopy, SourceChangedError
 from .copy_engine.tree_copy import TreeCopy
 from .meter import Meter
@@ -95,10 +95,6 @@ class Job:
         try:
             with self._copies.turns:
                 self._unpaced(0)
-                if not self._is_still and not tree.has_stamps(self._origin):
-                    raise SourceChangedError(
-                        "the controller's Kubernetes node runs an old client: drain that node"
-                    )
                 drafts.reuse(self._copies.store, self._record)
                 with (
                     drafts.locked(self._folder, lambda: self._unpaced(0)) as draft,

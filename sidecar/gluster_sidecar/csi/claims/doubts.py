@@ -79,8 +79,8 @@ def _after_turn(audit: Audit, signals: Signals) -> Audit:
 
 def last_outage(root: Path) -> int | None:
     """Returns a number that changes when no brick of a set has kept running since the last call. A power cut
-    may then have undone changes of files that the meters still have, or the reverse. None if the bricks are
-    too old to tell, or while a set is down."""
+    may then have undone changes of files that the meters still have, or the reverse. None if the client
+    refuses to tell, or while a set is down."""
     bricks = Bricks(root)
     if (runs := bricks.runs()) is None:
         return None

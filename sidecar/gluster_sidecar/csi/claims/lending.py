@@ -34,7 +34,7 @@ def settle(provisioner: Provisioner, declared: Collection[str], borrowed: Collec
 
 
 def _keep(provisioner: Provisioner, owner: Record) -> None:
-    """Repairs what a release before 0.4.0 has done, which knows of no owners."""
+    """Repairs an owner whose mark is lost, or that 0.3.0 has deleted on these disks."""
     store = provisioner.store
     if owner.state is State.READY:
         store.mark(owner, Lending.LENT)

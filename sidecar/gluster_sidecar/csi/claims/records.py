@@ -39,7 +39,7 @@ class Damaged(SidecarError):
 
 class Lending(StrEnum):
     """The name of an empty file beside the record of a claim that others have borrowed. A rename changes it
-    also on a full volume, and an older release that rewrites the record leaves it alone."""
+    also on a full volume."""
 
     LENT = ".record.lent"
     RELEASED = ".record.released"
@@ -66,7 +66,7 @@ class Record:
     """The ID of the folder that has the source's files."""
     is_view: bool = False
     """Whether it shows the files of the snapshot, set-aside entry or claim `origin`, and has none of its own.
-    A borrower has no field beyond this, so that older releases keep its owner's files too."""
+    A borrower has no field beyond this."""
     copied: int = 0
     """The usage of the copy when it was made."""
     id: str = ""
@@ -74,8 +74,7 @@ class Record:
     state: State = State.CREATING
     trashed: datetime | None = None
     aside: SetAside | None = None
-    """Set if it has what a command took out of the PVC `title`. It is READY, so that an older release takes
-    it for an orphan and keeps it. `copied` is its usage."""
+    """Set if it has what a command took out of the PVC `title`. It is READY, and `copied` is its usage."""
     metadata: Metadata = field(default_factory=Metadata)
     """That of its PVC, for a restore."""
     lending: Lending | None = None

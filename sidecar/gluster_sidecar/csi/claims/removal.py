@@ -3,7 +3,7 @@
 Each brick deletes its own copy, which takes a few requests for all files (posix-purge.c in
 sidecar/glusterfs). A brick that has missed a rename may still have a folder here that has moved to a living
 claim. So the bricks first count the files, and delete only once all have answered and none has a mark on a
-folder. Until then, and with old bricks, ordinary requests remove one name at a time.
+folder. Until then, and with `performance.nl-cache`, ordinary requests remove one name at a time.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from gluster_sidecar.contract.claims import Removed, State
 from gluster_sidecar.errors import SidecarError
 
 from . import tree
-from .bricks import UNKNOWN, Bricks, Sweep
+from .bricks import Bricks, Sweep
 from .progress import Progress
 from .records import Record
 from .store import Store
@@ -101,7 +101,7 @@ class _Removal:
         except OSError as error:
             if error.errno == errno.ENOTCONN:
                 raise
-            if error.errno not in UNKNOWN:
+            if error.errno != errno.EOPNOTSUPP:
                 log.warning("the bricks cannot count %s: %s", self.record.id, error)
             return None
         finally:

@@ -16,7 +16,7 @@ from typing import Final, Generic, NamedTuple, TypeVar
 from gluster_sidecar.common.system import libc
 from gluster_sidecar.common.system.nofollow import DIRECTORY_FLAGS, open_directory
 
-from .meter import FILE, NAME_BYTES
+from .meter import NAME_BYTES
 
 T = TypeVar("T")
 Names = tuple[str, ...]
@@ -192,9 +192,3 @@ def stamp(entry: os.DirEntry[str]) -> int:
     """Changes with each change of the file. The controller's client lists it in place of the inode number
     (sidecar/glusterfs/patches/fuse-listed-stamps.patch)."""
     return entry.inode()
-
-
-def has_stamps(folder: Path) -> bool:
-    """Whether the client gives stamps. `folder` is a claim's."""
-    with os.scandir(folder) as entries:
-        return any(entry.name == FILE and entry.inode() != entry.stat().st_ino for entry in entries)

@@ -32,7 +32,6 @@ _DISK = STATE / "disk"
 def install():
     """Gives the product what it would get from the FUSE client."""
     volume_mount.mounted = lambda *_: nullcontext(VOLUME)
-    tree.has_stamps = lambda _: True
     tree.stamp = lambda entry: hash((entry.inode(), entry.stat(follow_symlinks=False).st_ctime_ns)) | 2
 
 

@@ -1,4 +1,4 @@
-"""Copies without the bricks' journals, as beside an old client. The stamps come from `lstat`."""
+"""Copies without the bricks' journals, as with `performance.nl-cache`. The stamps come from `lstat`."""
 
 import os
 from contextlib import ExitStack, closing

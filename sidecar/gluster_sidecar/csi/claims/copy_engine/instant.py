@@ -1,7 +1,7 @@
 """Makes a copy show one instant of a claim whose pods keep writing.
 
 The proof is that no brick reports a change of anything after it was read. Holding the writers only makes that
-likely. So a writer that ignores the hold, such as an old client, can delay a snapshot but cannot tear it.
+likely. So a writer that ignores the hold can delay a snapshot but cannot tear it.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ class PointInTimeCopy:
         began = self.clock()
         is_equal = self.copier.make_pass(self.unpaced if hurries else self.paced, hurries=hurries)
         if self.copier.is_unsure:
-            raise SourceChangedError("the volume is being upgraded, so changes may be missed; waiting")
+            raise SourceChangedError("files are being healed or moved, so changes may be missed; waiting")
         if not is_equal:
             return None
         instant = self.clock() if self.copier.has_journal else began
@@ -92,9 +92,10 @@ class PointInTimeCopy:
         return None if self.copier.has_news() else instant
 
     def _ways(self) -> str:
+        faster = "" if self.copier.has_journal else "turn performance.nl-cache off in volumeOptions, "
         return (
-            f"and holdSeconds is {self.hold_seconds:.0f}: replace the old clients that `kubectl gluster"
-            " status` names, pause the writers, or raise that parameter of the class"
+            f"and holdSeconds is {self.hold_seconds:.0f}: {faster}pause the writers, or raise that parameter"
+            " of the class"
         )
 
     def _slow_writers(self, done: threading.Event) -> None:

@@ -67,11 +67,6 @@ def _next_data(source: int, at: int, end: int) -> Range:
     except OSError as error:
         if error.errno != errno.ENXIO:
             raise
-    # An old client also says so of a file that has just moved to another set. Then it cannot seek at all.
-    try:
-        os.lseek(source, 0, os.SEEK_HOLE)
-    except OSError:
-        return at, end
     return end, end
 
 

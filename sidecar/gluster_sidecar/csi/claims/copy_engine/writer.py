@@ -24,7 +24,7 @@ class BricksChangedError(SidecarError):
 
 
 class Writer:
-    """Thread-safe. With a client or a brick before 0.3.0, it writes and syncs each file by itself."""
+    """Thread-safe. If the client refuses to ask the bricks, it writes and syncs each file by itself."""
 
     def __init__(self, folder: Path) -> None:
         self.bricks = Bricks(folder)

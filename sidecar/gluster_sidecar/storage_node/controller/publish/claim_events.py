@@ -62,7 +62,7 @@ class Users:
                 self._note()
         except ApiError as error:
             if error.status == 403 and state is not None:
-                self._told = state  # an older stack does not grant this permission: do not retry
+                self._told = state  # a retry would be refused too, and keep the leader from idling
             log.warning("cannot record the volume's state %s as Events on its PVCs: %s", state, error)
         self.all_told = state in (None, self._told) and self._told == (noted or DataState.WELL)
 
