@@ -115,6 +115,8 @@ class Auditor:
         self._store, self._clock, self._wall = store, clock, wall
         self._watched: dict[str, _Watched] = {}
         self._choosing = threading.Lock()
+        self._per_folder: int | None = None
+        """The inodes that a folder takes, as of the last watch. None if a replica set did not answer."""
         self.inodes: dict[str, int] = {}
         """By the last count, or as many as the usage allows if that has fallen since."""
         self.is_urgent = False
@@ -131,6 +133,11 @@ class Auditor:
         except OSError as error:
             outage = None
             log.warning("cannot tell whether bricks have restarted: %s", error)
+        try:
+            self._per_folder = Bricks(self._store.root).inodes_per_folder()
+        except OSError as error:
+            self._per_folder = None
+            log.warning("no claim is counted until all replica sets answer: %s", error)
         for record in claims.values():
             try:
                 watched = self._examine(meter := Meter(self._store.folder(record.id)), outage)
@@ -152,12 +159,12 @@ class Auditor:
                 if watched.is_due and not (watched.is_counting or watched.count)
                 if watched.names <= SMALL_NAMES or not only_small
             ]
-            if not due:
+            if not (due and (per_folder := self._per_folder)):
                 return False
             *_, identity, watched = min(due)
             watched.is_counting = True
         try:
-            watched.count = self._count(identity, watched)
+            watched.count = self._count(identity, watched, per_folder)
         except _Unwanted:
             pass
         finally:
@@ -180,9 +187,7 @@ class Auditor:
 
     def _inodes(self, watched: _Watched) -> int:
         counted, names = watched.audit.inodes, watched.used // NAME_BYTES
-        if counted <= names:
-            return counted
-        return min(counted, names * Bricks(self._store.root).inodes_per_folder())
+        return min(counted, names * self._per_folder) if self._per_folder else counted
 
     def _is_due(self, watched: _Watched) -> bool:
         audit, is_at_rest = watched.audit, self._clock() - watched.changed_at >= IDLE_SECONDS
@@ -198,7 +203,7 @@ class Auditor:
             or (is_at_rest and (audit.suspicions or audit.is_rough))
         )
 
-    def _count(self, identity: str, watched: _Watched) -> _Count:
+    def _count(self, identity: str, watched: _Watched, per_folder: int) -> _Count:
         before, usage, inodes = watched.counters, None, 0
 
         def add(listing: tree.Listing[int]) -> None:
@@ -209,7 +214,7 @@ class Auditor:
 
         meter, audit, began = Meter(self._store.folder(identity)), watched.audit, self._clock()
         try:
-            before, per_folder = meter.counters(), Bricks(self._store.root).inodes_per_folder()
+            before = meter.counters()
             usage = tree.usage(meter.folder / DATA, add)
         except OSError as error:
             log.warning("the files of %s cannot be counted: %s", identity, error)

@@ -12,6 +12,7 @@ from unittest.mock import patch
 import pytest
 from gluster_sidecar.contract.claims import Parameters
 from gluster_sidecar.csi.claims import auditor, recount, tree
+from gluster_sidecar.csi.claims.bricks import Bricks, Room
 from gluster_sidecar.csi.claims.meter import NAME_BYTES, Meter
 
 from tests.integration.claims.provisioned import MIB, controller, created, wanted
@@ -254,3 +255,15 @@ def test_a_meter_that_has_lost_its_terms_is_counted(claim):
     claim.meter.set(base=(used := claim.lose_charge()))
     os.removexattr(claim.meter.folder / "meter", "user.claim.terms")
     assert claim.rounds(5 * MINUTE)[-1] == claim.meter.used() == used
+
+
+def test_the_sets_are_asked_once_a_watch_and_nothing_is_counted_while_one_is_down(claim):
+    for _ in range(3):
+        created(claim.provisioner, wanted(MIB, parameters=MINE))
+    claim.restart()
+    with patch.object(Bricks, "rooms", side_effect=OSError(errno.ENOTCONN, "a set is down")):
+        claim.rounds(1)
+    assert claim.walks.call_count == 0
+    with patch.object(Bricks, "rooms", return_value=[Room(MIB, MIB)]) as rooms:
+        claim.rounds(1)
+    assert (claim.walks.call_count, rooms.call_count) == (3, 1)
