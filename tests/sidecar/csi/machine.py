@@ -60,7 +60,7 @@ mkdir -p /run/gluster /var/log/glusterfs/bricks
 glusterd
 export GLUSTER_CSI_MACHINE=kn1
 again() {{ while :; do [ -e /run/go-$1 ] && (echo $BASHPID >/run/$1.pid; exec "${{@:2}}"); sleep 0.1; done; }}
-again plugin python3 -m gluster_sidecar.csi.plugin >>/run/plugin.log 2>&1 &
+again plugin python3 -c "$PLUGIN" >>/run/plugin.log 2>&1 &
 again holder python3 -c "$HOLDER" >>/run/holder.log 2>&1 &
 while :; do wait -n || sleep 0.2; done'
 """
@@ -83,6 +83,7 @@ holder.on_subpath_gone = lambda use, subpath: logging.warning("gone: %s", subpat
 hold.hold(holder, folder, stop)
 """
 """`gluster_sidecar.csi.hold` without an API server to ask for addresses."""
+PLUGIN: Final = Path(__file__).with_name("only_node.py").read_text()
 
 
 wait_for = partial(waiting.wait_for, seconds=SECONDS, step=0.05)
@@ -122,7 +123,7 @@ class Machine:
                 *("bash", "-c", INIT.format(folder=folder, rootfs=rootfs, package=package)),
             ],
             stdin=subprocess.DEVNULL,
-            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOLDER": HOLDER},
+            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOLDER": HOLDER, "PLUGIN": PLUGIN},
         )
         try:
             self._set_up()

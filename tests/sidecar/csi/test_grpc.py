@@ -13,16 +13,18 @@ from typing import Any
 
 import grpc
 import pytest
-from gluster_sidecar.contract import claims
+from gluster_sidecar.contract import NODE_NAME_VARIABLE, claims
 from gluster_sidecar.contract.refusal import Code, Refusal
 from gluster_sidecar.contract.volume_attributes import Use
 from gluster_sidecar.csi import grpc_server, rpc
 from gluster_sidecar.csi.messages import Identity
+from gluster_sidecar.csi.plugin import __main__ as plugin
 from gluster_sidecar.csi.plugin.node_server import Node
 from gluster_sidecar.csi.proto import csi_pb2 as csi
 from gluster_sidecar.csi.proto import pluginregistration_pb2 as registration
 
 from tests.sidecar.csi.kubelet import MODE, TARGET, Driver, capability, publish_request, refused
+from tests.sidecar.csi.only_node import OnlyNode
 
 pytestmark = pytest.mark.linux
 
@@ -79,7 +81,7 @@ def driver(tmp_path: Path, holder: Holder) -> Iterator[Driver]:
     def ask(method: str, **words: Any) -> Any:
         return rpc.call(tmp_path / rpc.SOCKET, method, **words)
 
-    node = Node("kn1", "data", ask)
+    node = Node("kn1", "data", ask, OnlyNode())
     services = {
         grpc_server.IDENTITY: Identity("d.example", node.is_ready).methods(),
         grpc_server.NODE: node.methods(),
@@ -244,12 +246,12 @@ def test_a_holder_that_hangs_is_not_waited_for_by_a_probe(
         def ask(method: str, **words: Any) -> Any:
             return rpc.call(tmp_path / rpc.SOCKET, method, **words)
 
-        assert not Node("kn1", "data", ask).is_ready()
+        assert not Node("kn1", "data", ask, OnlyNode()).is_ready()
 
 
 def test_a_read_only_volume_gets_a_read_only_client() -> None:
     asked = []
-    node = Node("kn1", "data", lambda _, target, use: asked.append(Use.from_json(use)))
+    node = Node("kn1", "data", lambda _, target, use: asked.append(Use.from_json(use)), OnlyNode())
     node.node_publish_volume(publish_request(volume_context={claims.READ_ONLY_ATTRIBUTE: "true"}))
     assert [(use.read_only, use.read_only_client) for use in asked] == [(True, True)]
 
@@ -331,3 +333,13 @@ def test_the_holder_receives_the_pod_of_each_mount(driver: Driver, holder: Holde
     driver.publish(volume_context=POD)
     assert [method for method, _ in holder.asked] == ["publish", "name"]
     assert holder.asked[1][1] == {"target": TARGET, "pod": "namespace/name/uid"}
+
+
+def test_a_plugin_that_cannot_ask_who_has_a_pvc_does_not_start(monkeypatch, capsys) -> None:
+    monkeypatch.setenv(NODE_NAME_VARIABLE, "kn1")
+    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
+    monkeypatch.setattr(plugin, "run", lambda *_: 0)
+    monkeypatch.setattr(plugin.signals, "on_stop", lambda _: None)
+    monkeypatch.setattr(plugin.logs, "configure", lambda: None)
+    assert plugin.main() == 2
+    assert "service account" in capsys.readouterr().err

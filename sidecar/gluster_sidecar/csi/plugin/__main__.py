@@ -53,16 +53,20 @@ def main() -> int:
         node_name = os.environ.get(NODE_NAME_VARIABLE, "")
         if not node_name:
             raise SettingsError([f"{NODE_NAME_VARIABLE} is not set: the pod's manifest must name its node"])
+        api = Api.in_cluster(os.environ)
+    except ApiError as error:
+        print(f"csi plugin: {error}", file=sys.stderr)
+        return 2
     except SettingsError as error:
         for problem in error.problems:
             print(f"csi plugin: {problem}", file=sys.stderr)
         return 2
     for service in (word.removeprefix(KNOCK_AT) for word in sys.argv if word.startswith(KNOCK_AT)):
         keep_on("knocks", partial(keep_knocking, service, node_name), stop, lambda: None)
-    return run(settings, node_name, stop)
+    return run(settings, api, node_name, stop)
 
 
-def run(settings: Settings, node_name: str, stop: threading.Event) -> int:
+def run(settings: Settings, api: Api, node_name: str, stop: threading.Event) -> int:
     """Serves until `stop`; exit code 1 if the kubelet refused the driver."""
     kubelet, name = settings.kubelet_folder, driver_name(settings.namespace)
     folder = Path(driver_folder(settings.namespace, kubelet))
@@ -78,8 +82,8 @@ def run(settings: Settings, node_name: str, stop: threading.Event) -> int:
             refused.append(error)
             stop.set()
 
-    if attacher := _attacher(settings.namespace, node_name, folder):
-        keep_on("attachments", attacher.run, stop, lambda: None)
+    attacher = Attacher(api, settings.namespace, node_name, folder / leftovers.RECORD, partial(ask, rpc.PING))
+    keep_on("attachments", attacher.run, stop, lambda: None)
     node = Node(node_name, settings.volume_name, ask, attacher)
     services = {
         grpc_server.IDENTITY: Identity(name, node.is_ready).methods(),
@@ -102,19 +106,8 @@ def run(settings: Settings, node_name: str, stop: threading.Event) -> int:
     leftovers.after_plugin(folder, announced)
     if refused:
         print(f"csi plugin: the kubelet refuses {name}: {refused[0]}", file=sys.stderr)
-    if attacher:
-        attacher.sweep()  # the node may stay off
+    attacher.sweep()  # the node may stay off
     return 1 if refused else 0
-
-
-def _attacher(namespace: str, node_name: str, folder: Path) -> Attacher | None:
-    """Returns None under the stack of a release before 0.4.0, which gives this pod no token."""
-    ping = partial(rpc.call, folder / rpc.SOCKET, rpc.PING)
-    try:
-        return Attacher(Api.in_cluster(os.environ), namespace, node_name, folder / leftovers.RECORD, ping)
-    except ApiError as error:
-        log.warning("several nodes can mount a ReadWriteOnce PVC until the stack is upgraded: %s", error)
-        return None
 
 
 def _answer(holder: Path, path: str) -> tuple[int, str]:

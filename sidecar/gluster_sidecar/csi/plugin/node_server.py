@@ -33,7 +33,7 @@ class Node:
     node_name: str
     default_volume: str
     ask: Ask
-    attacher: Attacher | None = None
+    attacher: Attacher
 
     def methods(self) -> dict[str, tuple[Any, Callable[[Any], Any]]]:
         return {
@@ -79,11 +79,11 @@ class Node:
         )
         is_unshared = claims.is_provisioned(use.directory) and "ReadWriteMany" not in modes
         pod = volume_attributes.pod_of(asked.volume_context)
-        attacher = self.attacher if needs_attachment(modes, use) else None
+        attached = self.attacher.attached(asked.target_path, use)
         try:
-            if self.attacher and claims.OWNER_ATTRIBUTE in asked.volume_context:
+            if claims.OWNER_ATTRIBUTE in asked.volume_context:
                 self.attacher.require_consent(asked.target_path)
-            with attacher.attached(asked.target_path, use) if attacher else contextlib.nullcontext():
+            with attached if needs_attachment(modes, use) else contextlib.nullcontext():
                 if is_unshared and use.group is not None and not use.read_only:
                     self.ask("regroup", target=asked.target_path, use=use.to_json())
                 self._publish(asked, use)
@@ -105,8 +105,7 @@ class Node:
     def node_unpublish_volume(self, asked: csi.NodeUnpublishVolumeRequest) -> csi.NodeUnpublishVolumeResponse:
         given(volume_id=asked.volume_id, target_path=asked.target_path)
         self.ask("unpublish", target=asked.target_path)
-        if self.attacher:
-            self.attacher.request_sweep()
+        self.attacher.request_sweep()
         return csi.NodeUnpublishVolumeResponse()
 
     def node_get_volume_stats(self, asked: csi.NodeGetVolumeStatsRequest) -> csi.NodeGetVolumeStatsResponse:
