@@ -112,6 +112,7 @@ class World:
     plain_before: dict[int, frozenset[str]] = field(default_factory=dict)
     """Like `plain`, for addresses that will encrypt once the node's pod is replaced."""
     open_zones: dict[str, str] = field(default_factory=dict)
+    disk_reach: dict[int, frozenset[str]] = field(default_factory=dict)
     now: datetime = START
     done: list[do.Step] = field(default_factory=list)
     tasks: int = 0
@@ -226,6 +227,7 @@ class World:
             controllers=dict(self.controllers),
             claims=dict(self.claims),
             open_zones=self.open_zones,
+            disk_reach=self.disk_reach,
         )
         if volume is not None and volume.removal is not None:
             volume = replace(volume, removal=with_found(cluster, volume.removal))

@@ -50,6 +50,8 @@ class Cluster:
     """The DNS suffix of Services."""
     open_zones: Mapping[str, str] = field(default_factory=dict)
     """The zone of each Kubernetes node that takes pods. The leader has them while `crowded` has an entry."""
+    disk_reach: Mapping[int, frozenset[str]] = field(default_factory=dict)
+    """For each witness in `crowded`, the Kubernetes nodes that can attach its disk; absent if not known."""
 
     @cached_property
     def _speakers(self) -> Mapping[int, Pod]:

@@ -160,11 +160,13 @@ def _run(settings: Settings, identity: Identity, api: Api, *, dry_run: bool) -> 
 
 
 def _volume(api: Api, name: str) -> Object | None:
+    """The sidecars may list all, but get only those that the stack has declared."""
     try:
-        return api.get(f"/api/v1/persistentvolumes/{name}")
+        found = api.get("/api/v1/persistentvolumes", {"fieldSelector": f"metadata.name={name}"})
     except ApiError as error:
         log.info("%s", error)
         return None
+    return next(iter(found["items"]), None)
 
 
 LISTED_SECONDS: Final = 10

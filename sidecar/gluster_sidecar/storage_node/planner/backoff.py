@@ -76,7 +76,7 @@ RAISED: Final = Pauses(timedelta(minutes=1), timedelta(minutes=10))
 TOGETHER: Final = Pauses(timedelta(hours=1), timedelta(hours=1))
 """For options that were refused as a batch. Meanwhile each is tried separately."""
 MOVED: Final = Pauses(timedelta(minutes=5), timedelta(days=1))
-"""A witness comes back to the same Kubernetes node if its disk is local, or the others are full."""
+"""A witness comes back to the same Kubernetes node if the others are full."""
 YIELDED: Final = Pauses(timedelta(minutes=2), timedelta(hours=1))
 """For yielding to the peers' configuration. If that did not help, glusterd rejects them for another
 reason."""

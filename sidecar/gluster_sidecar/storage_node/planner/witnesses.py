@@ -22,13 +22,14 @@ def separate_witnesses(cluster: Cluster, settings: Settings) -> Iterator[Step]:
 
 
 def due_move(cluster: Cluster) -> MoveWitness | None:
-    """Finds a witness that has a better place in the zone of its disk. None while any pod is not ready."""
+    """Finds a witness with a better place that its disk can follow it to. None while a pod is not ready."""
     zones = cluster.open_zones
     if not zones or not all(is_ready(cluster.pod(node)) for node in cluster.members):
         return None
     for pod, taken in cluster.crowded.items():
         step = MoveWitness(pod.node, pod.name, pod.uid)
-        free = {zone for name, zone in zones.items() if name not in taken}
+        reach = cluster.disk_reach.get(pod.node, frozenset()) - taken
+        free = {zone for name, zone in zones.items() if name in reach}
         if zones.get(pod.node_name) in free and not is_in_backoff(cluster, step):
             return step
     return None

@@ -81,6 +81,7 @@ def crowded(**open_zones):
     world = formed(1, 2, 1001)
     world.pods[1001] = replace(world.pods[1001], node_name="kn1")
     world.open_zones = {"kn1": "a", "kn2": "a", **open_zones}
+    world.disk_reach = {1001: frozenset(world.open_zones)}
     return world
 
 
@@ -96,11 +97,43 @@ def test_a_witness_leaves_the_node_of_its_copy_and_is_retried_later():
         assert planner.plan(replace(cluster, own=own), world.settings).steps == steps
 
 
+def only_on(key, *values, kind="matchExpressions"):
+    terms = [{kind: [{"key": key, "operator": "In", "values": [value]}]} for value in values]
+    return {"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": terms}}}}
+
+
+@pytest.mark.parametrize(
+    ("volume", "moves"),
+    [
+        ({"spec": {}}, True),
+        (only_on("host", "kn1", "kn3"), True),
+        (only_on("host", "kn1"), False),
+        (only_on("host", "kn1", "kn2"), False),
+        (only_on("metadata.name", "kn1", kind="matchFields"), False),
+        (None, False),
+    ],
+)
+def test_a_witness_moves_only_if_its_disk_can_follow(tmp_path, volume, moves):
+    world = crowded(kn3="a")
+    nodes = [
+        for_placement({"metadata": {"name": name, "labels": {"host": name}}}) for name in world.open_zones
+    ]
+    claim = {"metadata": {"uid": "u", "labels": {NODE_LABEL: "1001"}}, "spec": {"volumeName": "disk"}}
+    observer = Observer(Settings(), Identity(1, "pod"), Answers(range(1, 3), 1), list, list, tmp_path)
+    watches = {"kube_nodes": Mock(known=lambda: nodes), "claims": Mock(known=lambda: [claim])}
+    observer = replace(observer, volume=Mock(side_effect={"disk": volume}.get), **watches)
+    with patch.object(Cluster, "crowded", world.cluster(1).crowded):
+        for _ in range(2):
+            world.disk_reach = observer.observe(holds_lease=True).cluster.disk_reach
+    assert any(isinstance(step, do.MoveWitness) for step in world.decide().steps) == moves
+    assert observer.volume.call_count == (1 if volume else 2)
+
+
 def test_the_leader_knows_the_free_nodes_when_it_decides_whether_to_ask_for_heals(tmp_path):
     nodes = Mock(known=lambda: [for_placement({"metadata": {"name": "kn3"}})])
     observer = Observer(Settings(), Identity(1, "pod"), Answers(range(1, 3), 1), list, list, tmp_path)
     observer = replace(observer, kube_nodes=nodes)
-    with patch.object(Cluster, "crowded", True), patch.object(Details, "added_to") as details:
+    with patch.object(Cluster, "crowded", [Mock()]), patch.object(Details, "added_to") as details:
         observer.observe(holds_lease=True)
     assert details.call_args.args[0].open_zones == {"kn3": ""}
 

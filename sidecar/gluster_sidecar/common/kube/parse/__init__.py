@@ -4,7 +4,7 @@ Anybody can change a ConfigMap. One that does not parse is ignored and reported 
 everything else continues.
 """
 
-from .nodes import bricks_guarded, guarded, open_zones, pod
+from .nodes import bricks_guarded, disk_reach, guarded, open_zones, pod
 from .plan import as_it_is, plan
 from .reports import format_blames, format_unclean, member, members
 from .status import notes
@@ -15,6 +15,7 @@ __all__ = [
     "Unreadable",
     "as_it_is",
     "bricks_guarded",
+    "disk_reach",
     "format_blames",
     "format_unclean",
     "guarded",

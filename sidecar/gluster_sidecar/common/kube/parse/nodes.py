@@ -51,6 +51,26 @@ def open_zones(nodes: Iterable[Object], pods: Iterable[Object]) -> dict[str, str
     }
 
 
+def disk_reach(volume: Object, nodes: Iterable[Object]) -> frozenset[str]:
+    """The names of the Kubernetes nodes that the affinity of a PersistentVolume allows."""
+    terms = (volume["spec"].get("nodeAffinity") or {}).get("required", {}).get("nodeSelectorTerms") or [{}]
+    return frozenset(node["metadata"]["name"] for node in nodes if any(_fits(node, term) for term in terms))
+
+
+def _fits(node: Object, term: Object) -> bool:
+    """Leaves `Gt` and `Lt` to the scheduler."""
+    known = {**(node["metadata"].get("labels") or {}), "metadata.name": node["metadata"]["name"]}
+    return all(
+        {
+            "In": known.get(rule["key"]) in rule.get("values", ()),
+            "NotIn": known.get(rule["key"]) not in rule.get("values", ()),
+            "Exists": rule["key"] in known,
+            "DoesNotExist": rule["key"] not in known,
+        }.get(rule["operator"], True)
+        for rule in (*term.get("matchExpressions", ()), *term.get("matchFields", ()))
+    )
+
+
 def guarded(item: Object) -> tuple[int, Guarded] | None:
     """A node's number, and its controller or claim; None for an object without a node number."""
     meta, spec, status = item["metadata"], item.get("spec") or {}, item.get("status") or {}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import logging
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -94,9 +94,10 @@ class Observer:
     """Its watch starts when a witness first shares a Kubernetes node with its set."""
 
     volume: Callable[[str], Object | None] = lambda name: None
-    """Fetches a PersistentVolume by name, or returns None. Called only while a claim waits for it."""
+    """Fetches a PersistentVolume by name, or returns None. It costs a request."""
     blames: Blames = field(default_factory=Blames)
     details: Details = field(init=False)
+    _disks: dict[str, Object] = field(default_factory=dict, init=False)
     _read: _Parsers = field(default_factory=_Parsers, init=False)
 
     def __post_init__(self) -> None:
@@ -186,11 +187,23 @@ class Observer:
             if claims:
                 claims |= {n: self._bound(n, claim) for n, claim in claims.items() if claim.released}
             if cluster.crowded and self.kube_nodes:
-                zones = parse.open_zones(self.kube_nodes.known() or (), self.pods())
-                cluster = replace(cluster, open_zones=zones)
+                nodes = self.kube_nodes.known() or ()
+                zones = parse.open_zones(nodes, self.pods())
+                cluster = replace(cluster, open_zones=zones, disk_reach=self._disk_reach(cluster, nodes))
             # Last, because all the rest decides which details are needed.
             cluster = self.details.added_to(replace(cluster, controllers=controllers, claims=claims))
         return Seen(cluster, maps, usage)
+
+    def _disk_reach(self, cluster: Cluster, nodes: Sequence[Object]) -> dict[int, frozenset[str]]:
+        """The affinity of a PersistentVolume never changes, so it is fetched once for each claim."""
+        crowded, reach = {pod.node for pod in cluster.crowded}, {}
+        for claim in (self.claims.known() if self.claims else None) or ():
+            uid, name = claim["metadata"].get("uid", ""), claim.get("spec", {}).get("volumeName")
+            if not (name and (found := parse.guarded(claim)) and found[0] in crowded):
+                continue
+            if volume := self._disks.get(uid) or self.volume(name):
+                self._disks[uid], reach[found[0]] = volume, parse.disk_reach(volume, nodes)
+        return reach
 
     def _bound(self, node: int, claim: Guarded) -> Guarded:
         """Returns an unbound claim with `released` set from the phase of its PersistentVolume."""
