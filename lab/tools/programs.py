@@ -43,7 +43,7 @@ CSI: Final = Program(
         "github.com/kubernetes-csi/external-snapshotter/v8/cmd/csi-snapshotter",
         "github.com/kubernetes-csi/external-snapshotter/v8/cmd/snapshot-controller",
     ),
-    ("-tags=osusergo,grpcnotrace", *QUICK),  # as for Pulumi, so that their common packages are compiled once
+    ("-tags=osusergo,grpcnotrace", *QUICK),
 )
 # With the sidecars' versions and flags, Go has compiled most of its packages already.
 LOCAL_PATH: Final = Program(

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
-from lab import images
+from lab import csi_images, images, releases
 from lab.errors import LabError
 from lab.run import run
 from lab.tools import buildah, debian
+from tests.releases import source
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 
@@ -92,3 +94,11 @@ def test_a_real_containerd_has_the_images_of_a_clone(tmp_path: Path) -> None:
         checked = run([*ctr, "images", "check", f"name=={made.product_image}"])
     assert "complete" in checked
     assert checked.split()[-1] == "true"  # unpacked
+
+
+def test_the_machines_have_the_sidecars_that_the_previous_release_asks_for() -> None:
+    """The lab has a copy of their digests, because it must also start without the history."""
+    text = (source(releases.NEWEST) / "gluster_stack/resources/csi_controller.py").read_text()
+    asked = {f"{name}@{digest}" for name, digest in re.findall(r'"(csi-\w+)": "\S+@(\S+)"', text)}
+    assert asked
+    assert asked <= {reference.rpartition("/")[2] for reference in csi_images.references()}
