@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+import os
 import stat
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import replace
 from datetime import datetime
+from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.operations.changes.entries import Entry, scan
+from gluster_sidecar.common.system.nofollow import open_directory
+from gluster_sidecar.csi.claims import tree
+from gluster_sidecar.csi.claims.tree import Names
+from gluster_sidecar.operations.changes.entries import Entry
 
 from .catalog import INSTANT, Backup
 from .cluster import LiveClaim
@@ -23,6 +29,8 @@ LIVE: Final = "live"
 """The annotation's value that forbids a snapshot."""
 CACHE_SECONDS: Final = 2.0
 """For so long a client may show attributes that another machine has changed (docs/sharing.md)."""
+LISTERS: Final = 8
+"""Folders that are listed at once. Each takes four round trips."""
 
 
 def read_best(
@@ -57,8 +65,37 @@ def checked(repository: Repository, source: Source, saved: Saved, now: datetime)
     listed = _fingerprint(entries_of(repository, Backup(saved.id, now, source.claim, is_complete=False)))
     time.sleep(max(0.0, visible_at - time.monotonic()))
     skipped = {path.relative_to(source.folder).parts for path in source.without}
-    is_unchanged = listed == _fingerprint(scan(source.folder, skipped=skipped))
-    return replace(saved, tags=(INSTANT,)) if is_unchanged else saved
+    with tree.unless_gone():  # what vanishes under the scan has changed
+        if listed == _present_fingerprint(source.folder, skipped):
+            return replace(saved, tags=(INSTANT,))
+    return saved
+
+
+def _present_fingerprint(top: Path, skipped: Collection[Names]) -> int:
+    """Goes deep first, so that the kernel still has the folders above. Follows no link."""
+
+    def read(names: Names) -> tuple[int, list[Names]]:
+        files, folders = dict[Names, Entry](), set[Names]()  # a listing can have a moving file twice
+        with open_directory(".", names, os.O_RDONLY, dir_fd=base) as folder, os.scandir(folder) as entries:
+            for entry in entries:
+                if (path := (*names, entry.name)) in skipped:
+                    continue
+                if entry.is_dir(follow_symlinks=False):
+                    folders.add(path)
+                else:
+                    files[path] = Entry.of(path, entry.stat(follow_symlinks=False))
+            return _fingerprint((Entry.of(names, os.fstat(folder)), *files.values())), [*folders]
+
+    total, unread, reading = 0, list[Names]([()]), set[Future[tuple[int, list[Names]]]]()
+    with tree.opened(top, ()) as base, ThreadPoolExecutor(LISTERS, "list") as pool:
+        while unread or reading:
+            while unread and len(reading) < LISTERS:
+                reading.add(pool.submit(read, unread.pop()))
+            done, reading = wait(reading, return_when=FIRST_COMPLETED)
+            for part, folders in map(Future.result, done):
+                total += part
+                unread += folders
+    return total
 
 
 def _fingerprint(entries: Iterable[Entry]) -> int:
