@@ -105,11 +105,25 @@ def test_a_file_that_cannot_be_read_is_named_and_the_rest_is_saved(site):
 
 
 @pytest.mark.thorough
+def test_an_overwrite_that_keeps_the_size_and_the_mtime_is_backed_up(backups):
+    (claim, files), (new, restored) = backups.claim("files"), backups.claim("new", wish="false")
+    (file := files / "file").write_text("before")
+    backups.run()
+    before = file.stat()
+    with file.open("r+") as opened:
+        opened.write("after!")
+    os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+    backups.run()
+    backups.restore(backups.of(claim)[-1], new)
+    assert (restored / "file").read_text() == "after!"
+
+
+@pytest.mark.thorough
 def test_an_overwrite_that_changes_no_time_is_found_and_read(site, backups):
     claim, files = backups.claim("files")
     (files / "file").write_text("before")
     backups.run()
-    # As a writer whose clock is behind leaves it: the bricks keep the times in an attribute.
+    # Only a write that bypasses our clients keeps the ctime, which the bricks have in an attribute.
     on_brick = f"/data/brick/{claim.folder}/file"
     for node in (1, 2, 3, 4):
         site.claims.pool.shell(node, f"! test -s {on_brick} || printf after! 1<> {on_brick}")
