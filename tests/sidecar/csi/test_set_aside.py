@@ -272,6 +272,26 @@ def test_a_pvc_returns_from_the_trash_with_its_last_mark(kubernetes, run, noted,
     assert kubernetes.claims[-1]["metadata"].get("annotations", {}).get(RESTORING_ANNOTATION, "") == mark
 
 
+def test_a_new_pvc_of_a_retained_volume_gets_the_mark_and_can_drop_it(kubernetes):
+    record = created(kubernetes.provisioner, wanted(MIB, title="web/files"))
+    kubernetes.volumes[0]["spec"]["csi"]["volumeHandle"] = record.id
+    leader, kubernetes.merge = kubernetes.leader, Mock()
+
+    def bind(uid, mark):
+        kubernetes.claims = [{"metadata": marked("web", mark)["metadata"] | {"uid": uid}, "spec": bound}]
+        leader._cluster = Cluster(kubernetes, "default")
+        wait_for("the PVCs are listed", leader._cluster.marks_by_handle)
+        leader._note_marks()
+        return folder_notes.mark(kubernetes.provisioner.store.folder(record.id))
+
+    bound, mark = {"volumeName": "static"}, "revert to monday"
+    assert [bind("old", mark), bind("new", ""), bind("new", mark), bind("new", "")] == [mark, mark, mark, ""]
+    kubernetes.merge.assert_called_once_with(
+        "/api/v1/namespaces/web/persistentvolumeclaims/files",
+        {"metadata": {"uid": "new", "annotations": {RESTORING_ANNOTATION: mark}}},
+    )
+
+
 @pytest.mark.parametrize(("name", "own"), [("files", {"team": "shop"}), ("again", {})])
 def test_a_pvc_returns_from_the_trash_with_its_labels_and_annotations(kubernetes, run, name, own):
     leader, claim = kubernetes.leader, created(kubernetes.provisioner, wanted(MIB, title="web/files"))

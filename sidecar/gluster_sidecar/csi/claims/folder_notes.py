@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 _MARK: Final = "user.recovery.mark"
+_HOLDER: Final = "user.recovery.holder"
 _AND: Final = ", and also "
 _UNDELETED: Final = "user.recovery.undeleted"
 
@@ -24,6 +25,17 @@ def set_mark(folder: Path, text: str) -> None:
 def mark(folder: Path) -> str:
     """Returns the mark for a PVC that is made of this folder; empty unless it is half changed or damaged."""
     return _read(folder, _MARK)
+
+
+def note_holder(folder: Path, uid: str) -> None:
+    """Says which PVC the folder's mark follows."""
+    if _read(folder, _HOLDER) != uid:
+        os.setxattr(folder, _HOLDER, uid.encode())
+
+
+def inherited_mark(folder: Path, uid: str) -> str:
+    """Returns the mark that another PVC has left on the folder."""
+    return "" if _read(folder, _HOLDER) in ("", uid) else mark(folder)
 
 
 def pass_mark(borrower: Path, owner: Path, text: str) -> None:

@@ -14,6 +14,7 @@ from gluster_sidecar.common.kube.parse.claims import marks
 from gluster_sidecar.contract import (
     MULTI_ATTACH_ANNOTATION,
     READERS_ANNOTATION,
+    RESTORING_ANNOTATION,
     USAGE_ANNOTATION,
     WITHDRAWN_ANNOTATION,
     WRITERS_ANNOTATION,
@@ -79,9 +80,18 @@ class Cluster:
         marked = (pair for claim in self._claims.known() or () for pair in claim["marks"].items())
         return {title: mark for title, mark in sorted(marked) if title in ours}
 
-    def marks_by_handle(self) -> dict[str, str]:
+    def marks_by_handle(self) -> dict[str, tuple[BoundClaim, str]]:
         """Has each volume whose PVC is known, with an empty text if that is not marked."""
-        return {handle: claim["marks"].get(claim["title"], "") for handle, claim in self._bound().items()}
+        return {
+            handle: (claim["bound"], claim["marks"].get(claim["title"], ""))
+            for handle, claim in self._bound().items()
+        }
+
+    def mark(self, claim: BoundClaim, text: str) -> None:
+        """Raises ApiError, also if another PVC has its name now."""
+        namespace, name = claim.title.split("/")
+        change = {"metadata": {"uid": claim.uid, "annotations": {RESTORING_ANNOTATION: text}}}
+        self._api.merge(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}", change)
 
     def metadata_by_handle(self) -> dict[str, Metadata]:
         return {handle: claim["lasting"] for handle, claim in self._bound().items()}

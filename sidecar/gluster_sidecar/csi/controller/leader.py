@@ -78,8 +78,8 @@ class Leader:
         self._term, self._loaded_term, self._loaded_at = 0, -1, 0.0
         """A term ends when the lease lapses. Another leader may have changed the records since."""
         self._offered_term = -1
-        self._noted_marks: dict[tuple[int, str], str] = {}
-        """By term and ID."""
+        self._noted_marks: dict[tuple[int, str, str], str] = {}
+        """By term, ID and the PVC's UID."""
         store = Store(root)
         copies = Copies(store, options.copy_rate * 1e6, _now, self.is_ready)
         self.provisioner = Provisioner(store, copies, options.overcommit_percent, _now)
@@ -188,19 +188,25 @@ class Leader:
         )
 
     def _note_marks(self) -> None:
-        """Copies each PVC's mark to its folder, from which it returns after a time in the trash."""
+        """Copies each PVC's mark to its folder, from which it returns after a time in the trash, or to a new
+        PVC of a retained volume."""
         marks, store = self._cluster.marks_by_handle(), self.provisioner.store
         earlier, self._noted_marks = self._noted_marks, {}
         known = (record for record in store.all() if record.id in marks)
         # The unmarked first, so that a borrower's mark follows at once on one that another has cleared.
-        for record in sorted(known, key=lambda record: marks[record.id]):
-            key, mark = (self._term, record.id), marks[record.id][: report.MARK_LENGTH]
+        for record in sorted(known, key=lambda record: marks[record.id][1]):
+            (claim, text), folder = marks[record.id], store.folder(record.id)
+            key, mark = (self._term, record.id, claim.uid), text[: report.MARK_LENGTH]
             is_heir = record.lender and record.lender not in marks and not record.is_read_only
-            with suppress(OSError):  # the next round tries again, as on a full disk
+            with suppress(OSError, ApiError):  # the next round tries again, as on a full disk
+                if not (mark or key in earlier) and (left := folder_notes.inherited_mark(folder, claim.uid)):
+                    self._cluster.mark(claim, left)
+                    continue
                 if is_heir and (mark or earlier.get(key) != mark):  # the files outlive this borrower
-                    folder_notes.pass_mark(store.folder(record.id), store.folder(record.lender), mark)
+                    folder_notes.pass_mark(folder, store.folder(record.lender), mark)
                 if earlier.get(key) != mark:
-                    folder_notes.set_mark(store.folder(record.id), mark)
+                    folder_notes.set_mark(folder, mark)
+                    folder_notes.note_holder(folder, claim.uid)
                 self._noted_marks[key] = mark
 
     def _note_metadata(self) -> None:

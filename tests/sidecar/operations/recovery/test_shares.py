@@ -47,7 +47,9 @@ def delete_owner(site):
 def note_marks(site, **by_name):
     site.store.load()
     leader = Mock(provisioner=site.provisioner, _noted_marks={})
-    leader._cluster.marks_by_handle.return_value = {f"pvc-{name}": mark for name, mark in by_name.items()}
+    leader._cluster.marks_by_handle.return_value = {
+        f"pvc-{name}": (Mock(uid=name), mark) for name, mark in by_name.items()
+    }
     Leader._note_marks(leader)
 
 
