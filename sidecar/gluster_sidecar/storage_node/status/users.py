@@ -37,19 +37,23 @@ class User:
 
 def users(pods: Mapping[str, Iterable[Object]], known: Iterable[Claim]) -> tuple[User, ...]:
     """Returns the pods that use the known claims. `pods` is keyed by namespace."""
-    found = []
-    for claim in known:
-        for item in pods.get(claim.namespace, ()):
+    by_claim = dict[tuple[str, str], list[tuple[str, str, bool]]]()
+    for namespace, items in pods.items():
+        for item in items:
             try:
                 spec, phase = item["spec"], (item.get("status") or {}).get("phase")
-                named = claims_of(item).values()
-                if claim.name in named and phase not in ("Succeeded", "Failed"):
-                    pod = f"{claim.namespace}/{item['metadata']['name']}"
-                    has_started = phase != "Pending" or _has_sandbox(item)
-                    found.append(User(pod, str(spec.get("nodeName") or ""), claim, has_started=has_started))
+                if phase not in ("Succeeded", "Failed") and (named := {*claims_of(item).values()}):
+                    pod = f"{namespace}/{item['metadata']['name']}"
+                    user = pod, str(spec.get("nodeName") or ""), phase != "Pending" or _has_sandbox(item)
+                    for name in named:
+                        by_claim.setdefault((namespace, name), []).append(user)
             except MALFORMED_OBJECT_ERRORS:
                 continue
-    return tuple(found)
+    return tuple(
+        User(pod, node_name, claim, has_started=has_started)
+        for claim in known
+        for pod, node_name, has_started in by_claim.get((claim.namespace, claim.name), ())
+    )
 
 
 def _has_sandbox(pod: Object) -> bool:
