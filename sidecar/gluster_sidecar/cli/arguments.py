@@ -5,68 +5,34 @@ from __future__ import annotations
 import argparse
 import sys
 from collections.abc import Sequence
+from importlib import import_module
+from types import ModuleType
 from typing import Final
 
 from gluster_sidecar import __version__
 
-from .commands import (
-    abandon,
-    backup,
-    bundle,
-    can_i,
-    certificate,
-    check,
-    claims,
-    explain,
-    image_context,
-    imports,
-    page,
-    recover,
-    replay,
-    scrub,
-    split_brain,
-    status,
-    take_as_right,
-    top,
-    usage,
-    version,
-    who,
+COMMANDS: Final = (
+    *("status", "check", "explain", "can-i", "who", "top", "claims", "usage", "backup", "import", "recover"),
+    *("split-brain", "scrub", "take-as-right", "certificate", "abandon", "page", "bundle", "replay"),
+    *("version", "image-context"),
 )
-
-COMMANDS: Final = {
-    "status": status,
-    "check": check,
-    "explain": explain,
-    "can-i": can_i,
-    "who": who,
-    "top": top,
-    "claims": claims,
-    "usage": usage,
-    "backup": backup,
-    "import": imports,
-    "recover": recover,
-    "split-brain": split_brain,
-    "scrub": scrub,
-    "take-as-right": take_as_right,
-    "certificate": certificate,
-    "abandon": abandon,
-    "page": page,
-    "bundle": bundle,
-    "replay": replay,
-    "version": version,
-    "image-context": image_context,
-}
 """In the order of `--help`."""
 
 
-def parser() -> argparse.ArgumentParser:
+def module_of(command: str) -> ModuleType:
+    """To load all would take a fifth of the time of `status`."""
+    name = "imports" if command == "import" else command.replace("-", "_")
+    return import_module(f"{__package__}.commands.{name}")
+
+
+def parser(names: Sequence[str] = COMMANDS) -> argparse.ArgumentParser:
     root = argparse.ArgumentParser(
         prog="kubectl gluster", description="GlusterFS on Kubernetes, at a glance."
     )
     root.add_argument("--version", action="version", version=f"kubectl-gluster: {__version__}")
     commands = root.add_subparsers(required=True, metavar="COMMAND", dest="command")
-    for module in COMMANDS.values():
-        module.register(commands)
+    for name in names:
+        module_of(name).register(commands)
     return root
 
 
@@ -75,6 +41,7 @@ def parse(arguments: Sequence[str] | None) -> argparse.Namespace:
     ID`."""
     words = list(sys.argv[1:] if arguments is None else arguments)
     if words[:1] != ["claims"]:
-        return parser().parse_args(words)
-    claims.register(commands := argparse.ArgumentParser(prog="kubectl gluster").add_subparsers())
+        return parser([word for word in words[:1] if word in COMMANDS] or COMMANDS).parse_args(words)
+    commands = argparse.ArgumentParser(prog="kubectl gluster").add_subparsers()
+    module_of("claims").register(commands)
     return commands.choices["claims"].parse_intermixed_args(words[1:], argparse.Namespace(command="claims"))
