@@ -4,7 +4,7 @@
                     [encryption] [durability] [search] [latency] [pauses] [driver] [claim] [limits] [handover]
                     [snapshots] [many-claims] [backup] [peers] [peers-delayed] [requests] [sets] [release]
                     [round-trips] [large-tree] [removal] [usage] [neighbours] [refill] [budgets] [checksums]
-                    [checksum-passes]
+                    [checksum-passes] [commands]
 
 Runs all parts if none is named. Use an otherwise idle machine. The volume benchmarks need fio, which Debian
 packages. `claim` and `many-claims` measure in the lab that `make up` started.
@@ -27,6 +27,7 @@ from bench import (
     budgets,
     checksums,
     claim,
+    commands,
     copies,
     deploy,
     driver,
@@ -161,6 +162,7 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "removal": lambda: removal.report(say),
     "usage": lambda: usage.report(say),
     "many-claims": lambda: many_claims.report(say),
+    "commands": lambda: commands.report(say),
     "backup": lambda: backup.report(say),
     "peers": lambda: peers.report(say),
     "peers-delayed": lambda: peers.report_delayed(say),
