@@ -4,11 +4,13 @@ import os
 import secrets
 
 import pytest
-from gluster_sidecar.common.gluster.gfid import gfid_at, handle_of
+from gluster_sidecar.common.gluster.gfid import MARK, gfid_at, handle_of
+from gluster_sidecar.common.gluster.pending_index import DIRTY
 from gluster_sidecar.storage_node.daemon.blame import blame
-from gluster_sidecar.storage_node.daemon.dirty_marking import FOLDER
+from gluster_sidecar.storage_node.daemon.dirty_marking import FILE, FOLDER
 
 from tests.integration.bare import bare, become_peers, heal, mount, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.writer import copy_of
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
@@ -56,10 +58,31 @@ def move_on_one_copy(pool, source, target):
         os.symlink(f"../../{parent[:2]}/{parent[2:4]}/{parent}/{target.name}", handle)
 
 
+def remove_on_one_copy(pool, path):
+    entry = brick(pool, 1) / path
+    os.unlink(handle_of(str(brick(pool, 1)), gfid_at(str(entry))))
+    entry.rmdir() if entry.is_dir() else entry.unlink()
+
+
+def is_dirty(pool, node, path):
+    return any(os.getxattr(brick(pool, node) / path, DIRTY))
+
+
+def names_but(nodes, others):
+    return [f"data-client-{node - 1}" for node in nodes if node not in others]
+
+
+def await_sweep(pool, nodes, gfid):
+    def is_swept():
+        pool.shell(1, "gluster --mode=script volume heal data || true")
+        return not any(os.path.lexists(handle_of(str(brick(pool, node)), gfid)) for node in nodes)
+
+    wait_for("no copy has the folder", is_swept)
+
+
 def heal_from(pool, nodes, sources, folder):
-    sinks = [f"data-client-{node - 1}" for node in nodes if node not in sources]
     for node in sources:
-        blame(str(brick(pool, node)), f"/{folder}", FOLDER, sinks)
+        blame(str(brick(pool, node)), f"/{folder}", FOLDER, names_but(nodes, sources))
     heal(pool, *nodes)
 
 
@@ -96,7 +119,47 @@ def test_it_gets_another_name_if_the_source_has_a_file_there(pool, nodes, top):
 
 def test_a_file_that_the_source_has_deleted_stays_deleted(pool, nodes, top):
     pool.shell(CLIENT, f"printf deleted > /m/{top}/old/file")
-    os.unlink(handle_of(str(brick(pool, 1)), gfid_at(str(file := brick(pool, 1) / top / "old/file"))))
-    file.unlink()
+    remove_on_one_copy(pool, f"{top}/old/file")
     heal_from(pool, nodes, nodes[:1], f"{top}/old")
     assert contents(pool, nodes, top) == {}
+
+
+def move_out_and_remove(pool, top, file):
+    """The first copy moves `old/sub/moved` to `new`, and removes `old`. Returns the GFIDs of these two."""
+    made = f"mkdir -p $(dirname sub/{file}); printf synced > sub/{file}; printf deleted > sub/other"
+    pool.shell(CLIENT, f"cd /m/{top}/old; {made}")
+    gfids = [gfid_at(str(brick(pool, 1) / top / path)) for path in ("old/sub/moved", "old")]
+    move_on_one_copy(pool, f"{top}/old/sub/moved", f"{top}/new/moved")
+    for path in ("old/sub/other", "old/sub", "old"):
+        remove_on_one_copy(pool, f"{top}/{path}")
+    return gfids
+
+
+@pytest.mark.parametrize("file", ["moved", "moved/file"], ids=["file", "folder"])
+def test_it_leaves_a_folder_that_the_source_has_removed(pool, nodes, top, file):
+    moved, old = move_out_and_remove(pool, top, file)
+    heal_from(pool, nodes, nodes[1:], f"{top}/new")
+    heal_from(pool, nodes, nodes[:1], top)
+    await_sweep(pool, nodes, old)
+    assert contents(pool, nodes, top) == {file.replace("moved", f"moved.recovered-{moved}"): "synced"}
+
+
+def test_a_removed_folder_outlasts_the_sweeps_before_the_heal_of_the_new_one(pool, nodes, top):
+    """A file in split-brain stands for that pending heal. An empty folder shows that a sweep has come."""
+    _, old = move_out_and_remove(pool, top, "moved")
+    pool.shell(CLIENT, f"cd /m/{top}; mkdir first second; printf text > split")
+    wait_for("its write is over", lambda: not any(is_dirty(pool, node, f"{top}/split") for node in nodes))
+    for node in nodes:
+        blame(str(brick(pool, node)), f"/{top}/split", FILE, names_but(nodes, [node]))
+    for name in ("first", "second"):  # the sweep of the second begins after that of the first has ended
+        empty = gfid_at(str(brick(pool, 1) / top / name))
+        remove_on_one_copy(pool, f"{top}/{name}")
+        blame(str(brick(pool, 1)), f"/{top}", FOLDER, names_but(nodes, [1]))
+        await_sweep(pool, nodes, empty)
+    for node in nodes[1:]:
+        blame(str(brick(pool, node)), f"/{top}/new", FOLDER, names_but(nodes, nodes[1:]))
+        for name in names_but(nodes, [node]):
+            os.removexattr(brick(pool, node) / top / "split", MARK + name)
+    heal(pool, *nodes)
+    await_sweep(pool, nodes, old)
+    assert contents(pool, nodes, top) == {"new/moved": "synced", "split": "text"}

@@ -15,6 +15,15 @@
 
 #include "afr.h"
 #include "afr-self-heal.h"
+#include <glusterfs/syncop-utils.h>
+
+/* A walk through a stale folder of the copy `child`. */
+typedef struct {
+    xlator_t *this;
+    int child;
+    call_frame_t *frame;
+    loc_t *folder;
+} afr_walk_t;
 
 /* Returns 1 if the file's only name on that copy is in the heal's hidden
  * folder, or below it. Otherwise returns 0, or an error. */
@@ -88,27 +97,149 @@ afr_spread_name(call_frame_t *frame, int child, loc_t *name)
     return ret;
 }
 
+/* Moves the file to a new name in the folder of `beside`, on all copies. */
+static int
+afr_recover_name(call_frame_t *frame, int child, loc_t *name, uuid_t gfid,
+                 loc_t *beside)
+{
+    afr_private_t *priv = frame->this->private;
+    char text[NAME_MAX + 1];
+    loc_t other = {.parent = beside->parent, .name = text};
+    int ret = 0;
+
+    snprintf(text, sizeof(text), "%.200s.recovered-%s", name->name,
+             uuid_utoa(gfid));
+    gf_uuid_copy(other.pargfid, beside->pargfid);
+    ret = syncop_rename(priv->children[child], name, &other, NULL, NULL)
+              ?: afr_spread_name(frame, child, &other);
+    gf_log(frame->this->name, GF_LOG_WARNING,
+           "moving the last name of a file to %s/%s: %s",
+           uuid_utoa(other.pargfid), text, strerror(-ret));
+    return ret;
+}
+
 static int
 afr_keep_last_name(call_frame_t *frame, int child, loc_t *name, uuid_t gfid)
 {
-    xlator_t *this = frame->this;
-    afr_private_t *priv = this->private;
-    char text[NAME_MAX + 1];
-    loc_t other = {.parent = name->parent, .name = text};
     int ret = afr_spread_name(frame, child, name);
 
-    if (ret == -EEXIST) {
-        snprintf(text, sizeof(text), "%.200s.recovered-%s", name->name,
-                 uuid_utoa(gfid));
-        gf_uuid_copy(other.pargfid, name->pargfid);
-        ret = syncop_rename(priv->children[child], name, &other, NULL, NULL)
-                  ?: afr_spread_name(frame, child, &other);
-        name = &other;
-    }
-    gf_log(this->name, GF_LOG_WARNING,
+    if (ret == -EEXIST)
+        return afr_recover_name(frame, child, name, gfid, name);
+    gf_log(frame->this->name, GF_LOG_WARNING,
            "keeping %s/%s, the last name of its file: %s",
            uuid_utoa(name->pargfid), name->name, strerror(-ret));
     return ret;
+}
+
+static int
+afr_stop_at_entry(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
+                  void *data)
+{
+    return 1;
+}
+
+/* Returns 1 if that copy has entries in the folder, 0, or an error. */
+int
+afr_selfheal_has_entries(xlator_t *this, int child, inode_t *inode)
+{
+    afr_private_t *priv = this->private;
+    loc_t folder = {.inode = inode};
+
+    gf_uuid_copy(folder.gfid, inode->gfid);
+    return syncop_dir_scan(priv->children[child], &folder,
+                           GF_CLIENT_PID_SELF_HEALD, NULL, afr_stop_at_entry);
+}
+
+/* Whether a copy besides `child` says that it does not have the file. */
+static gf_boolean_t
+afr_is_missing_elsewhere(xlator_t *this, int child, loc_t *file)
+{
+    afr_private_t *priv = this->private;
+    int ret = 0;
+
+    for (int i = 0; i < priv->child_count; i++) {
+        if (i != child)
+            ret = syncop_lookup(priv->children[i], file, NULL, NULL, NULL,
+                                NULL);
+        if (ret == -ENOENT || ret == -ESTALE)
+            return _gf_true;
+    }
+    return _gf_false;
+}
+
+/* Whether all copies but `child` are known to hide something. */
+static gf_boolean_t
+afr_others_hide_entries(xlator_t *this, int child)
+{
+    afr_private_t *priv = this->private;
+    gf_boolean_t all = _gf_true;
+
+    for (int i = 0; all && i < priv->child_count; i++) {
+        inode_t *hidden = NULL;
+
+        if (i != child)
+            all = !afr_anon_inode_create(this, i, &hidden) && hidden &&
+                  afr_selfheal_has_entries(this, i, hidden) == 1;
+        if (hidden)
+            inode_unref(hidden);
+    }
+    return all;
+}
+
+/* Visits all that is below a folder, until `visit` returns other than 0. */
+static int
+afr_walk_below(afr_walk_t *walk, uuid_t gfid,
+               int (*visit)(xlator_t *, gf_dirent_t *, loc_t *, void *))
+{
+    afr_private_t *priv = walk->this->private;
+    inode_t *inode = inode_new(walk->this->itable);
+    struct iatt type = {.ia_type = IA_IFDIR};
+    loc_t folder = {0};
+    int ret = -ENOMEM;
+
+    gf_uuid_copy(type.ia_gfid, gfid);
+    gf_uuid_copy(folder.gfid, gfid);
+    if (inode) { /* entries can only be linked to a linked folder */
+        folder.inode = inode_link(inode, NULL, NULL, &type);
+        inode_unref(inode);
+    }
+    if (folder.inode)
+        ret = syncop_ftw(priv->children[walk->child], &folder,
+                         GF_CLIENT_PID_SELF_HEALD, walk, visit);
+    loc_wipe(&folder);
+    return ret;
+}
+
+static int
+afr_recover_if_last(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
+                    void *data)
+{
+    afr_walk_t *walk = data;
+    loc_t file = {.inode = entry->inode};
+    loc_t name = {.parent = parent->inode, .name = entry->d_name};
+    int ret = 0;
+
+    gf_uuid_copy(file.gfid, entry->d_stat.ia_gfid);
+    gf_uuid_copy(name.pargfid, parent->gfid);
+    if (file.inode && !gf_uuid_is_null(file.gfid))
+        ret = afr_is_hidden_elsewhere(walk->this, walk->child, &file);
+    return ret == 1 ? afr_recover_name(walk->frame, walk->child, &name,
+                                       file.gfid, walk->folder)
+                    : ret;
+}
+
+/* Takes the last names out of a folder that another copy has removed. In an
+ * ordinary heal the source hides nothing, which spares the walk. */
+static int
+afr_recover_last_names(call_frame_t *frame, int child, loc_t *name,
+                       loc_t *folder)
+{
+    afr_walk_t walk = {frame->this, child, frame, name};
+
+    if (!afr_is_missing_elsewhere(frame->this, child, folder) ||
+        !afr_others_hide_entries(frame->this, child))
+        return 0;
+    return afr_walk_below(&walk, folder->gfid, afr_recover_if_last);
 }
 
 /* Takes a stale name from the copy `child` by calling `hide`, unless it is the
@@ -120,6 +251,10 @@ afr_selfheal_hide_unless_last(xlator_t *this, int child, loc_t *name,
     afr_private_t *priv = this->private;
     unsigned char *locked = alloca0(priv->child_count);
     loc_t file = {.inode = afr_inode_find(this, stale->ia_gfid)};
+    inode_t *root = this->itable->root;
+    gf_boolean_t is_folder = IA_ISDIR(stale->ia_type);
+    off_t start = is_folder ? 0 : stale->ia_gfid[0];
+    size_t length = is_folder ? 0 : 1;
     int ret = ENOMEM;
     call_frame_t *frame = afr_frame_create(this, &ret);
     char domain[] = "afr.last-name";
@@ -127,17 +262,44 @@ afr_selfheal_hide_unless_last(xlator_t *this, int child, loc_t *name,
     gf_uuid_copy(file.gfid, stale->ia_gfid);
     ret = -ENOMEM;
     if (frame && file.inode) {
-        /* Two heals could each count on the name that the other one hides. */
-        afr_selfheal_inodelk(frame, this, file.inode, domain, 0, 0, locked);
+        /* Two heals could each count on the name that the other one hides. A
+         * file locks one byte, and a folder all: it may hold any file. */
+        afr_selfheal_inodelk(frame, this, root, domain, start, length, locked);
         ret = afr_is_hidden_elsewhere(this, child, &file);
+        if (ret == 0 && is_folder)
+            ret = afr_recover_last_names(frame, child, name, &file);
         if (ret == 1)
             ret = afr_keep_last_name(frame, child, name, file.gfid);
         else if (ret == 0)
             ret = hide(this, child, name, stale);
-        afr_selfheal_uninodelk(frame, this, file.inode, domain, 0, 0, locked);
+        afr_selfheal_uninodelk(frame, this, root, domain, start, length,
+                               locked);
     }
     loc_wipe(&file);
     if (frame)
         AFR_STACK_DESTROY(frame);
     return ret;
+}
+
+static int
+afr_stop_if_moved(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
+                  void *data)
+{
+    afr_walk_t *walk = data;
+    loc_t file = {.inode = entry->inode};
+
+    gf_uuid_copy(file.gfid, entry->d_stat.ia_gfid);
+    return file.inode && !gf_uuid_is_null(file.gfid) &&
+           (IA_ISDIR(entry->d_stat.ia_type) || entry->d_stat.ia_nlink == 1) &&
+           !afr_is_missing_elsewhere(walk->this, walk->child, &file);
+}
+
+/* Whether a hidden folder of `child` may hold its only name of a file that all
+ * other copies have. Without it, a heal from this copy would delete theirs. */
+gf_boolean_t
+afr_selfheal_holds_moved_files(xlator_t *this, int child, inode_t *inode)
+{
+    afr_walk_t walk = {.this = this, .child = child};
+
+    return afr_walk_below(&walk, inode->gfid, afr_stop_if_moved) != 0;
 }
