@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 import uuid
 from typing import Final
+
+from gluster_sidecar.common.system.long_paths import is_long, shortened
 
 GFID: Final = "trusted.gfid"
 MARK: Final = "trusted.afr."
@@ -31,7 +34,8 @@ def is_internal(path: str) -> bool:
 def gfid_at(place: str) -> str:
     """Returns the GFID of the entry at a path on the disk; empty if it has none."""
     try:
-        return str(uuid.UUID(bytes=os.getxattr(place, GFID, follow_symlinks=False)))
+        with shortened(place) as short:
+            return str(uuid.UUID(bytes=os.getxattr(short, GFID, follow_symlinks=False)))
     except (OSError, ValueError):
         return ""
 
@@ -43,6 +47,21 @@ def handle_of(brick: str, gfid: str) -> str:
 def leads_to_a_directory(handle: str) -> bool:
     """Whether the handle is a directory's: a link through its parent's handle, unlike a user's symlink."""
     return os.path.islink(handle) and _OF_A_DIRECTORY.match(os.readlink(handle)) is not None
+
+
+def folder_behind(handle: str) -> str:
+    """Returns the path on the disk to which a directory's handle leads, at any depth. Raises OSError.
+
+    Each level is a link, of which the kernel follows only 40.
+    """
+    names = dict[str, str]()
+    while leads_to_a_directory(handle):
+        if handle in names:
+            raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), handle)
+        parent, names[handle] = os.path.split(os.readlink(handle))
+        handle = os.path.normpath(f"{os.path.dirname(handle)}/{parent}")
+    place = os.path.normpath(os.path.join(handle, *reversed(names.values())))
+    return place if is_long(place) else os.path.realpath(place)
 
 
 def path_of(brick: str, gfid: str) -> str:

@@ -18,8 +18,9 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from gluster_sidecar.common.system.brick_folders import never_ran
+from gluster_sidecar.common.system.long_paths import shortened
 
-from .gfid import GFID, MARK, handle_of, leads_to_a_directory
+from .gfid import GFID, MARK, folder_behind, handle_of, leads_to_a_directory
 
 DIRTY: Final = "trusted.afr.dirty"
 """Marks an operation that is in flight, or was at a power cut. It blames no copy."""
@@ -44,7 +45,13 @@ def attributes(path: str) -> dict[str, bytes]:
     """
     names = os.listxattr(path, follow_symlinks=False)
     if follow := GFID not in names:
-        names = os.listxattr(path)
+        try:
+            names = os.listxattr(path)
+        except OSError as error:
+            if error.errno != errno.ELOOP or not leads_to_a_directory(path):
+                raise
+            with shortened(folder_behind(path)) as folder:
+                return attributes(folder)
     marks = [name for name in names if name.startswith(MARK) and name != DIRTY]
     return {name: os.getxattr(path, name, follow_symlinks=follow) for name in marks}
 

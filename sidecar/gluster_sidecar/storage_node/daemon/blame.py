@@ -17,6 +17,7 @@ from typing import Final
 
 from gluster_sidecar.common.gluster.gfid import GFID, MARK
 from gluster_sidecar.common.gluster.pending_index import INDEX
+from gluster_sidecar.common.system.long_paths import shortened
 from gluster_sidecar.errors import ActionError
 
 from .glusterd_files import clients
@@ -36,9 +37,10 @@ def blame(brick: str, path: str, lacks: Counters, names: Sequence[str]) -> None:
 
     Sets the marks first, because the heal daemon drops an unmarked entry from the index. Raises OSError.
     """
-    for name in names:
-        _mark(f"{brick}{path}", MARK + name, lacks)
-    _list(brick, path)
+    with shortened(f"{brick}{path}") as entry:
+        for name in names:
+            _mark(entry, MARK + name, lacks)
+        _list(brick, entry)
 
 
 def as_doubt(operations: Counters) -> Counters:
@@ -53,10 +55,10 @@ def _mark(entry: str, mark: str, operations: Counters) -> None:
         os.setxattr(entry, mark, COUNTERS.pack(*after), follow_symlinks=False)
 
 
-def _list(brick: str, path: str) -> None:
+def _list(brick: str, entry: str) -> None:
     index = Path(brick, INDEX)
     index.mkdir(parents=True, exist_ok=True)
-    listed = index / str(uuid.UUID(bytes=os.getxattr(f"{brick}{path}", GFID, follow_symlinks=False)))
+    listed = index / str(uuid.UUID(bytes=os.getxattr(entry, GFID, follow_symlinks=False)))
     # Entries are hard links, as the brick makes them. They share 256 files, because ext4 allows 65,000 links
     # to one. The brick deletes such a file whenever it has no links.
     base = index / f"{index.name}-{uuid.UUID(listed.name[:2].ljust(32, 'f'))}"

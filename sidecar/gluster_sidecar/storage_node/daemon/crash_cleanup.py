@@ -20,6 +20,7 @@ from gluster_sidecar.common.gluster.file_times import volume_ctime
 from gluster_sidecar.common.gluster.gfid import gfid_at
 from gluster_sidecar.common.gluster.pending_index import scan
 from gluster_sidecar.common.system.brick_folders import bricks_at
+from gluster_sidecar.common.system.long_paths import shortened
 
 from .dirty_marking import MARGIN_SECONDS, changed_at, changed_since
 
@@ -34,14 +35,13 @@ def remove_half_made(disk: Path, since: float) -> int:
         for brick in bricks_at(os.path.realpath(disk)):
             # The latest change may precede this disk's last sync, and still follow that of another copy.
             for path, _ in list(changed_since(brick, since - MARGIN_SECONDS)):
-                place = brick + path
-                with contextlib.suppress(FileNotFoundError):
+                with contextlib.suppress(FileNotFoundError), shortened(brick + path) as place:
                     on_disk = changed_at(os.lstat(place))
                     latest_on_disk = max(latest_on_disk, on_disk)
                     if stamp := volume_ctime(place):
                         times.append((stamp, on_disk))
                     if path and on_disk >= since and not gfid_at(place) and _remove(place):
-                        log.warning("removing %s, which the power cut left half created", place)
+                        log.warning("removing %s, which the power cut left half created", brick + path)
     # Without `features.ctime`, the volume has no times.
     return int(1000 * (_latest_stamp(times) if times else latest_on_disk))
 

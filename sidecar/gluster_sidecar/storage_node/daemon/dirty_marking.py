@@ -21,8 +21,15 @@ from pathlib import Path
 from typing import Final
 
 from gluster_sidecar.codec import decode
-from gluster_sidecar.common.gluster.gfid import gfid_at, handle_of, is_internal, leads_to_a_directory
+from gluster_sidecar.common.gluster.gfid import (
+    folder_behind,
+    gfid_at,
+    handle_of,
+    is_internal,
+    leads_to_a_directory,
+)
 from gluster_sidecar.common.model import Marking, Standing
+from gluster_sidecar.common.system.long_paths import shortened
 from gluster_sidecar.common.system.run_files import MARK_FILE, MARKED_FILE, SKEW_FILE, put
 from gluster_sidecar.contract import Marked, format_marked, parse_marked
 from gluster_sidecar.errors import SidecarError
@@ -187,19 +194,20 @@ def _behind(brick: str, handle: str) -> Iterator[Entry]:
     """
     with _unless_unreachable(handle):
         # A user's symlink can look like a folder's handle, but has a GFID of its own.
-        place = os.path.realpath(handle) if leads_to_a_directory(handle) and not gfid_at(handle) else handle
+        place = folder_behind(handle) if leads_to_a_directory(handle) and not gfid_at(handle) else handle
         path = place.removeprefix(brick)
         if gfid_at(place) != os.path.basename(handle):
             if place != handle:
                 raise IncompleteError(f"the handle {handle} does not lead to its folder")
         elif f"{place}/".startswith(f"{brick}/"):
-            seen = os.lstat(place)
+            with shortened(place) as short:
+                seen = os.lstat(short)
             if seen.st_nlink > 1 if place == handle else not is_internal(path):
                 yield path, seen
 
 
 def _entries(folder: str) -> Iterator[Entry]:
-    with _unless_unreachable(folder), os.scandir(folder) as entries:
+    with _unless_unreachable(folder), shortened(folder) as short, os.scandir(short) as entries:
         for entry in entries:
             with _unless_unreachable(entry.path):
                 yield entry.name, entry.stat(follow_symlinks=False)
@@ -212,7 +220,7 @@ def _unless_unreachable(path: str) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        if error.errno in (errno.ENAMETOOLONG, errno.ELOOP, errno.EPERM):
+        if error.errno in (errno.ELOOP, errno.EPERM):
             log.error("%.200r is not compared after the power cut: %s", path, error.strerror)
         elif error.errno not in (errno.ENOENT, errno.ENOTDIR, errno.ENODATA):
             raise
