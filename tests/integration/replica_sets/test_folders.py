@@ -1,6 +1,6 @@
 """A folder is on every replica set, and keeps its mode and its owner whatever one of them misses.
 
-On 11.1-6 the first two tests fail without patches/dht-folder-attributes.patch, the last without
+On 11.1-6 the first two tests fail without patches/dht-folder-attributes.patch, the one of a rename without
 posix-renamed-folders.patch.
 """
 
@@ -10,11 +10,13 @@ import os
 import re
 import subprocess
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import pytest
 
-from tests.integration.bare import bare, become_peers, bricks_away, mount, start_volume
+from tests.integration.bare import bare, become_peers, bricks_away, mount, remount, start_volume
+from tests.integration.commands import wait_for
 from tests.integration.pool import Pool
 from tests.simulation.pool import host
 
@@ -26,6 +28,7 @@ PARENTS = "p0 p1 p2 p3 p4"
 FOLDERS = " ".join(f"p{number % 5}/d{number}" for number in range(60))
 """A folder's layout across the sets is random, and the bug hit one folder in four."""
 OWNED = ["750 1000:1000"] * 60
+REMOVAL = ("volume", "remove-brick", "data", *(f"{host(node)}:/data/b" for node in NODES))
 
 
 @pytest.fixture(scope="module")
@@ -99,3 +102,39 @@ def test_a_folder_whose_rename_was_cut_off_has_all_its_files(pool: Pool, first: 
         assert pool.shell(CLIENT, f"ls {whole}/{first}") == f"{first}\n"
     finally:
         pool.shell(CLIENT, f"umount {whole}")
+
+
+@pytest.fixture(scope="module")
+def leaving(pool: Pool) -> Iterator[int]:
+    """Begins to remove the second set, so that no folder gives it new names. Yields an open folder."""
+    pool.gluster(1, *REMOVAL, "start")
+    status = f"gluster --mode=script {' '.join(REMOVAL)} status || true"
+    wait_for("all layouts are new", lambda: pool.shell(1, status).count("completed") == len(NODES))
+    remount(pool, CLIENT, bricks=4)
+    yield (folder := os.open(pool.files(CLIENT) / "m", os.O_RDONLY))
+    os.close(folder)
+
+
+def test_the_fsync_of_a_folder_needs_a_leaving_set(pool: Pool, leaving: int) -> None:
+    with bricks_away(pool, CLIENT, NODES, "b"), pytest.raises(OSError, match="not connected"):
+        os.fsync(leaving)
+
+
+def test_a_new_name_needs_a_leaving_set(pool: Pool, leaving: int) -> None:
+    """A client cannot know whether that set still has a file of that name."""
+    with bricks_away(pool, CLIENT, NODES, "b"), pytest.raises(OSError, match="not connected"):
+        os.close(os.open("unknown", os.O_CREAT, dir_fd=leaving))
+
+
+def test_neither_fails_while_the_leaving_set_ends(pool: Pool, leaving: int) -> None:
+    def has_ended() -> bool:
+        os.close(os.open("passing", os.O_CREAT, dir_fd=leaving))
+        os.unlink("passing", dir_fd=leaving)
+        os.fsync(leaving)
+        return not pool.shell(1, "pgrep -f '^[^ ]*glusterfsd .*--brick-name /data/b ' || true")
+
+    with ThreadPoolExecutor() as beside:
+        commit = beside.submit(pool.gluster, 1, *REMOVAL, "commit")
+        wait_for("its bricks have ended", lambda: has_ended() and commit.done())
+        commit.result()
+    assert has_ended()
