@@ -140,3 +140,21 @@ def test_the_daemon_seals_a_new_file_by_itself(volume):
     volume.write("new")
     volume.heal()  # the client may not yet be back on a brick that an earlier test has restarted
     wait_for("it is sealed", lambda: all(volume.seal(node, "new") for node in volume.copies))
+
+
+@thorough
+def test_damage_that_a_write_runs_into_is_set_aside_and_reported(volume):
+    """The write fails on the bad copy, so an ordinary heal repairs that."""
+    wanted = b"new" + volume.sealed("beside")[3:]
+    volume.pool.gluster(1, "volume", "heal", "data", "disable")
+    try:
+        wrong = volume.rot(1, "beside", 100)
+        with volume.path("beside").open("r+b", buffering=0) as file:
+            file.write(b"new")
+            os.fsync(file.fileno())
+        wait_for("it is examined", lambda: volume.state(1, "beside") not in (None, State.NEW))
+    finally:
+        volume.pool.gluster(1, "volume", "heal", "data", "enable")
+    assert volume.set_aside("beside") == [wrong]
+    volume.await_repair(1, "beside")
+    assert set(volume.versions("beside")) == {wanted}

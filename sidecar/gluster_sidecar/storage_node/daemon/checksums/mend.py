@@ -55,6 +55,15 @@ class Mender:
             os.fdatasync(descriptor)
         return is_whole
 
+    def is_damaged(self) -> bool:
+        """Whether a block fails a checksum that no write has dropped."""
+        if (sealed := self._trusted_seal()) is None:
+            return False
+        with opened(handle_of(self.store.brick, self.file.gfid), os.O_RDONLY | os.O_NOFOLLOW) as descriptor:
+            return any(
+                not _matches(descriptor, block) and self._is_sealed(block) for block in self._blocks(sealed)
+            )
+
     def _trusted_seal(self) -> Seal | None:
         """As the brick judges it, but never for a file without the volume's times: a write here would
         change the mtime that pods see."""

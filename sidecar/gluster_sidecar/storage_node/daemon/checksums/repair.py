@@ -121,12 +121,23 @@ class Repairer:
             nonlocal finding
             finding = self._set_aside(file, finding)
 
+        mender = Mender(self.store, file, self.partners)
         try:
-            is_whole = Mender(self.store, file, self.partners).mend(set_aside)
+            is_whole = mender.mend(set_aside)
+            if not (is_whole or finding.is_set_aside) and self._awaits_heal(file) and mender.is_damaged():
+                set_aside()
         except OSError as error:
             log.warning("%r cannot be mended: %s", path_of(self.store.brick, file.gfid), error)
             return finding
         return _solved(finding) if is_whole else finding
+
+    def _awaits_heal(self, file: LocalFile) -> bool:
+        """Whether another copy blames this one, as after a write that has failed on the damage."""
+        for partner in self.partners:
+            with suppress(OSError), partner.open(file.gfid) as copy:
+                if files.is_marked(copy, [MARK + self.own_name]):
+                    return True
+        return False
 
     def _repair(self, file: LocalFile, finding: Finding) -> Finding:
         finding, brick = self._set_aside(file, finding), self.store.brick
