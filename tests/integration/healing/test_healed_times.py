@@ -37,15 +37,24 @@ def test_times_that_are_set_during_a_heal_stay(tmp_path, create, fill, contents)
         assert (pool.files(CLIENTS[1]) / "m/entry").stat().st_mtime == 2000
 
 
-def test_a_folder_keeps_the_time_of_a_file_that_it_gets_while_its_mode_is_healed(tmp_path):
-    with shared_volume(tmp_path, "1x3", slow_disk("removexattr", 4)) as pool:
+STEPS = {
+    "removexattr": lambda sink: sink.stat().st_mode & 0o777 == 0o700,
+    "setattr": lambda sink: "user.new" in os.listxattr(sink),
+}
+"""A step of the heal before and after it reads the times, and how to see that the heal has come to it."""
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_a_folder_keeps_the_time_of_a_file_that_it_gets_while_its_mode_is_healed(tmp_path, step):
+    with shared_volume(tmp_path, "1x3", slow_disk(step, 4)) as pool:
         sink, source = (pool.files(node) / "data/brick/folder" for node in (SINK, 2))
         pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
         (folder := pool.files(CLIENT) / "m/folder").mkdir()
         with bricks_away(pool, CLIENT, (SINK,), "brick"):
             folder.chmod(0o700)
+            os.setxattr(folder, "user.new", b"1")
         pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
-        wait_for("the heal has begun", lambda: sink.stat().st_mode & 0o777 == 0o700)
+        wait_for("the heal has begun", lambda: STEPS[step](sink))
         (folder / "new").touch()
         expected = os.getxattr(source, TIMES)
         heal(pool, *NODES)
