@@ -190,13 +190,13 @@ def test_a_write_does_not_succeed_as_part_of_one_that_fails(pool):
         filler, direct = opened(application), opened(application, flags=os.O_RDWR | os.O_DIRECT)
         application.call("ftruncate", filler, 16 << 20)
         with full_disks(pool):
-            application.each([("pwrite", filler, "f" * 600_000, offset) for offset in (4 << 20, 8 << 20)])
+            application.each([("pwrite", filler, "f" * 600_000, mib << 20) for mib in (4, 6, 8, 10)])
             written = application.write_at_once(direct, "x" * PAGE, [*range(0, 64 * PAGE, PAGE)])
         application.call("fsync", direct)
         contents = application.read("table")
     finally:
         application.stop()
-    assert contents.count("f") == 1_200_000
+    assert contents.count("f") == 2_400_000
     assert [offset for offset in written if contents[offset] != "x"] == []
 
 
