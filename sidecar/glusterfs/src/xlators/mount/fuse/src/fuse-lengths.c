@@ -114,6 +114,20 @@ fuse_raise_pinned_length(fuse_state_t *state)
     }
 }
 
+/* The kernel may ignore a shorter length, unless a SETATTR brings it. A later
+ * answer that nothing has overtaken ends that doubt. */
+static void
+fuse_note_shrink(fuse_state_t *state, fuse_node_t *node, uint64_t length)
+{
+    if (length < node->i_size && node->readers) {
+        node->former_size = max(node->former_size, node->i_size);
+        node->shrink_time = gf_now_ns();
+    }
+    if (state->finh->opcode == FUSE_SETATTR ||
+        state->began > max(node->shrink_time, node->touch_time))
+        node->shrink_time = 0;
+}
+
 /* The request's answer has this length in its attributes. */
 void
 fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
@@ -124,8 +138,7 @@ fuse_length_told(fuse_state_t *state, fuse_node_t *node, uint64_t length)
                               length >= node->i_size;
     if (length > node->i_size)
         node->growth.time = gf_now_ns();
-    else if (length < node->i_size && node->readers)
-        node->former_size = max(node->former_size, node->i_size);
+    fuse_note_shrink(state, node, length);
     node->i_size = length;
     node->growth.length = 0;
     fuse_node_save_size(node);

@@ -155,7 +155,8 @@ typedef struct fuse_node {
     uint64_t short_read_end;
     uint64_t touch_time;  /* when the kernel's attributes were last touched */
     uint64_t tell_time;   /* of an answer that may yet touch them */
-    uint64_t former_size; /* that the kernel has until then, if it is larger */
+    uint64_t former_size; /* that the kernel may still have, if it is larger */
+    uint64_t shrink_time; /* of a shorter length that it may have ignored */
 
     /* -- fuse-readers.c */
     struct {

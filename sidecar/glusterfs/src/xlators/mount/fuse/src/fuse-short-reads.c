@@ -20,6 +20,12 @@
 /* For a lower READ that the kernel is about to repeat, and that would fail. */
 #define READ_DELAY (10 * MILLISECOND)
 
+static uint64_t
+fuse_most_length(fuse_node_t *node)
+{
+    return max(fuse_least_length(node), node->former_size);
+}
+
 /* For a READ, or a SETATTR that sets the length. */
 void
 fuse_list_read(fuse_state_t *state)
@@ -27,7 +33,7 @@ fuse_list_read(fuse_state_t *state)
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
     {
         list_add(&state->reads, &node->reads);
-        state->known_length = max(fuse_least_length(node), node->former_size);
+        state->known_length = fuse_most_length(node);
         /* Only direct I/O names its owner. */
         node->was_read |= state->finh->opcode == FUSE_READ && !state->lk_owner;
     }
@@ -69,7 +75,7 @@ static gf_boolean_t
 fuse_shortens(fuse_state_t *state, fuse_node_t *node)
 {
     return state->off + state->found.iov_len <
-           min(state->known_length, fuse_least_length(node));
+           min(state->known_length, fuse_most_length(node));
 }
 
 static void
@@ -93,7 +99,7 @@ fuse_answer_short_read(fuse_state_t *state)
         /* Those answers are applied by now, but nobody knows since when. */
         if (node->tell_time && node->tell_time < now) {
             node->tell_time = 0;
-            node->former_size = 0;
+            node->former_size = node->shrink_time ? node->former_size : 0;
             node->touch_time = gf_now_ns();
         }
         if (!fuse_shortens(state, node)) {
@@ -111,6 +117,7 @@ fuse_answer_short_read(fuse_state_t *state)
         node->touch_time = gf_now_ns();
         node->has_shrunk = _gf_true;
         node->short_read_end = state->off + state->found.iov_len;
+        node->former_size = min(node->former_size, node->short_read_end);
         id = 0;
     }
     if (is_refused)
