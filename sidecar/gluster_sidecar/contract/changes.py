@@ -6,11 +6,16 @@ from typing import Final
 
 from .claims import SetAside as SetAside
 from .claims import is_provisioned
+from .objects import DOMAIN
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.changes")
 MAINTENANCE: Final = "gluster-maintenance"
 """Names a PVC of the whole volume, and the PodTemplate of the Jobs that mount it."""
 ASIDE_PREFIX: Final = "pvc-aside-"
+LOCK_LABEL: Final = f"{DOMAIN}/changes"
+"""On the Job of an operation and on its pod: the storage's namespace."""
+FOLDERS: Final = f"{DOMAIN}/folders"
+"""An annotation beside that label: the folders that it may change, as JSON."""
 
 
 def overlap(first: str, second: str) -> bool:

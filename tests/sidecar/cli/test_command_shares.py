@@ -7,7 +7,6 @@ from unittest.mock import Mock
 import pytest
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands import imports
-from gluster_sidecar.cli.commands.change.writers import bound_claims, writers
 from gluster_sidecar.cli.commands.claims import changes
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.kube.access import Unavailable
@@ -15,6 +14,7 @@ from gluster_sidecar.contract import WITHDRAWN_ANNOTATION
 from gluster_sidecar.contract.claims import Entry, SetAside, State, directory
 from gluster_sidecar.csi.controller.report import samples
 from gluster_sidecar.operations.imports import Measured
+from gluster_sidecar.operations.jobs.writers import bound_claims, writers
 
 from tests.integration.claims.provisioned import MIB, controller
 from tests.sidecar.csi.claims.namespaces import CONSENT, OWNER, READER, WRITER, Namespaces

@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 from typing import Final
 
-from gluster_sidecar.cli import common, remote
+from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.system.atomic import atomic_write
@@ -15,6 +15,7 @@ from gluster_sidecar.contract.amounts import count
 from gluster_sidecar.contract.encryption import CERTIFICATE_DAYS, ENCRYPTION_FOLDER, Stage
 from gluster_sidecar.contract.tools import ISSUE, Issued
 from gluster_sidecar.storage_node.status.overview import status
+from gluster_sidecar.storage_node.tools import remote
 
 DAYS: Final = 30
 SECONDS: Final = 30

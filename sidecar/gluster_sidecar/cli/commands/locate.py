@@ -19,8 +19,7 @@ from gluster_sidecar.common.kube.parse.client_pods import client_pod
 from gluster_sidecar.contract import CLIENT, CLIENT_CONTAINER, CLIENT_FOLDER
 from gluster_sidecar.contract.claims import CLIENT_SUFFIX, is_provisioned
 from gluster_sidecar.contract.tools import TOGETHER
-
-from .lookup import VOLUMES
+from gluster_sidecar.operations.lookup import VOLUMES
 
 PATH: Final = "NAMESPACE/PVC[/PATH]|/PATH"
 ATTRIBUTE: Final = "trusted.glusterfs.pathinfo"

@@ -10,10 +10,9 @@ from gluster_sidecar.codec import encode
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.changes import COMMAND, MAINTENANCE
+from gluster_sidecar.operations.jobs.runner import KEPT_SECONDS
+from gluster_sidecar.operations.lookup import find
 from gluster_sidecar.operations.orders import Order, Terms
-
-from .job_runner import KEPT_SECONDS
-from .lookup import find
 
 START_SECONDS: Final = 150.0
 """The kubelet tries a mount for two minutes."""

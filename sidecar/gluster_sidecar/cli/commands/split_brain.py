@@ -17,7 +17,6 @@ from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.common import UNKNOWN, Subparsers, UsageError, print_lines
-from gluster_sidecar.cli.remote import any_pod, gluster, path_on_disk, run_tool
 from gluster_sidecar.common.gluster.xml import split_brain_entries
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DATA_CONTAINER
@@ -29,6 +28,7 @@ from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.phrases import unknown_volume
 from gluster_sidecar.storage_node.status.summary import place
 from gluster_sidecar.storage_node.status.view import Copy, Set, View
+from gluster_sidecar.storage_node.tools.remote import any_pod, gluster, path_on_disk, run_tool
 from gluster_sidecar.storage_node.tools.versions import COPY_SECONDS, Version, VersionsResponse
 
 from .locate import PATH, resolve

@@ -5,7 +5,6 @@ import time
 from copy import deepcopy
 
 import pytest
-from gluster_sidecar.cli.commands.job_runner import JobFailed
 from gluster_sidecar.common.formats.recovery import Phase
 from gluster_sidecar.contract import (
     BACKUP,
@@ -17,6 +16,7 @@ from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import RUNS, Backup, Description
+from gluster_sidecar.operations.jobs.runner import JobFailed
 
 from tests.sidecar.operations.recovery.site import GIB, now
 

@@ -5,11 +5,11 @@ from unittest.mock import Mock
 
 import pytest
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
-from gluster_sidecar.cli.commands.job_runner import JobFailed
 from gluster_sidecar.contract import BACKUP, JOBS_ANNOTATION, START_SECONDS_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.backup import Outcome, Report
 from gluster_sidecar.contract.scrub import SCRUB
 from gluster_sidecar.contract.settings import Settings
+from gluster_sidecar.operations.jobs.runner import JobFailed
 from gluster_sidecar.storage_node.controller.job_watcher import JobWatcher
 from gluster_sidecar.storage_node.status.objects import Objects
 from gluster_sidecar.storage_node.status.overview import status

@@ -14,14 +14,14 @@ from urllib.parse import quote
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
-from gluster_sidecar.cli.commands.change.writers import bound_claims
-from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
-from gluster_sidecar.cli.commands.lookup import new_title, table
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.amounts import count, first_few, size
 from gluster_sidecar.contract.backup import NO_INSTANT, Verb
 from gluster_sidecar.operations.backup.catalog import Backup, Listed
+from gluster_sidecar.operations.jobs.runner import JobFailed, exit_code
+from gluster_sidecar.operations.jobs.writers import bound_claims
+from gluster_sidecar.operations.lookup import new_title, table
 from gluster_sidecar.storage_node.status.json_output import plain
 
 from .claims import Targets

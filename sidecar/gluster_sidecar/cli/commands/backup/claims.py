@@ -8,8 +8,6 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
-from gluster_sidecar.cli.commands.job_runner import warning
-from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.kube.parse.claims import claims
@@ -26,6 +24,8 @@ from gluster_sidecar.csi import shares
 from gluster_sidecar.csi.claims.meter import NAME_BYTES
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import Backup, Description
+from gluster_sidecar.operations.jobs.runner import warning
+from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find
 
 BIND_SECONDS: Final = 120.0
 """How long the next PVC may take to be bound."""

@@ -8,8 +8,6 @@ import sys
 from collections.abc import Callable, Sequence
 
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner
-from gluster_sidecar.cli.commands.job_runner import KEPT_SECONDS, JobRunner
-from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.commands.maintenance_jobs import argument
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
@@ -17,6 +15,8 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import BACKUP
 from gluster_sidecar.contract.backup import COMMAND, MOUNT_POINT, Verb
 from gluster_sidecar.operations.backup.catalog import Listed
+from gluster_sidecar.operations.jobs.runner import KEPT_SECONDS, JobRunner
+from gluster_sidecar.operations.lookup import find
 from gluster_sidecar.operations.orders import Terms
 from gluster_sidecar.storage_node.report import printable
 

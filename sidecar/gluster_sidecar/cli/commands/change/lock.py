@@ -17,14 +17,10 @@ from typing import Final, NamedTuple
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.kube.parse.jobs import has_finished
-from gluster_sidecar.contract import DOMAIN
-from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.contract.changes import FOLDERS, LOCK_LABEL, overlap
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 
-LABEL: Final = f"{DOMAIN}/changes"
-"""On such a Job and its pod: the storage's namespace."""
-FOLDERS: Final = f"{DOMAIN}/folders"
 RESERVED_SECONDS: Final = 45
 """Kubernetes then ends a Job that its command has not started."""
 PAUSE_SECONDS: Final = 0.5
@@ -73,7 +69,7 @@ class ChangeLock:
         job, name = deepcopy(job), job["metadata"]["name"]
         job["spec"] |= {"parallelism": 0, "completions": 1, "activeDeadlineSeconds": RESERVED_SECONDS}
         for metadata in (job["metadata"], job["spec"]["template"]["metadata"]):
-            metadata["labels"] = {**metadata["labels"], LABEL: self.storage.namespace}
+            metadata["labels"] = {**metadata["labels"], LOCK_LABEL: self.storage.namespace}
             metadata["annotations"] = {
                 **metadata.get("annotations", {}),
                 FOLDERS: json.dumps([*self.folders]),
@@ -121,7 +117,7 @@ class ChangeLock:
                 yield Rival(namespace, name, not (is_stopping or spec.get("activeDeadlineSeconds")))
 
     def _concerned(self, path: str) -> list[Object]:
-        items = self.storage.get(path, {"labelSelector": f"{LABEL}={self.storage.namespace}"})["items"]
+        items = self.storage.get(path, {"labelSelector": f"{LOCK_LABEL}={self.storage.namespace}"})["items"]
         return [
             item
             for item in items

@@ -9,18 +9,18 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.job_runner import JobFailed, JobNotStarted, JobRunner
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract import RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.operations.jobs.marker import Marker
+from gluster_sidecar.operations.jobs.runner import JobFailed, JobNotStarted, JobRunner
+from gluster_sidecar.operations.jobs.writers import bound_claims, writers
 from gluster_sidecar.operations.orders import Outcome, Terms, in_use
 
 from .lock import ChangeLock
-from .marker import Marker
-from .writers import bound_claims, writers
 
 
 def add_flags(parser: argparse.ArgumentParser) -> None:

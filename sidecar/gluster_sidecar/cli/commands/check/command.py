@@ -12,11 +12,11 @@ from functools import partial
 from typing import Final
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.job_runner import INTERRUPTED
-from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.common.kube.access import Kubectl, Unavailable
 from gluster_sidecar.contract import CLIENT
+from gluster_sidecar.operations.jobs.runner import INTERRUPTED
+from gluster_sidecar.operations.lookup import find
 from gluster_sidecar.storage_node.status.json_output import plain
 from gluster_sidecar.storage_node.status.reader import Reader
 

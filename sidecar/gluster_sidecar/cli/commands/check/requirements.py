@@ -6,13 +6,13 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Kubectl, Unavailable
 from gluster_sidecar.contract import DOMAIN, admission
 from gluster_sidecar.contract.amounts import count, first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.kubelet import EVICTION_PERCENT
+from gluster_sidecar.operations.lookup import find
 
 from .nodes import KubeNode
 from .results import NAMED_NODES, Result, failed, not_checked, passed

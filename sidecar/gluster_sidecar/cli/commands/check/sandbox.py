@@ -15,14 +15,14 @@ from contextlib import suppress
 from http import HTTPStatus
 from typing import Final, TypeVar
 
-from gluster_sidecar.cli.commands.job_runner import warning
-from gluster_sidecar.cli.commands.lookup import VOLUMES, find
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Kubectl, Unavailable
 from gluster_sidecar.contract import BACKUP_ANNOTATION
 from gluster_sidecar.contract.amounts import first_few
 from gluster_sidecar.contract.claims import SNAPSHOTS_API
 from gluster_sidecar.contract.jobs import POD_ANNOTATIONS, POD_LABELS
+from gluster_sidecar.operations.jobs.runner import warning
+from gluster_sidecar.operations.lookup import VOLUMES, find
 
 from .manifests import LABEL, owner_pod
 from .results import Result, failed, passed

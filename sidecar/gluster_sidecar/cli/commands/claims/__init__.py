@@ -11,8 +11,6 @@ from typing import Final
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.change.runner import Consent, add_flags
-from gluster_sidecar.cli.commands.job_runner import exit_code
-from gluster_sidecar.cli.commands.lookup import table, wrong_namespace_error
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.amounts import first_few, size
@@ -23,6 +21,8 @@ from gluster_sidecar.contract.claims import (
     State,
 )
 from gluster_sidecar.errors import SidecarError
+from gluster_sidecar.operations.jobs.runner import exit_code
+from gluster_sidecar.operations.lookup import table, wrong_namespace_error
 from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.status import set_aside
 from gluster_sidecar.storage_node.status.claims import Listed, listed, summary, without_source

@@ -9,12 +9,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.change.marker import Marker
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
 from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
-from gluster_sidecar.cli.commands.change.writers import bound_claims
-from gluster_sidecar.cli.commands.job_runner import JobFailed, TidyJobRunner
-from gluster_sidecar.cli.commands.lookup import find
 from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.common.kube import Object
@@ -25,6 +21,10 @@ from gluster_sidecar.contract.amounts import first_few, size
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, Entry, SetAside, directory
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import title_of
+from gluster_sidecar.operations.jobs.marker import Marker
+from gluster_sidecar.operations.jobs.runner import JobFailed, TidyJobRunner
+from gluster_sidecar.operations.jobs.writers import bound_claims
+from gluster_sidecar.operations.lookup import find
 from gluster_sidecar.operations.orders import Order, Terms, Verb
 from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.status.reader import Reader

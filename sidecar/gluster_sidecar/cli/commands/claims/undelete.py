@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from typing import Any, Final
 
-from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_title
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
@@ -18,6 +17,7 @@ from gluster_sidecar.contract.claims import (
     Restored,
     view_name,
 )
+from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find, new_title
 
 SECONDS: Final = 60.0
 

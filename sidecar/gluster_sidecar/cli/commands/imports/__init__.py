@@ -11,9 +11,6 @@ from gluster_sidecar.cli.commands.backup import JOB_CODES
 from gluster_sidecar.cli.commands.backup.claims import Targets
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
 from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
-from gluster_sidecar.cli.commands.change.writers import bound_claims
-from gluster_sidecar.cli.commands.job_runner import TidyJobRunner, exit_code
-from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
 from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
@@ -25,6 +22,9 @@ from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
+from gluster_sidecar.operations.jobs.runner import TidyJobRunner, exit_code
+from gluster_sidecar.operations.jobs.writers import bound_claims
+from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
 
 from .jobs import LABEL, ImportJobs, label_of, require_pull_secrets
 from .placement import node_name_for, tolerations

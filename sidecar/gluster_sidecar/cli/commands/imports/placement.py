@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from gluster_sidecar.cli.commands.lookup import VOLUMES, find
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.kube.parse.claims import claims_of
 from gluster_sidecar.contract import NODE_LABEL, driver_name
 from gluster_sidecar.contract.attachments import is_exclusive, is_single_node
 from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.operations.lookup import VOLUMES, find
 
 from .jobs import LABEL
 

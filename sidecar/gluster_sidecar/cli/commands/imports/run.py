@@ -6,9 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from gluster_sidecar.cli.commands.change.marker import Marker
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner
-from gluster_sidecar.cli.commands.job_runner import JobFailed, TidyJobRunner
 from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs, argument
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
@@ -16,6 +14,8 @@ from gluster_sidecar.contract import IMPORTED_ANNOTATION, IMPORTED_FILES_ANNOTAT
 from gluster_sidecar.contract.claims import SetAside
 from gluster_sidecar.operations import marks, orders
 from gluster_sidecar.operations.imports import Target, Verb
+from gluster_sidecar.operations.jobs.marker import Marker
+from gluster_sidecar.operations.jobs.runner import JobFailed, TidyJobRunner
 from gluster_sidecar.operations.orders import IMPORT_FOLDER, Terms
 from gluster_sidecar.storage_node.status.reader import Reader
 

@@ -12,12 +12,12 @@ from pathlib import PurePosixPath
 from typing import Final
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.job_runner import JobFailed, exit_code
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.operations.backup.catalog import title_of
+from gluster_sidecar.operations.jobs.runner import JobFailed, exit_code
 from gluster_sidecar.storage_node.planner.lost_sets import (
     full_copies,
     lost_sets,

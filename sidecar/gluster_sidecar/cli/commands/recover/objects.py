@@ -11,7 +11,6 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Final, cast
 
-from gluster_sidecar.cli.commands.lookup import VOLUMES, claims_path, find
 from gluster_sidecar.common.formats.recovery import Reported
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Changed, Kubectl, Source, Unavailable
@@ -20,6 +19,7 @@ from gluster_sidecar.contract import BACKUP, CLAIMS_NAME, CONTROLLER, RESTORING_
 from gluster_sidecar.contract.claims import FOLDER, State
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find
 from gluster_sidecar.storage_node.status.claims import parse_report
 
 from .lock import RecoveryLock

@@ -11,9 +11,6 @@ from typing import Final
 
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
-from gluster_sidecar.cli.commands.change.writers import bound_claims
-from gluster_sidecar.cli.commands.job_runner import JobFailed
-from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.formats.recovery import (
     BUSY,
@@ -29,11 +26,14 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import Backup
+from gluster_sidecar.operations.jobs.runner import JobFailed
+from gluster_sidecar.operations.jobs.writers import bound_claims
 from gluster_sidecar.storage_node.planner.lost_sets import returned_sets
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.reader import Reader
 from gluster_sidecar.storage_node.status.snapshot import picture
 from gluster_sidecar.storage_node.status.view import Copy, Set, View
+from gluster_sidecar.storage_node.tools.remote import path_on_disk, run_tool
 
 from .claims import AffectedClaim, added_up, affected_claims, snapshot_titles, with_enclosing
 from .lock import RecoveryLock, status_metadata

@@ -14,7 +14,6 @@ from datetime import datetime
 from itertools import islice
 from typing import Final
 
-from gluster_sidecar.cli.remote import path_on_disk, run_tool
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DIFFERENCES_ANNOTATION, SCRUBBED_ANNOTATION, STATUS_NAME
@@ -31,6 +30,7 @@ from gluster_sidecar.storage_node.tools.inventory import (
     InventoryRequest,
     Place,
 )
+from gluster_sidecar.storage_node.tools.remote import path_on_disk, run_tool
 
 from .differences import Difference, Row, aligned, confirmed, suspects
 

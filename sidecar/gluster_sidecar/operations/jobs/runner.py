@@ -19,9 +19,8 @@ from gluster_sidecar.contract import NOT_STARTED_ANNOTATION
 from gluster_sidecar.contract.backup import FAILED
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.operations.lookup import find
 from gluster_sidecar.storage_node.report import printable
-
-from .lookup import find
 
 INTERRUPTED: Final = 130
 PAUSE_SECONDS: Final = 0.5

@@ -6,17 +6,15 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 from typing import Final
 
-from gluster_sidecar.cli.commands.lookup import VOLUMES
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source
 from gluster_sidecar.common.kube.parse.claims import Claim, claims, claims_of
 from gluster_sidecar.contract import SAMPLE_APP
 from gluster_sidecar.contract.amounts import first_few
-from gluster_sidecar.contract.changes import overlap
+from gluster_sidecar.contract.changes import LOCK_LABEL, overlap
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE
 from gluster_sidecar.contract.pods import has_ended
-
-from .lock import LABEL
+from gluster_sidecar.operations.lookup import VOLUMES
 
 MOST_NAMED: Final = 3
 
@@ -34,7 +32,9 @@ def writers(storage: Source, targets: Sequence[Claim]) -> dict[str, str]:
 
     @cache
     def pods(namespace: str) -> list[Object]:
-        items = storage.get(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"!{LABEL}"})["items"]
+        items = storage.get(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": f"!{LOCK_LABEL}"})[
+            "items"
+        ]
         return [pod for pod in items if not has_ended(pod)]
 
     for target in targets:

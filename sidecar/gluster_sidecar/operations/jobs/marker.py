@@ -6,11 +6,11 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from gluster_sidecar.cli.commands.lookup import claims_path, find
 from gluster_sidecar.common.kube.access import Changed, Source, Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract import CHANGED_BY_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.operations import marks
+from gluster_sidecar.operations.lookup import claims_path, find
 from gluster_sidecar.operations.orders import Order, Verb
 
 
