@@ -33,7 +33,7 @@ RULES: Final[Rules] = (
 """In the storage's namespace."""
 CLUSTER_RULES: Final[Rules] = (
     ("", "persistentvolumes", ("list",)),
-    ("", "persistentvolumeclaims", ("get", "list", "patch")),  # a restore removes its annotation
+    ("", "persistentvolumeclaims", ("get", "list")),
     ("snapshot.storage.k8s.io", "volumesnapshots", ("get", "list", "create", "delete")),
     ("snapshot.storage.k8s.io", "volumesnapshotcontents", ("get",)),
 )

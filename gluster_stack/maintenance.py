@@ -1,4 +1,4 @@
-"""The PVC and the pod template of the Jobs that revert a PVC, or put back or discard set-aside files."""
+"""The PVC, the pod template and the permissions of the Jobs that run operations."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from gluster_stack import layout
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import own_claim
 from gluster_stack.resources import pod
+from gluster_stack.resources.operation_rights import declare_rights
 from gluster_stack.resources.volume_pod import VolumePod
 
 
@@ -23,14 +24,15 @@ def declare_maintenance(
     whole = GlusterClaimArgs(
         claim=MAINTENANCE, namespace=args.namespace, cluster=cluster, mount_options=backup.MOUNT_OPTIONS
     )
-    claim = own_claim(name, whole, opts)
+    needs = [own_claim(name, whole, opts), *declare_rights(name, args, opts)]
     return core.PodTemplate(
         name,
         metadata=meta.ObjectMetaArgs(
             name=MAINTENANCE, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
         ),
         template=pod.job_template(
-            layout.workload_labels(args.cluster_name, MAINTENANCE), VolumePod(MAINTENANCE, COMMAND).spec(args)
+            layout.workload_labels(args.cluster_name, MAINTENANCE),
+            VolumePod(MAINTENANCE, COMMAND, MAINTENANCE).spec(args),
         ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[claim])),
+        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs)),
     )

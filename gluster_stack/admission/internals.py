@@ -36,7 +36,7 @@ CLAIMS: Final = (
 )
 ACCOUNTS: Final = (
     *(rbac.NAME, contract.CLIENT, PLUGIN, contract.FILTER),
-    *(contract.CONTROLLER, contract.BACKUP, SCRUB, contract.PAGE),
+    *(contract.CONTROLLER, contract.BACKUP, SCRUB, contract.PAGE, MAINTENANCE),
 )
 
 _IS_CLAIM: Final = f"name.matches('^({'|'.join(CLAIMS)})$')"

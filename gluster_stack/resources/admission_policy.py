@@ -33,11 +33,11 @@ def declare_policy(
 
 
 def matching(
-    namespace: str,
+    namespace: str | None,
     rules: list[admission.NamedRuleWithOperationsArgs],
     labels: dict[str, str] | None = None,
 ) -> admission.MatchResourcesArgs:
-    """Matches these requests in one namespace, for objects with these labels.
+    """Matches these requests in one namespace or in all, for objects with these labels.
 
     It states the defaults too. The API server compares this field as a whole, so an `up` that adopts the
     policy would conflict with the stored one.
@@ -45,7 +45,9 @@ def matching(
     return admission.MatchResourcesArgs(
         resource_rules=rules,
         match_policy="Equivalent",
-        namespace_selector=meta.LabelSelectorArgs(match_labels={"kubernetes.io/metadata.name": namespace}),
+        namespace_selector=meta.LabelSelectorArgs(
+            match_labels={"kubernetes.io/metadata.name": namespace} if namespace else None
+        ),
         object_selector=meta.LabelSelectorArgs(match_labels=labels),
     )
 
@@ -70,3 +72,13 @@ def require(resources: list[str], condition: str, message: str) -> admission.Val
 
 def unchanged(*fields: str) -> str:
     return " && ".join(f"object.{field} == oldObject.{field}" for field in fields)
+
+
+def only_annotations(keys: list[str], *fields: str) -> str:
+    """Whether an update changes no other annotation, and none of these fields."""
+    same = unchanged("metadata.?annotations[?key]")
+    others = (
+        f"{which}.metadata.?annotations.orValue({{}}).all(key, key in {keys} || {same})"
+        for which in ("object", "oldObject")
+    )
+    return " && ".join((unchanged(*fields, *METADATA), *others))

@@ -25,12 +25,11 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
-    METADATA,
     declare_policy,
     matching,
+    only_annotations,
     require,
     rule,
-    unchanged,
 )
 from gluster_stack.resources.pod import environment, job_template, pull_secrets, toleration, unprivileged
 from gluster_stack.resources.rbac import grant
@@ -134,9 +133,4 @@ def _lists_a_brick(disk: str) -> str:
 def _records_a_result() -> str:
     """Protects the rest of the status object: the leader's notes there decide which copies it trusts."""
     own = [contract.SCRUBBED_ANNOTATION, contract.DIFFERENCES_ANNOTATION]
-    same = unchanged("metadata.?annotations[?key]")
-    others = (
-        f"{which}.metadata.?annotations.orValue({{}}).all(key, key in {own} || {same})"
-        for which in ("object", "oldObject")
-    )
-    return " && ".join((unchanged("?data", "?binaryData", "?immutable", *METADATA), *others))
+    return only_annotations(own, "?data", "?binaryData", "?immutable")

@@ -23,8 +23,7 @@ class VolumePod:
     claim: str
     """A PVC of the whole volume, with `backup.MOUNT_OPTIONS`."""
     command: Sequence[str]
-    service_account: str | None = None
-    """Without one, the pod has no token."""
+    service_account: str
     env: Sequence[core.EnvVarArgs] = ()
     volumes: Sequence[core.VolumeArgs] = ()
     mounts: Sequence[core.VolumeMountArgs] = ()
@@ -34,7 +33,6 @@ class VolumePod:
         claim = core.PersistentVolumeClaimVolumeSourceArgs(claim_name=self.claim)
         return core.PodSpecArgs(
             service_account_name=self.service_account,
-            automount_service_account_token=None if self.service_account else False,
             restart_policy="Never",
             enable_service_links=False,
             tolerations=[*map(pod.toleration, args.tolerations)] or None,

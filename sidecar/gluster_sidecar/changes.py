@@ -2,7 +2,7 @@
 
 import sys
 
-from gluster_sidecar.operations.changes.main import main
+from gluster_sidecar.operations.revert import main
 
 if __name__ == "__main__":
     sys.exit(main(*sys.argv[1:]))

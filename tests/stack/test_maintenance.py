@@ -13,13 +13,13 @@ def stack():
     return record(provisioning=False)
 
 
-def test_the_pod_has_the_whole_volume_and_no_credentials(stack):
+def test_the_pod_has_the_whole_volume_and_its_own_account(stack):
     pod = stack.manifest(POD_TEMPLATE, MAINTENANCE)["template"]["spec"]
     (container,) = pod["containers"]
     assert container["args"] == [*COMMAND]
     assert [mount["mountPath"] for mount in container["volumeMounts"]] == [backup.MOUNT_POINT, "/tmp"]
     assert "limits" not in container["resources"]
-    assert pod["automountServiceAccountToken"] is False
+    assert pod["serviceAccountName"] == MAINTENANCE
     assert pod["volumes"][0]["persistentVolumeClaim"] == {"claimName": MAINTENANCE}
     assert stack.one(VOLUME, MAINTENANCE).object["spec"]["mountOptions"] == [*backup.MOUNT_OPTIONS]
 

@@ -10,7 +10,7 @@ from .objects import DOMAIN
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.changes")
 MAINTENANCE: Final = "gluster-maintenance"
-"""Names a PVC of the whole volume, and the PodTemplate of the Jobs that mount it."""
+"""Names a PVC of the whole volume, the PodTemplate of the Jobs that mount it, and their ServiceAccount."""
 ASIDE_PREFIX: Final = "pvc-aside-"
 LOCK_LABEL: Final = f"{DOMAIN}/changes"
 """On the Job of an operation and on its pod: the storage's namespace."""

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
+from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.claims import Entry
 
 IMPORT_FOLDER: Final = ".gluster-import"
@@ -15,7 +17,7 @@ IMPORT_FOLDER: Final = ".gluster-import"
 
 @dataclass(frozen=True, slots=True)
 class Terms:
-    """The defaults are for commands of releases that send none. Those have asked by themselves."""
+    """What the operator has agreed to. The Job adds the writers."""
 
     dry_run: bool = False
     asks: bool = False
@@ -49,6 +51,8 @@ class Order:
     """False if the import whose files are collected has not finished."""
     resumes: bool = False
     """Whether the PVC is still marked."""
+    result: str = ""
+    """What to say after a success."""
 
 
 @dataclass(slots=True)
@@ -73,3 +77,7 @@ class Outcome:
 
 def in_use(title: str, pods: str) -> str:
     return f"{pods} can write to {title}: stop the application first, or add --in-use"
+
+
+def argument(value: object) -> str:
+    return json.dumps(encode(value))

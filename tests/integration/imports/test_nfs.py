@@ -4,11 +4,10 @@ import json
 from dataclasses import dataclass
 
 import pytest
-from gluster_sidecar.cli.commands.maintenance_jobs import argument
 from gluster_sidecar.codec import decode
 from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.operations.imports import Measured, Target
-from gluster_sidecar.operations.orders import IMPORT_FOLDER, Outcome, Terms
+from gluster_sidecar.operations.orders import IMPORT_FOLDER, Outcome, Terms, argument
 
 from tests import files
 from tests.integration.claims.provisioned import MIB, Claims, claims_on

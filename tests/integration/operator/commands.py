@@ -21,6 +21,7 @@ class Operation(Move):
     flags: str = ""
     answer: str | None = None
     mishap: Mishap | None = None
+    clears_mark = False
 
     def words(self, site):
         raise NotImplementedError
@@ -53,6 +54,7 @@ class Operation(Move):
         elif command.code == 0:
             for pvc, tree in promised.items():
                 site.require(after[pvc] == tree, "wrong-result", f"{pvc} has {after[pvc]}, not {tree}")
+                site.require(not (self.clears_mark and site.mark(pvc)), "dead-end", f"{pvc} is still marked")
             self.after_success(site, command, before, after)
         else:
             site.half_done = before, after, command.words
@@ -185,6 +187,7 @@ class Recover(Operation):
 @move
 class Revert(Operation):
     to_oldest: bool = False
+    clears_mark = True
 
     def is_possible(self, site):
         return super().is_possible(site) and site.snapshots

@@ -66,6 +66,7 @@ _JOB_STEPS = weighted({step: 8 if step < 60 else 1 for step in range(1, 240)})
 _KILL = weighted({"kill": 3, "ctrl-c": 1})
 _KILLED_COMMAND = st.builds(Mishap, _KILL, st.just("command"), st.sampled_from(range(1, 16)))
 _KILLED_JOB = st.builds(Mishap, _KILL, st.just("job"), _JOB_STEPS)
+_CLOSED_LAPTOP = st.builds(Mishap, st.just("close"), st.just("job"), st.sampled_from(range(1, 12)))
 _PAUSED_COMMAND = st.builds(
     Mishap,
     st.just("pause"),
@@ -74,7 +75,7 @@ _PAUSED_COMMAND = st.builds(
 )
 _PAUSED_JOB = st.builds(Mishap, st.just("pause"), st.just("job"), _JOB_STEPS)
 _TEMPERS = (
-    {st.none(): 4, _KILLED_COMMAND: 2, _KILLED_JOB: 5},
+    {st.none(): 4, _KILLED_COMMAND: 2, _KILLED_JOB: 5, _CLOSED_LAPTOP: 2},
     {st.none(): 2, _PAUSED_COMMAND: 6, _PAUSED_JOB: 3, _KILLED_JOB: 1},
 )
 """Half of the histories have no pauses, because only a command that runs alone has its result checked."""

@@ -6,6 +6,11 @@ import subprocess
 import sys
 import tempfile
 
+from gluster_sidecar.contract import BACKUP
+from gluster_sidecar.contract.changes import MAINTENANCE
+
+from gluster_stack import backup
+from gluster_stack.resources import operation_rights
 from lab import rootfs
 from lab.paths import CHECKOUT
 from tests.sidecar.storage_node.status import states
@@ -13,12 +18,16 @@ from tests.sidecar.storage_node.status import states
 from .rig import sandbox, storage
 
 _END_WITH_PARENT = ("setpriv", "--pdeathsig=KILL")
+RIGHTS = {
+    BACKUP: (backup.RULES, backup.CLUSTER_RULES),
+    MAINTENANCE: (operation_rights.RULES, operation_rights.CLUSTER_RULES),
+}
 
 
 def launch(*flags):
     """Returns its exit code."""
     environment = {**os.environ, "PYTHONPATH": f"{CHECKOUT}:{CHECKOUT}/sidecar", "PYTHONHASHSEED": "0"}
-    reports = json.dumps({"healthy": _reports(lost=set()), "lost": _reports(lost={3, 4})})
+    reports = json.dumps({"healthy": _reports(lost=set()), "lost": _reports(lost={3, 4}), "rights": RIGHTS})
     with tempfile.TemporaryDirectory() as root:
         command = [
             *_END_WITH_PARENT,

@@ -38,7 +38,7 @@ class Snapshot(NamedTuple):
 class Campaign:
     """What all histories of a run share."""
 
-    reports: dict[str, str]
+    reports: dict
     counts: Counter = field(default_factory=Counter)
     errors: Counter = field(default_factory=Counter)
     """The commands' last words. They would show if a stand-in kept a command from doing anything."""

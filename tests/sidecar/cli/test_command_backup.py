@@ -3,8 +3,7 @@
 import pytest
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.arguments import parser
-from gluster_sidecar.cli.commands.backup.jobs import job
-from gluster_sidecar.contract.backup import Verb
+from gluster_sidecar.cli.commands.job_templates import Template
 
 from tests.stack.recording import CRON_JOB, record
 
@@ -36,12 +35,13 @@ def test_the_namespace_may_stand_anywhere(words):
 
 def test_a_list_needs_no_volume_and_kubernetes_expands_no_name():
     declared = record(backup={"repository": "gs:bucket:/"}).manifest(CRON_JOB, "gluster-backup")
-    cron_job = {**declared, "metadata": {**declared["metadata"], "uid": "1"}}
-    for verb, volumes in ((Verb.LIST, ["secret", "tmp"]), (Verb.BACKUP, ["volume", "secret", "tmp"])):
-        pod = job(cron_job, "name", verb, ["--claim=$(HOME)"])["spec"]["template"]["spec"]
+    whole = Template(**declared["spec"]["jobTemplate"]["spec"]["template"])
+    for template, volumes in (
+        (whole.without_volume(), ["secret", "tmp"]),
+        (whole, ["volume", "secret", "tmp"]),
+    ):
+        pod = template.job("name", ["--claim=$(HOME)"])["spec"]["template"]["spec"]
         (container,) = pod["containers"]
-        assert [one["name"] for one in pod["volumes"]] == [one["name"] for one in container["volumeMounts"]]
-        assert ([one["name"] for one in pod["volumes"]], container["args"][-1]) == (
-            volumes,
-            "--claim=$$(HOME)",
-        )
+        assert [one["name"] for one in pod["volumes"]] == volumes
+        assert [one["name"] for one in container["volumeMounts"]] == volumes
+        assert container["args"] == ["--claim=$$(HOME)"]

@@ -59,7 +59,7 @@ def claims(teams, monkeypatch, capsys):
         return [" ".join(line.split()) for line in "".join(capsys.readouterr()).splitlines()]
 
     monkeypatch.setattr("gluster_sidecar.cli.common.source", lambda *_: teams)
-    monkeypatch.setattr(changes, "MaintenanceJobs", Mock())
+    monkeypatch.setattr(changes, "Template", Mock())
     return run
 
 

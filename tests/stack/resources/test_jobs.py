@@ -1,9 +1,10 @@
 """Every Job of ours runs on tainted storage machines and beside a service mesh."""
 
+from unittest.mock import Mock
+
 import pytest
-from gluster_sidecar.cli.commands.backup.jobs import job
 from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
-from gluster_sidecar.contract import backup
+from gluster_sidecar.cli.commands.job_templates import Template
 from gluster_sidecar.operations import imports
 
 from tests.stack.recording import CRON_JOB, DAEMON_SET, POD_TEMPLATE, record
@@ -16,11 +17,11 @@ def jobs():
     stack = record(backup={"repository": "gs:bucket:/"}, scrub_schedule="@weekly", tolerations=[TOLERATION])
     cron = {name: stack.manifest(CRON_JOB, f"gluster-{name}") for name in ("backup", "rehearsal", "scrub")}
     client = stack.manifest(DAEMON_SET, "gluster-client")["spec"]["template"]["spec"]
-    owner = {**cron["backup"], "metadata": {"name": "gluster-backup", "uid": "1"}}
+    backups = Template(**cron["backup"]["spec"]["jobTemplate"]["spec"]["template"])
     return {
         **{name: cron_job["spec"]["jobTemplate"] for name, cron_job in cron.items()},
         "maintenance": {"spec": stack.manifest(POD_TEMPLATE, "gluster-maintenance")},
-        "restore": job(owner, "restore", backup.Verb.RESTORE, []),
+        "restore": backups.locking(Mock(), []).job("restore", []),
         "import": ImportJobs("pvc/old", "new", client, tolerations=(TOLERATION,)).job(imports.Verb.COPY),
     }
 

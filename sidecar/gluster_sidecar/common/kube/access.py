@@ -79,7 +79,7 @@ class Source(Protocol):
 
 
 @contextmanager
-def _as_unavailable() -> Iterator[None]:
+def as_unavailable() -> Iterator[None]:
     try:
         yield
     except ApiError as error:
@@ -106,7 +106,7 @@ class Kubectl:
         """The namespace defaults to that of the kubeconfig context. Raises Unavailable."""
         from . import connection, kubeconfig
 
-        with _as_unavailable():
+        with as_unavailable():
             login = kubeconfig.load(file=file, context=context)
         return cls(namespace or login.namespace, connection.Connection(login))
 
@@ -114,7 +114,7 @@ class Kubectl:
         return self._request("GET", path, query)
 
     def text(self, path: str, query: Mapping[str, str]) -> str:
-        with _as_unavailable():
+        with as_unavailable():
             return self.connection.text("GET", path, query, self.answer_seconds)
 
     def execute(
@@ -128,7 +128,7 @@ class Kubectl:
         from . import pod_exec
 
         path = pod_exec.path(_path(self.namespace, "pods", pod), container, command, stdin)
-        with _as_unavailable():
+        with as_unavailable():
             socket = self.connection.websocket(path, [pod_exec.V5, pod_exec.V4], seconds)
             return pod_exec.output(socket, seconds, stdin)
 
@@ -153,7 +153,7 @@ class Kubectl:
     def forward(self, deployment: str, port: int, to: int) -> Iterator[int]:
         from .port_forward import forward
 
-        with _as_unavailable():
+        with as_unavailable():
             yield from forward(self.connection, self.namespace, deployment, port, to, self.answer_seconds)
 
     def close(self) -> None:
@@ -162,7 +162,7 @@ class Kubectl:
     def _request(
         self, method: str, path: str, query: Mapping[str, str], body: Object | None = None
     ) -> Object:
-        with _as_unavailable():
+        with as_unavailable():
             return self.connection.request(method, path, query, self.answer_seconds, body)
 
 
@@ -204,11 +204,11 @@ class InPod:
             raise Unavailable(
                 "a pod of the storage may not run anything in others: run this on a workstation"
             )
-        with _as_unavailable():
+        with as_unavailable():
             return str(self.api.execute(_path(self.namespace, "pods", pod), container, command, seconds))
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
-        with _as_unavailable():
+        with as_unavailable():
             self.api.merge(_path(self.namespace, kind, name), change)
 
     def create(self, path: str, body: Object) -> None:

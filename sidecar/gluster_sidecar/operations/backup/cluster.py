@@ -149,10 +149,6 @@ class Cluster:
                 raise
             raise Failed(f"PVC {claim.title} has been deleted meanwhile") from error
 
-    def restored(self, claim: LiveClaim) -> None:
-        if claim.restoring:
-            self._api.merge(_path(claim), {"metadata": {"annotations": {RESTORING_ANNOTATION: None}}})
-
     def require_no_loss(self) -> None:
         """A backup of what is left would bury the good ones, and the retention would remove them. Raises
         Unusable."""

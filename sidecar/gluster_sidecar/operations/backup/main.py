@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 from urllib.parse import unquote
 
 from gluster_sidecar.codec import decode, encode
@@ -28,6 +28,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.operations.changes import job
 from gluster_sidecar.operations.changes.job import Gate, say
+from gluster_sidecar.operations.jobs.operation import Operation, run_operation
 from gluster_sidecar.operations.marks import backup_to_resume
 from gluster_sidecar.operations.orders import Terms
 from gluster_sidecar.storage_node.report import printable
@@ -125,33 +126,27 @@ class Job:
         for one in found:
             print(json.dumps(encode(one)))
 
-    def restore(self, options: argparse.Namespace) -> None:
+    def restore(self, options: argparse.Namespace, operation: Operation) -> None:
+        wanted = {title: identity for identity, _, title in (item.partition("=") for item in options.items)}
+        targets = [] if options.recovery else operation.targets(wanted)
         (repository := self._repository()).open()
         backups, claims = {one.id: one for one in repository.backups()}, self._cluster.claims()
         items = []
-        for identity, _, title in (item.partition("=") for item in options.items):
+        for title, identity in wanted.items():
             if identity not in backups:
                 raise Failed(f"backup {identity[:8]} has been removed meanwhile: repeat the command")
             claim = run.named(claims, title)
             begun = backup_to_resume(claim.restoring, options.path) if options.resume else ""
             items.append(Item(catalog.resumed(backups[identity], begun, backups.values()), claim))
-        given: dict[str, Any] = {"roll_back": (), "gate": Gate(), "recovery": None} | vars(options)
 
         def mark(claim: LiveClaim, text: str) -> None:
-            self._require_recovery(given["recovery"])
+            self._require_recovery(options.recovery)
             self._cluster.mark(claim, text, self._pod)
 
-        self._require_recovery(given["recovery"])
-        Restore(
-            repository,
-            VOLUME,
-            options.path,
-            options.overwrite,
-            given["roll_back"],
-            given["gate"],
-            mark,
-            bool(given["recovery"]),
-        ).run(items)
+        self._require_recovery(options.recovery)
+        gate, how = Gate(operation.terms(targets), operation.outcome), (options.overwrite, options.roll_back)
+        Restore(repository, VOLUME, options.path, *how, gate, mark, bool(options.recovery)).run(items)
+        operation.require_no_new_writers(targets)
         if max(backups.values(), key=lambda one: one.at).storage != self._cluster.identity():
             say(
                 f"These backups are another storage cluster's. To add this one's to them, run {run.TAKE_OVER}"
@@ -204,7 +199,7 @@ def _parser() -> argparse.ArgumentParser:
         "--recovery", type=datetime.fromisoformat, help="when the recovery began that runs it"
     )
     parser.add_argument("--roll-back", action="append", default=[], metavar="NAMESPACE/NAME")
-    parser.add_argument("--terms", default="", metavar="JSON")
+    parser.add_argument("--terms", default="{}", metavar="JSON")
     for flag in ("--reread", "--take-over", "--overwrite", "--resume"):
         parser.add_argument(flag, action="store_true")
     return parser
@@ -212,7 +207,6 @@ def _parser() -> argparse.ArgumentParser:
 
 def main() -> int:
     options = _parser().parse_intermixed_args()
-    options.gate = Gate(decode(Terms, json.loads(options.terms or "{}")))
-    return job.run(
-        lambda: getattr(Job(), options.verb)(options), options.gate.outcome if options.terms else None
-    )
+    if options.verb is Verb.RESTORE:
+        return run_operation(decode(Terms, json.loads(options.terms)), lambda it: Job().restore(options, it))
+    return job.run(lambda: getattr(Job(), options.verb)(options), None)

@@ -32,6 +32,8 @@ class Gate:
 
     terms: Terms = field(default_factory=Terms)
     outcome: Outcome = field(default_factory=Outcome)
+    begin: Callable[[], None] = lambda: None
+    """Called before the first file is touched."""
 
     def admits(self, plan: Plan, progress: Progress) -> bool:
         """Shows the plan. Returns False in a dry run. Raises Refused or NeedsConsent."""
@@ -41,6 +43,7 @@ class Gate:
         if self.terms.dry_run:
             return False
         self.outcome.has_begun = True
+        self.begin()
         if not plan.only_adds:
             self.outcome.displacing += (plan.title,)
         return True

@@ -1,1 +1,1 @@
-"""The Kubernetes side of an operation: its Job, the marks of its PVCs, and the pods that write to them."""
+"""The Kubernetes side of an operation. design/operations.md describes it, and it begins at `operation`."""

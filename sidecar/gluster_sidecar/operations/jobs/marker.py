@@ -43,29 +43,29 @@ class Marker:
         )
 
     def read(self) -> None:
-        self.annotations, self._job = self._current()[0], ""
+        self.annotations = self._current()[0]
+        self._job = self.annotations.get(CHANGED_BY_ANNOTATION, "")
 
     def begin(self, job: str) -> None:
         mark = self.remaining(self.found) or ("" if self.takes_over else self.found) or self.purpose
         change = {RESTORING_ANNOTATION: mark, CHANGED_BY_ANNOTATION: job}
-        if not self._write(self.annotations.get(CHANGED_BY_ANNOTATION, ""), change):
+        if not self._write(job, change):
             raise Unavailable(f"another command has just changed {self.claim.title}: repeat this one")
         self._job = job
 
     def cancel(self) -> None:
         """The Job has touched nothing."""
-        if self._job:
-            keys = (RESTORING_ANNOTATION, CHANGED_BY_ANNOTATION)
-            self._write(self._job, {key: self.annotations.get(key, "") for key in keys})
+        keys = (RESTORING_ANNOTATION, CHANGED_BY_ANNOTATION)
+        self._write(self._job, {key: self.annotations.get(key, "") for key in keys})
 
     def finish(self, more: Mapping[str, str] | None = None) -> None:
         self._write(self._job, {RESTORING_ANNOTATION: self.remaining(self.found), **(more or {})})
 
-    def _write(self, last_job: str, change: Mapping[str, str]) -> bool:
+    def _write(self, job: str, change: Mapping[str, str]) -> bool:
         """Returns False if another Job has come since. The marks are then that one's."""
         while True:
             annotations, version = self._current()
-            if annotations.get(CHANGED_BY_ANNOTATION, "") != last_job:
+            if annotations.get(CHANGED_BY_ANNOTATION, "") not in (self._job, job):
                 return False
             metadata = {
                 "resourceVersion": version,

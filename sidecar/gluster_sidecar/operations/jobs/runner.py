@@ -26,8 +26,8 @@ INTERRUPTED: Final = 130
 PAUSE_SECONDS: Final = 0.5
 EXPLAIN_SECONDS: Final = 20.0
 """After this long, it says why the pod has not started."""
-KEPT_SECONDS: Final = 24 * 3600
-"""How long a Job stays with its log after it has ended."""
+START_SECONDS: Final = 150.0
+"""The kubelet tries a mount for two minutes."""
 
 
 class JobFailed(Unavailable):

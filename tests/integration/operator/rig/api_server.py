@@ -1,4 +1,4 @@
-"""Stands in for the API server: objects with versions, merge patches and selectors. It checks no rights."""
+"""Stands in for the API server: objects with versions, merge patches and selectors."""
 
 import json
 import re
@@ -95,6 +95,14 @@ class ApiServer:
             self.update(kind, item, {"spec": None, "data": None})
             item = self.update(kind, item, body)
         return 200, item
+
+
+def allows(rules, cluster_rules, home, method, path):
+    """The first rules hold only in the namespace `home`."""
+    namespace, kind, name = _PATH.fullmatch(path).groups()
+    verb = {"GET": "get" if name else "list", "POST": "create", "PUT": "update"}.get(method, method.lower())
+    granted = (*cluster_rules, *(rules if namespace == home else ()))
+    return any(resource == kind and verb in verbs for _, resource, verbs in granted)
 
 
 def key_of(item):

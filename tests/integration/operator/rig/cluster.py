@@ -9,9 +9,10 @@ from types import SimpleNamespace
 from typing import NamedTuple
 
 from gluster_sidecar.contract import CONTROLLER
+from gluster_sidecar.contract.changes import LOCK_LABEL
 
 from . import clock, sandbox
-from .api_server import key_of
+from .api_server import allows, key_of
 from .controller import Controller
 from .jobs import Job
 from .manifests import STORAGE
@@ -21,7 +22,7 @@ from .storage import BRICK, VOLUME, Storage
 
 class Mishap(NamedTuple):
     kind: str
-    """`kill`, `pause` or `ctrl-c`. The last always hits the command."""
+    """`kill`, `pause`, `ctrl-c`, or `close` for a closed laptop. The last two always hit the command."""
     victim: str
     """`command`, or `job` for all that the command runs in pods."""
     step: int
@@ -39,9 +40,14 @@ class Command:
     questions: list[str] = field(default_factory=list)
     steps: int = 0
     interrupted_at: str = ""
+    operation: Job | None = None
+    """The last Job that it has created with the lock's label."""
 
     @property
     def code(self):
+        """After a closed laptop, it is that of the operation."""
+        if self.interrupted_at and self.mishap.kind == "close" and self.operation.process:
+            return self.operation.process.code
         return self.processes[0].code
 
     @property
@@ -58,7 +64,7 @@ class Cluster:
         """`after_turn` gets the command that has just worked, or None after a round of the controller."""
         self.api, self.storage, self._after_turn = api, Storage(api, reports), after_turn
         self.controller = Controller(api)
-        self.paused = []
+        self.paused, self._rights = [], reports["rights"]
         self._owners, self._jobs, self._executed = {}, {}, []
         self._seeds = itertools.count(len(api.all("jobs")) * 1000)
 
@@ -121,7 +127,7 @@ class Cluster:
         while process.code is None and process.wakes_at <= clock.skipped():
             if self._interrupts(command, process):
                 break
-            process.answer(self._reply(command, process.call))
+            process.answer(self._refusal(process) or self._reply(command, process.call))
         if process is not command.processes[0]:
             self._after_turn(command)
 
@@ -129,6 +135,8 @@ class Cluster:
         mishap, (kind, *details) = command.mishap, process.call
         is_step = kind in ("file", "exec", "question") or (kind == "request" and details[0] != "GET")
         if not (mishap and is_step and (process is command.processes[0]) == (mishap.victim == "command")):
+            return False
+        if mishap.kind == "close" and not command.operation:
             return False
         command.steps += 1
         if command.steps != mishap.step:
@@ -138,11 +146,21 @@ class Cluster:
             self.paused.append(process)
         elif mishap.kind == "kill":
             process.kill()
+        elif mishap.kind == "close":
+            command.processes[0].kill()
         elif command.code is None:
             clock.skip(1)  # the shortest deadline of a Job
             command.processes[0].answer(signal.SIGINT)
             self._give_turn(command.processes[0])
         return True
+
+    def _refusal(self, process):
+        """Applies the stack's roles to a Job's request, but not their limits to names."""
+        account = next((job.account for job in self._jobs.values() if job.process is process), None)
+        is_limited = account and process.call[0] == "request"
+        if is_limited and not allows(*self._rights[account], STORAGE, *process.call[1:3]):
+            return 403, "Forbidden"
+        return None
 
     def _reply(self, command, call):
         match call:
@@ -151,6 +169,8 @@ class Cluster:
                 if status == 201 and path.endswith("/jobs"):
                     job = Job(self, command, *key_of(answer), clock.skipped())
                     self._jobs[job.pod] = job
+                    if LOCK_LABEL in answer["metadata"]["labels"]:
+                        command.operation = job
                 return status, answer
             case "log", pod:
                 process = self._jobs[pod].process

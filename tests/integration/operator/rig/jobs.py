@@ -38,6 +38,7 @@ class Job:
     name: str
     began: float
     process: Process | None = None
+    account: str | None = None
     stopped: float = math.inf
     ended: float = math.inf
 
@@ -95,6 +96,7 @@ class Job:
                 os.environ["KUBERNETES_SERVICE_HOST"] = "stand-in"
 
         arguments = [word.replace("$$", "$") for word in container["args"][2:]]
+        self.account = pod["spec"].get("serviceAccountName")
         self.process = self.cluster.spawn(self.command, arguments, prepare)
         self._set_phase(pod, "Running", {"running": {}})
 

@@ -36,7 +36,7 @@ def declare_stack(api):
         "annotations": {contract.BACKUP_SETTINGS_ANNOTATION: settings},
     }
     api.apply("configmaps", STORAGE, BACKUP, {"metadata": meta})
-    pod = _pod(BACKUP)
+    pod = _pod(BACKUP, serviceAccountName=BACKUP)
     pod["spec"]["volumes"].append({"name": "secret", "secret": {"secretName": BACKUP}})
     pod["spec"]["containers"][0]["volumeMounts"].append({"name": "secret", "mountPath": backup.SECRET_FOLDER})
     job = {"metadata": pod["metadata"], "spec": {"template": pod}}
@@ -45,7 +45,7 @@ def declare_stack(api):
 
 
 def declare_maintenance(api):
-    pod = _pod(MAINTENANCE, automountServiceAccountToken=False)
+    pod = _pod(MAINTENANCE, serviceAccountName=MAINTENANCE)
     api.apply("podtemplates", STORAGE, MAINTENANCE, {"metadata": pod["metadata"], "template": pod})
     bind(api, STORAGE, MAINTENANCE, _static(STORAGE, MAINTENANCE, ""), options=backup.MOUNT_OPTIONS)
 

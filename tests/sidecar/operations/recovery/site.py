@@ -179,10 +179,10 @@ class Site:
             backup_job.Job.list(job, backup_job._parser().parse_args(["list", *words]))
         return [decode(Listed, json.loads(line)) for line in log.getvalue().splitlines()]
 
-    def _restore(self, change, words, only_adds):
+    def _restore(self, change, folders, words):
         self.reach("restore")
         self.restores.append(words)
-        for claim in change.targets:
-            self.objects["persistentvolumeclaims"][claim.name]["metadata"]["annotations"].clear()
-        if not only_adds:
+        for name in (word.rpartition("/")[2] for word in words if not word.startswith("--")):
+            self.objects["persistentvolumeclaims"][name]["metadata"]["annotations"].clear()
+        if words[0].startswith("--roll-back"):
             change.asides["pvc-aside-0000"] = None

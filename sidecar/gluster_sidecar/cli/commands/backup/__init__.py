@@ -7,13 +7,13 @@ import json
 import re
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Final
 from urllib.parse import quote
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
+from gluster_sidecar.cli.commands.operation import Watcher, add_flags, consent_of
 from gluster_sidecar.cli.common import Subparsers, print_lines
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract.amounts import count, first_few, size
@@ -136,9 +136,12 @@ class Commands:
                 f"--claim={options.what}", f"--choose={identity}", f"--path={where}", *when
             )
             backups, missing = {new_title(options.name, entry.backup.claim.title): entry.backup}, ()
-        change = ChangeRunner(self.jobs.source, (), tell, Consent.of(options))
-        # In a script, --overwrite is the answer, as it has always been.
-        change.consent.yes |= not (change.consent.dry_run or sys.stdin.isatty())
+        change = Watcher(self.jobs, consent_of(options))
+        # In a script, --overwrite is the answer. A restore that only adds needs none, and minds no writer.
+        if not options.dry_run and not (options.overwrite and sys.stdin.isatty()):
+            change.consent = replace(
+                change.consent, asks=False, in_use=options.in_use or not options.overwrite
+            )
         with change.summing_up():
             self._restore(change, backups, where)
             if options.all:
@@ -151,18 +154,15 @@ class Commands:
             if options.all and not change.consent.dry_run:
                 tell(f"Restored {count(len({*backups, *_borrowers(backups)}), 'PVC', 'PVCs')}")
 
-    def _restore(self, change: ChangeRunner, backups: Mapping[str, Backup], where: str) -> None:
+    def _restore(self, change: Watcher, backups: Mapping[str, Backup], where: str) -> None:
         options, storage = self.options, self.jobs.source
-        Targets(storage, self.jobs.tell).ensure(
-            backups, path_of(options.path), dry_run=change.consent.dry_run
-        )
-        change.targets = [claim for claim in bound_claims(storage) if claim.title in backups]
-        titles = [claim.title for claim in change.targets] if change.consent.dry_run else backups
+        Targets(storage, self.jobs.tell).ensure(backups, path_of(options.path), dry_run=options.dry_run)
+        targets = [claim for claim in bound_claims(storage) if claim.title in backups]
+        titles = [claim.title for claim in targets] if options.dry_run else backups
         flags = {f"--path={where}": True, "--overwrite": options.overwrite, "--resume": not options.origin}
         if items := [f"{backups[title].id}={title}" for title in titles]:
             words = [*(flag for flag, is_set in flags.items() if is_set), *items]
-            self.jobs.restore(change, words, only_adds=not options.overwrite)
-            change.require_no_new_writers()
+            self.jobs.restore(change, [claim.folder for claim in targets], words)
 
 
 def path_of(text: str) -> str:

@@ -23,12 +23,6 @@ from gluster_sidecar.operations.orders import Outcome, Terms, in_use
 from .lock import ChangeLock
 
 
-def add_flags(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--dry-run", action="store_true", help="show the plan, and change nothing")
-    parser.add_argument("--in-use", action="store_true", help="go on although a pod can write to the PVC")
-    common.add_yes_flag(parser)
-
-
 @dataclass(slots=True)
 class Consent:
     dry_run: bool = False

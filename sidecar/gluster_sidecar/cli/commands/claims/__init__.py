@@ -10,7 +10,7 @@ from http import HTTPStatus
 from typing import Final
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.change.runner import Consent, add_flags
+from gluster_sidecar.cli.commands.operation import add_flags
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.amounts import first_few, size
@@ -116,7 +116,7 @@ def _check_arguments(options: argparse.Namespace) -> None:
         raise UsageError("`revert` takes a PVC and one of its snapshots, and no other verb takes a snapshot")
     if (options.verb in ("restore", "discard", "revert", "undo")) != bool(options.what):
         raise UsageError("`restore`, `discard` and `undo` take one PVC or ID, and the lists take none")
-    if Consent.of(options).dry_run and options.verb not in ("revert", "undo"):
+    if options.dry_run and options.verb not in ("revert", "undo"):
         raise UsageError(
             f"nothing was changed: `{options.verb}` has no --dry-run, only `revert` and `undo` have"
         )

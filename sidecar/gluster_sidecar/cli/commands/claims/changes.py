@@ -5,27 +5,24 @@ from __future__ import annotations
 import argparse
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
-from functools import partial
+from dataclasses import dataclass, replace
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
 from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
-from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
+from gluster_sidecar.cli.commands.job_templates import Template, job_name
+from gluster_sidecar.cli.commands.operation import Watcher, consent_of
 from gluster_sidecar.cli.common import print_lines
-from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.contract import driver_name
 from gluster_sidecar.contract.amounts import first_few, size
+from gluster_sidecar.contract.changes import COMMAND
 from gluster_sidecar.contract.claims import SNAPSHOTS_API, Entry, SetAside, directory
-from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import title_of
-from gluster_sidecar.operations.jobs.marker import Marker
-from gluster_sidecar.operations.jobs.runner import JobFailed, TidyJobRunner
+from gluster_sidecar.operations.jobs.runner import START_SECONDS, JobFailed, TidyJobRunner
 from gluster_sidecar.operations.jobs.writers import bound_claims
 from gluster_sidecar.operations.lookup import find
-from gluster_sidecar.operations.orders import Order, Terms, Verb
+from gluster_sidecar.operations.orders import Order, Outcome, Terms, Verb, argument
 from gluster_sidecar.storage_node.report import printable
 from gluster_sidecar.storage_node.status.reader import Reader
 
@@ -36,18 +33,18 @@ class ClaimChanges:
     options: argparse.Namespace
 
     def revert(self) -> None:
-        jobs, known = MaintenanceJobs(self.reader.source), bound_claims(self.reader.source)
+        template, known = Template.of_maintenance(self.reader.source), bound_claims(self.reader.source)
         by_title = {claim.title: claim for claim in known}
         claim = by_title[title_of(self.options.what, by_title, "the storage has no PVC")]
         refuse_borrower(claim, known)
         if claim.folder != directory(claim.id):
             raise Unavailable(f"{claim.title} is a static PVC or a read-only view, so it cannot be reverted")
         name, handle = self._snapshot(claim)
-        marker = Marker(common.connect_to(self.options, claim.namespace), claim, f"revert to {name}")
-        self._change(jobs, Verb.REVERT, handle, marker, f"{claim.title} equals the snapshot {name}")
+        order = Order(Verb.REVERT, handle, claim.title, purpose=f"revert to {name}")
+        self._run(template, replace(order, result=f"{claim.title} equals the snapshot {name}"), claim.folder)
 
     def undo(self) -> None:
-        jobs, purpose = MaintenanceJobs(self.reader.source), f"undo of {self._identity}"
+        template, purpose = Template.of_maintenance(self.reader.source), f"undo of {self._identity}"
         entry, about = self._entry(purpose)
         if about.is_damaged:  # it may not even know its PVC
             raise Unavailable(
@@ -64,39 +61,26 @@ class ClaimChanges:
                 f" `kubectl gluster claims restore {entry.id} --as NAME`"
             )
         refuse_borrower(claim, sharing)
-        remaining = partial(marks.after_undo, own=purpose, purpose=about.purpose, former=about.former_mark)
-        if about.purpose == purpose:  # its Job has finished, and only the mark may be left
-            remaining = partial(marks.before, own=purpose)
-        marker = Marker(
-            common.connect_to(self.options, claim.namespace), claim, purpose, remaining, takes_over=True
-        )
-        self._change(
-            jobs, Verb.UNDO, self._identity, marker, f"{claim.title} has the files of {self._identity} again"
-        )
+        result = f"{claim.title} has the files of {self._identity} again"
+        order = Order(Verb.UNDO, self._identity, claim.title, purpose=purpose, result=result)
+        self._run(template, order, claim.folder)
 
     def discard(self) -> None:
-        jobs, (entry, about) = MaintenanceJobs(self.reader.source), self._entry()
+        template, (entry, about) = Template.of_maintenance(self.reader.source), self._entry()
         amount = "" if entry.used is None else f" ({size(entry.used)})"
         what = f"the files{amount} that the {about.purpose} took out of {entry.title or 'a PVC'}"
         if not (self.options.yes or common.confirm(printable(f"Discard {what}? They may be the last copy."))):
             raise JobFailed(f"{entry.id} is not discarded")
-        change = ChangeRunner(self.reader.source, [Claim("", "", about.folder)], print_lines)
-        change.run(self._runner, lambda _: jobs.job(Order(Verb.DISCARD, entry.id)))
+        self._run(template, Order(Verb.DISCARD, entry.id), about.folder)
         print_lines(f"Discarded {entry.id}")
 
     def listed(self) -> Sequence[Entry]:
         """Asks the volume. The controller's report lags, and a storage without provisioning has none."""
-        change = ChangeRunner(self.reader.source, (), print_lines)
-        change.execute(self._runner, partial(MaintenanceJobs(self.reader.source).job, Order(Verb.LIST)))
-        return change.outcome.listed
+        return self._run(Template.of_maintenance(self.reader.source), Order(Verb.LIST)).listed
 
     @property
     def _identity(self) -> str:
         return str(self.options.what).strip().lower()
-
-    @property
-    def _runner(self) -> TidyJobRunner:
-        return TidyJobRunner(self.reader.source, print_lines, START_SECONDS)
 
     def _entry(self, purpose: str = "") -> tuple[Entry, SetAside]:
         """Returns the one that the command names, or else one with that purpose."""
@@ -108,23 +92,13 @@ class ClaimChanges:
                 return entry, entry.aside
         raise Unavailable(f"{self.options.what!r} must be an ID from `kubectl gluster claims set-aside`")
 
-    def _change(self, jobs: MaintenanceJobs, verb: Verb, identity: str, marker: Marker, result: str) -> None:
-        claim = marker.claim
-        change = ChangeRunner(self.reader.source, [claim], print_lines, Consent.of(self.options))
-
-        def job(terms: Terms) -> Object:
-            change.refuse_writers()
-            return jobs.job(marker.order(verb, identity), terms)
-
-        with change.summing_up():
-            change.run(self._runner, job, marker)
-            if not change.consent.dry_run:
-                change.require_no_new_writers()
-                marker.finish()
-                left = marker.remaining(marker.found)
-                print_lines(
-                    f"{result}, but is not backed up, because it is marked ({left})" if left else result
-                )
+    def _run(self, template: Template, order: Order, *folders: str) -> Outcome:
+        consent = Terms() if order.verb is Verb.LIST else consent_of(self.options)
+        watcher = Watcher(TidyJobRunner(self.reader.source, print_lines, START_SECONDS), consent)
+        template, words = watcher.locking(template, folders), (*COMMAND, argument(order))
+        with watcher.summing_up():
+            watcher.run(lambda terms: template.job(job_name(order.verb), (*words, argument(terms))))
+        return watcher.outcome
 
     def _snapshot(self, claim: Claim) -> tuple[str, str]:
         """Returns its name and its handle."""

@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.backup import JOB_CODES
 from gluster_sidecar.cli.commands.backup.claims import Targets
-from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent, add_flags
+from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
 from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
-from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs
+from gluster_sidecar.cli.commands.job_templates import Template
+from gluster_sidecar.cli.commands.operation import add_flags
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
@@ -22,7 +23,7 @@ from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
-from gluster_sidecar.operations.jobs.runner import TidyJobRunner, exit_code
+from gluster_sidecar.operations.jobs.runner import START_SECONDS, TidyJobRunner, exit_code
 from gluster_sidecar.operations.jobs.writers import bound_claims
 from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
 
@@ -105,7 +106,7 @@ class Import:
 
     def run(self) -> None:
         self._refuse_second_job()
-        maintenance = MaintenanceJobs(self.storage)
+        maintenance = Template.of_maintenance(self.storage)
         change = ChangeRunner(self.storage, (), print_lines, Consent.of(self.options))
         if existing := find(self.there, claims_path(self.there.namespace), self.jobs.claim):
             change.targets = [self._volume()[1]]

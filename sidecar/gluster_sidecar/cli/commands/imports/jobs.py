@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Final
 
+from gluster_sidecar.cli.commands.job_templates import KEPT_SECONDS
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.jobs import POD_ANNOTATIONS, POD_LABELS
 from gluster_sidecar.operations.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER, Kind, Verb, parse_share
-from gluster_sidecar.operations.jobs.runner import KEPT_SECONDS
 
 LABEL: Final = f"{DOMAIN}/import"
 
@@ -74,7 +74,7 @@ class ImportJobs:
             "name": "import",
             **{key: self.client["containers"][0][key] for key in ("image", "imagePullPolicy")},
             # Kubernetes would expand $(NAME).
-            "args": [*COMMAND, verb, self.source.replace("$", "$$"), *arguments],
+            "args": [word.replace("$", "$$") for word in (*COMMAND, verb, self.source, *arguments)],
             "securityContext": {"runAsUser": 0, "privileged": share.kind is Kind.GLUSTERFS},  # for FUSE
             "volumeMounts": [
                 {"name": path[1:], "mountPath": path, "readOnly": path == SOURCE_FOLDER} for path in volumes

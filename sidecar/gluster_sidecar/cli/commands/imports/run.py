@@ -7,16 +7,17 @@ from dataclasses import replace
 from functools import partial
 
 from gluster_sidecar.cli.commands.change.runner import ChangeRunner
-from gluster_sidecar.cli.commands.maintenance_jobs import START_SECONDS, MaintenanceJobs, argument
+from gluster_sidecar.cli.commands.job_templates import Template, job_name
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import IMPORTED_ANNOTATION, IMPORTED_FILES_ANNOTATION
+from gluster_sidecar.contract.changes import COMMAND
 from gluster_sidecar.contract.claims import SetAside
 from gluster_sidecar.operations import marks, orders
 from gluster_sidecar.operations.imports import Target, Verb
 from gluster_sidecar.operations.jobs.marker import Marker
-from gluster_sidecar.operations.jobs.runner import JobFailed, TidyJobRunner
-from gluster_sidecar.operations.orders import IMPORT_FOLDER, Terms
+from gluster_sidecar.operations.jobs.runner import START_SECONDS, JobFailed, TidyJobRunner
+from gluster_sidecar.operations.orders import IMPORT_FOLDER, Terms, argument
 from gluster_sidecar.storage_node.status.reader import Reader
 
 from .jobs import ImportJobs
@@ -31,7 +32,7 @@ class ImportRun:
         change: ChangeRunner,
         there: Source,
         jobs: ImportJobs,
-        maintenance: MaintenanceJobs,
+        maintenance: Template,
         is_final: bool,
     ) -> None:
         self._change, self._jobs, self._maintenance, self._is_final = change, jobs, maintenance, is_final
@@ -100,7 +101,7 @@ class ImportRun:
         try:
             change.execute(
                 TidyJobRunner(change.storage, change.tell, START_SECONDS),
-                partial(self._maintenance.job, order),
+                partial(self._maintenance.job, job_name("collect"), (*COMMAND, argument(order), "{}")),
             )
         except Unavailable as error:
             raise JobFailed(

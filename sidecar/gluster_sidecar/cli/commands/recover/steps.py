@@ -10,7 +10,7 @@ from functools import cached_property, partial
 from typing import Final
 
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
-from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
+from gluster_sidecar.cli.commands.operation import Watcher
 from gluster_sidecar.codec import encode
 from gluster_sidecar.common.formats.recovery import (
     BUSY,
@@ -27,7 +27,7 @@ from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import Backup
 from gluster_sidecar.operations.jobs.runner import JobFailed
-from gluster_sidecar.operations.jobs.writers import bound_claims
+from gluster_sidecar.operations.orders import Terms
 from gluster_sidecar.storage_node.planner.lost_sets import returned_sets
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.reader import Reader
@@ -119,17 +119,13 @@ class RecoverySteps:
             recovery = self.record(
                 replace(recovery, phase=Phase.FILES, is_closing=False, foreign_backups=self.foreign_backups)
             )
-            titles = {claim.title for claim in restored}
-            targets = [claim for claim in bound_claims(self.reader.source) if claim.title in titles]
-            change = ChangeRunner(
-                self.reader.source, targets, self._tell_restore, Consent(in_use=True, yes=True)
-            )
+            change = Watcher(Jobs(self.reader.source, self._tell_restore), Terms(in_use=True))
             with change.summing_up():
                 if restored:
                     self._restore(change, recovery, restored)
                 self._finish(self.record(replace(recovery, is_closing=True)), restored)
 
-    def _restore(self, change: ChangeRunner, recovery: Recovery, claims: Sequence[AffectedClaim]) -> None:
+    def _restore(self, change: Watcher, recovery: Recovery, claims: Sequence[AffectedClaim]) -> None:
         words = [f"{claim.backup.id}={claim.title}" for claim in claims if claim.backup]
         rolled_back = [claim.title for claim in claims if claim.title in recovery.rolled_back]
         flags = (f"--roll-back={title}" for title in rolled_back)
@@ -137,7 +133,9 @@ class RecoverySteps:
         for title in rolled_back:  # the Job clears the mark, and an undo brings it back
             mark_damaged(self.reader.source, self.lock, title, lambda mark: mark or recovery.mark)
         try:
-            Jobs(self.reader.source, self.tell).restore(change, words, only_adds=not rolled_back)
+            Jobs(self.reader.source, self.tell).restore(
+                change, [each.declared.folder for each in claims], words
+            )
         except Unavailable as error:
             self.lock.require()  # a successor may have stopped the Job
             if "another command is changing" in str(error):

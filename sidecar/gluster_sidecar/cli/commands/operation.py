@@ -1,0 +1,101 @@
+"""The command's side of every operation: it creates the Job, watches it, and asks. Raises Unavailable."""
+
+from __future__ import annotations
+
+import argparse
+import json
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field, replace
+
+from gluster_sidecar.cli import common
+from gluster_sidecar.codec import decode
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.contract import RESTORING_ANNOTATION
+from gluster_sidecar.operations.jobs.runner import JobFailed, JobRunner
+from gluster_sidecar.operations.orders import Outcome, Terms
+
+from .job_templates import Template
+
+
+def add_flags(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--dry-run", action="store_true", help="show the plan, and change nothing")
+    parser.add_argument("--in-use", action="store_true", help="go on although a pod can write to the PVC")
+    common.add_yes_flag(parser)
+
+
+def consent_of(options: argparse.Namespace) -> Terms:
+    return Terms(options.dry_run, not options.yes, in_use=options.in_use)
+
+
+@dataclass(slots=True)
+class Watcher:
+    runner: JobRunner
+    consent: Terms = field(default_factory=Terms)
+    outcome: Outcome = field(default_factory=Outcome)
+    """Of the last Job."""
+    asides: dict[str, None] = field(default_factory=dict)
+
+    def locking(self, template: Template, folders: Sequence[str]) -> Template:
+        return template.locking(self.runner.source, () if self.consent.dry_run else folders)
+
+    def run(self, job: Callable[[Terms], Object]) -> None:
+        """A Job ends if the operator must be asked, so no lock waits for that. After a yes, another plans
+        anew."""
+        while question := self._attempt(job(self.consent)):
+            self.runner.tell(f"Careful: {question}. What is overwritten or deleted will be set aside.")
+            if self.consent.dry_run:
+                return
+            if not common.confirm("Go on?"):
+                raise JobFailed("the change has not begun")
+            self.consent = replace(self.consent, asks=False)
+
+    @contextmanager
+    def summing_up(self) -> Iterator[None]:
+        """However the block ends, the last line says how to get back what was set aside."""
+        try:
+            yield
+        except KeyboardInterrupt:
+            if self.outcome.has_begun:
+                self.runner.tell(
+                    "A PVC may be half changed. It is not backed up until you finish the command, or remove"
+                    f" its annotation {RESTORING_ANNOTATION}."
+                )
+            if self.asides:
+                self.runner.tell(self._way_back())
+            raise
+        except Unavailable as error:
+            if self.asides:
+                raise type(error)(f"{error}. {self._way_back()}") from error
+            raise
+        if self.consent.dry_run:
+            self.runner.tell("This was a dry run, so nothing was changed")
+        elif self.asides:
+            self.runner.tell(self._way_back())
+
+    def _way_back(self) -> str:
+        namespace = self.runner.source.namespace
+        commands = "; ".join(f"kubectl gluster claims undo {each} -n {namespace}" for each in self.asides)
+        return f"The former files are set aside until you discard them. To get them back: {commands}"
+
+    def _attempt(self, job: Object) -> str:
+        """Returns the reason to ask, if there is one."""
+        self.outcome = Outcome()
+        try:
+            self.runner.execute(job, self._take)
+        except JobFailed as error:
+            if self.outcome.asks:
+                return str(error)
+            if self.outcome.is_refused:
+                said = str(error) if self.outcome.displacing else f"nothing was changed: {error}"
+                raise Unavailable(said) from error
+            raise
+        return ""
+
+    def _take(self, line: str) -> None:
+        with suppress(ValueError):
+            self.outcome = decode(Outcome, json.loads(line))
+            self.asides |= dict.fromkeys(self.outcome.asides)
+            return
+        self.runner.tell(line)

@@ -1,0 +1,79 @@
+"""Lets one operation at a time change a folder. Its Job is the lock, so nothing expires or is left behind.
+
+A Job looks for others when it starts, and goes on only if it finds none. Of two that do so at once, at least
+one sees the other. Functions raise Unavailable.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import Source
+from gluster_sidecar.common.kube.parse.jobs import has_finished
+from gluster_sidecar.contract.changes import FOLDERS, LOCK_LABEL, overlap
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
+from gluster_sidecar.contract.pods import has_ended
+from gluster_sidecar.operations.changes.errors import Refused
+
+PAUSE_SECONDS: Final = 1.0
+PATIENCE_SECONDS: Final = 90.0
+"""Enough for a later Job to start and give up, and for a pod to stop."""
+
+
+class Holder(NamedTuple):
+    """A Job that runs, or still may. The least has the best right."""
+
+    is_stopping: bool
+    created: str
+    job: str
+    namespace: str
+    folders: tuple[str, ...]
+    pod: str
+
+    def minds(self, other: Holder) -> bool:
+        return other.job != self.job and any(overlap(a, b) for a in self.folders for b in other.folders)
+
+
+def take(storage: Source) -> Holder:
+    """Returns this pod's Job, which has the lock until it ends. Raises Refused."""
+    end = time.monotonic() + PATIENCE_SECONDS
+    while True:
+        present = [*holders(storage)]
+        if (own := next((each for each in present if each.pod == os.uname().nodename), None)) is None:
+            raise Refused("this Job is not that of an operation: use the `kubectl gluster` of this release")
+        if (rival := min(filter(own.minds, present), default=None)) is None:
+            return own
+        if rival < own or time.monotonic() > end:
+            look = f"get pods -l {JOB_NAME_LABEL}=" if rival.is_stopping else "logs --follow job/"
+            raise Refused(
+                "another command is changing these files, so repeat this one when that has ended:"
+                f" kubectl -n {rival.namespace} {look}{rival.job}"
+            )
+        time.sleep(PAUSE_SECONDS)
+
+
+def holders(storage: Source) -> Iterator[Holder]:
+    query = {"labelSelector": f"{LOCK_LABEL}={storage.namespace}"}
+    pods = storage.get("/api/v1/pods", query)["items"]
+    jobs = {job["metadata"]["name"]: job for job in storage.get("/apis/batch/v1/jobs", query)["items"]}
+    with_pod = [(pod["metadata"]["labels"].get(JOB_NAME_LABEL, ""), pod) for pod in pods]
+    yield from (_holder(name, jobs.get(name), pod) for name, pod in with_pod if not has_ended(pod))
+    for name in jobs.keys() - dict(with_pod).keys():
+        if not has_finished(jobs[name]):
+            yield _holder(name, jobs[name], None)
+
+
+def _holder(name: str, job: Object | None, pod: Object | None) -> Holder:
+    metadata, folders = (job or pod or {})["metadata"], tuple[str, ...]()
+    with suppress(KeyError, TypeError, ValueError):
+        folders = tuple(map(str, json.loads(metadata["annotations"][FOLDERS])))
+    is_stopping = not job or "activeDeadlineSeconds" in job["spec"] or job.get("status", {}).get("failed")
+    is_stopping = bool(is_stopping or (pod and "deletionTimestamp" in pod["metadata"]))
+    pod_name = pod["metadata"]["name"] if pod else ""
+    return Holder(is_stopping, metadata["creationTimestamp"], name, metadata["namespace"], folders, pod_name)

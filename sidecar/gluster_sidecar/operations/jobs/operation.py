@@ -1,0 +1,89 @@
+"""What the Job of every operation does around its work on the files. Raises Refused or Unavailable."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Final, TypeVar
+
+from gluster_sidecar.common.kube import Object
+from gluster_sidecar.common.kube.access import InPod, Unavailable, as_unavailable
+from gluster_sidecar.common.kube.parse.claims import Claim
+from gluster_sidecar.operations.changes import job
+from gluster_sidecar.operations.changes.errors import ChangeFailed, Refused
+from gluster_sidecar.operations.orders import Outcome, Terms, in_use
+
+from . import lock
+from .writers import bound_claims, writers
+
+T = TypeVar("T")
+OUTAGE_SECONDS: Final = 600.0
+
+
+class Patient(InPod):
+    """Outlasts a restart of the API server, because nobody may be there to repeat the command."""
+
+    def get(self, path: str, query: Mapping[str, str]) -> Object:
+        return _patiently(partial(super().get, path, query))
+
+    def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
+        _patiently(partial(super().merge, name, change, kind))
+
+
+def _patiently(request: Callable[[], T]) -> T:
+    end = time.monotonic() + OUTAGE_SECONDS
+    while True:
+        try:
+            with as_unavailable():
+                return request()
+        except Unavailable as error:
+            if error.status not in (0, 429, 500, 502, 503, 504) or time.monotonic() > end:
+                raise
+        time.sleep(lock.PAUSE_SECONDS)
+
+
+@dataclass(frozen=True, slots=True)
+class Operation:
+    storage: InPod
+    own: lock.Holder
+    consent: Terms
+    outcome: Outcome
+
+    def targets(self, titles: Collection[str]) -> list[Claim]:
+        targets = [claim for claim in bound_claims(self.storage) if claim.title in titles]
+        locked = {
+            claim.title for claim in targets if self.consent.dry_run or claim.folder in self.own.folders
+        }
+        for title in sorted({*titles} - locked):
+            raise Refused(f"PVC {title} has been deleted or replaced meanwhile: repeat the command")
+        return targets
+
+    def terms(self, targets: list[Claim], *, needs_quiet: bool = False) -> Terms:
+        """`needs_quiet` is for a change that is no use beside writers, whatever its plan is."""
+        terms = replace(self.consent, writers=writers(self.storage, targets))
+        for title, pods in (
+            terms.writers.items() if needs_quiet and not (terms.in_use or terms.dry_run) else ()
+        ):
+            raise Refused(in_use(title, pods))
+        return terms
+
+    def require_no_new_writers(self, targets: list[Claim]) -> None:
+        """Kubernetes cannot keep pods from starting meanwhile."""
+        targets = [claim for claim in targets if claim.title in self.outcome.displacing]
+        for title, pods in () if self.consent.in_use else writers(self.storage, targets).items():
+            raise ChangeFailed(
+                f"{pods} started while {title} was changed, and may have seen files of two times: stop the"
+                " application, and repeat the command"
+            )
+
+
+def run_operation(consent: Terms, work: Callable[[Operation], None]) -> int:
+    """Calls `work` under the lock, and returns the exit code."""
+
+    def locked() -> None:
+        storage = Patient.of(None)
+        work(Operation(storage, lock.take(storage), consent, outcome))
+
+    return job.run(locked, outcome := Outcome())

@@ -1,0 +1,105 @@
+"""Which of several Jobs gets the lock. tests/integration/operator runs them against each other."""
+
+import os
+from types import SimpleNamespace
+
+import pytest
+from gluster_sidecar.cli.commands.job_templates import Template
+from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
+from gluster_sidecar.operations.changes.errors import Refused
+from gluster_sidecar.operations.jobs import lock
+from gluster_sidecar.operations.jobs.operation import Patient
+
+from tests.integration.operator.rig.api_server import ApiServer
+from tests.integration.operator.rig.clients import Api
+
+FINISHED = {"status": {"conditions": [{"type": "Failed", "status": "True"}]}}
+
+
+class Kubernetes(ApiServer):
+    def __init__(self):
+        super().__init__()
+        self.storage, self.pauses, self.meanwhile = Patient("gluster", Api(self.request)), 0, lambda: None
+
+    def start(self, name, *folders, phase="Running", namespace="gluster", **spec):
+        job = Template({"labels": {}}, {"containers": [{}]}).locking(self.storage, folders).job(name, [])
+        job["metadata"]["creationTimestamp"] = f"2030-01-01T00:00:{len(self.all('jobs')):02}Z"
+        self.apply("jobs", namespace, name, job | {"spec": job["spec"] | spec})
+        if phase:
+            self.apply(
+                "pods", namespace, f"{name}-pod", job["spec"]["template"] | {"status": {"phase": phase}}
+            )
+            self.apply("pods", namespace, f"{name}-pod", {"metadata": {"labels": {JOB_NAME_LABEL: name}}})
+
+    def end(self, name):
+        self.apply("jobs", "gluster", name, FINISHED)
+        self.delete("pods", "gluster", f"{name}-pod")
+
+    def take(self, name):
+        self.host = f"{name}-pod"
+        return lock.take(self.storage).job
+
+    def sleep(self, seconds):
+        self.pauses += seconds
+        self.meanwhile()
+
+
+@pytest.fixture
+def kube(monkeypatch):
+    kube = Kubernetes()
+    monkeypatch.setattr(os, "uname", lambda: SimpleNamespace(nodename=kube.host))
+    for module in ("lock", "operation"):
+        clock = SimpleNamespace(sleep=kube.sleep, monotonic=lambda: kube.pauses)
+        monkeypatch.setattr(f"gluster_sidecar.operations.jobs.{module}.time", clock)
+    return kube
+
+
+@pytest.mark.parametrize("phase", ["", "Pending", "Running"])
+def test_the_later_job_gives_up_at_once(kube, phase):
+    kube.start("first", "team", phase=phase, namespace="shop")
+    kube.start("second", "team/a")
+    with pytest.raises(Refused, match="-n shop logs --follow job/first"):
+        kube.take("second")
+    assert kube.pauses == 0
+
+
+def test_the_earlier_job_waits_for_that_but_never_joins_one_that_stays(kube):
+    kube.start("first", "team")
+    kube.start("second", "team")
+    with pytest.raises(Refused, match="job/second"):
+        kube.take("first")
+    kube.meanwhile = lambda: kube.end("second")
+    assert kube.take("first") == "first"
+
+
+def test_other_folders_dry_runs_and_ended_pods_are_not_in_the_way(kube):
+    kube.start("other", "teams")
+    kube.start("dry")
+    kube.start("ended", "team", phase="Failed")
+    kube.start("ours", "team")
+    assert (kube.take("ours"), kube.take("dry"), kube.pauses) == ("ours", "dry", 0)
+
+
+def test_the_pod_of_a_deleted_job_keeps_the_lock_until_it_is_gone(kube):
+    kube.start("first", "team")
+    kube.delete("jobs", "gluster", "first")
+    kube.start("second", "team")
+    with pytest.raises(Refused, match=f"get pods -l {JOB_NAME_LABEL}=first"):
+        kube.take("second")
+    assert kube.pauses > 30
+
+
+def test_a_job_that_others_cannot_see_does_nothing(kube):
+    with pytest.raises(Refused, match="not that of an operation"):
+        kube.take("by-hand")
+
+
+def test_a_job_outlasts_a_restart_of_the_api_server_but_not_a_refusal(kube):
+    kube.start("ours", "team")
+    answers = [(500, "no leader"), (503, "starting")]
+    kube.storage = Patient("gluster", Api(lambda *call: answers.pop() if answers else kube.request(*call)))
+    assert (kube.take("ours"), kube.pauses) == ("ours", 2)
+    answers.append((403, "forbidden"))
+    with pytest.raises(Unavailable, match="forbidden"):
+        kube.take("ours")
