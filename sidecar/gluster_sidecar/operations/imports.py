@@ -8,7 +8,15 @@ from enum import StrEnum
 from typing import Final
 from urllib.parse import unquote
 
+from gluster_sidecar.contract import DOMAIN
+
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.importer")
+JOB_COMMAND: Final = ("python3", "-m", "gluster_sidecar.operations.importer.job")
+CONTAINER: Final = "import"
+ORDERS: Final = {"TARGET": f"{DOMAIN}/target", "TERMS": f"{DOMAIN}/terms"}
+"""The variables of a copy, and the annotations of its pod that they come from."""
+MOST_COPIES: Final = 4
+"""A source that is in use can keep a tight quota too small for both versions."""
 SOURCE_FOLDER: Final = "/source"
 TARGET_FOLDER: Final = "/target"
 FORMS: Final = "pvc/NAME, nfs://HOST/PATH or glusterfs://HOST/VOLUME[/PATH]"
@@ -54,7 +62,7 @@ class Measured:
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """What the command knows of the PVC, and its Job cannot see."""
+    """What the operation knows of the PVC, and its copy cannot see."""
 
     title: str = "the PVC"
     source: str = ""
@@ -64,8 +72,6 @@ class Target:
     was_interrupted: bool = False
     quota: int = 0
     trash: int = 0
-    is_collected: bool = False
-    """Whether the command moves set-aside files out of the PVC."""
     keeps_journal: bool = False
     """Whether an earlier Job of this import may have set files aside."""
 

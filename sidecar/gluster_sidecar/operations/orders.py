@@ -13,6 +13,10 @@ from gluster_sidecar.contract.claims import Entry
 
 IMPORT_FOLDER: Final = ".gluster-import"
 """In a PVC, while an import works on it. Its Job can reach no other part of the volume."""
+HELPER: Final = "-helper"
+"""Follows the name of an operation's Job in those of its further Jobs."""
+STARTED: Final = "Started job "
+"""Begins the line after which the command shows the log of such a Job."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,8 +51,6 @@ class Order:
     folder: str = ""
     purpose: str = ""
     former_mark: str = ""
-    is_last: bool = True
-    """False if the import whose files are collected has not finished."""
     resumes: bool = False
     """Whether the PVC is still marked."""
     result: str = ""
@@ -73,6 +75,8 @@ class Outcome:
     baseline: str = ""
     """The next value of `IMPORTED_FILES_ANNOTATION`."""
     listed: tuple[Entry, ...] = ()
+    failure: str = ""
+    """Only in the pod's status. The log has it in a line of its own."""
 
 
 def in_use(title: str, pods: str) -> str:

@@ -100,7 +100,7 @@ def test_jobs_end_beside_an_injected_container_and_on_a_tainted_machine(team, ma
 
     def inject(api, path, body):
         """Gives the API server the pod as a service mesh's webhook would leave it."""
-        if (body := deepcopy(body))["kind"] == "Job":
+        if (body := deepcopy(body))["kind"] == "Job" and f"/{team.namespace}/" in path:
             spec = body["spec"]["template"]["spec"]
             spec["containers"].insert(0, {"name": "proxy", "image": PRODUCT, "args": ["sleep", "infinity"]})
             spec["nodeSelector"] = {"kubernetes.io/hostname": f"kn{machine}"}

@@ -44,7 +44,6 @@ class Import:
             is_imported=True,
             baseline=self.baseline,
             quota=self.pvc.size,
-            is_collected=True,
         )
         arguments = map(argument, (target, Terms(asks=not yes)))
         log = self.export.job(verb, self.volume.inside(self.pvc), *arguments, code=code)

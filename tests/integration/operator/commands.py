@@ -91,6 +91,7 @@ class Operation(Move):
 class Import(Operation):
     pvc: str
     final: bool = False
+    clears_mark = True
 
     def is_possible(self, site):
         """A bind mount of the whole volume cannot hide the provisioned PVCs, as the FUSE client does."""

@@ -5,7 +5,6 @@ from unittest.mock import Mock
 import pytest
 from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
 from gluster_sidecar.cli.commands.job_templates import Template
-from gluster_sidecar.operations import imports
 
 from tests.stack.recording import CRON_JOB, DAEMON_SET, POD_TEMPLATE, record
 
@@ -22,7 +21,7 @@ def jobs():
         **{name: cron_job["spec"]["jobTemplate"] for name, cron_job in cron.items()},
         "maintenance": {"spec": stack.manifest(POD_TEMPLATE, "gluster-maintenance")},
         "restore": backups.locking(Mock(), []).job("restore", []),
-        "import": ImportJobs("pvc/old", "new", client, tolerations=(TOLERATION,)).job(imports.Verb.COPY),
+        "import": ImportJobs("pvc/old", "new", client, tolerations=(TOLERATION,)).measurement(),
     }
 
 

@@ -13,8 +13,8 @@ from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract import RESTORING_ANNOTATION
-from gluster_sidecar.operations.jobs.runner import JobFailed, JobRunner
-from gluster_sidecar.operations.orders import Outcome, Terms
+from gluster_sidecar.operations.jobs.runner import JobFailed, JobGoesOn, JobRunner
+from gluster_sidecar.operations.orders import STARTED, Outcome, Terms
 
 from .job_templates import Template
 
@@ -40,10 +40,18 @@ class Watcher:
     def locking(self, template: Template, folders: Sequence[str]) -> Template:
         return template.locking(self.runner.source, () if self.consent.dry_run else folders)
 
-    def run(self, job: Callable[[Terms], Object]) -> None:
+    def run(
+        self,
+        job: Callable[[Terms], Object],
+        helpers: Callable[[str], Sequence[Object]] = lambda name: (),
+        there: JobRunner | None = None,
+    ) -> None:
         """A Job ends if the operator must be asked, so no lock waits for that. After a yes, another plans
-        anew."""
-        while question := self._attempt(job(self.consent)):
+        anew. `helpers` gets its name, and `there` is in their namespace."""
+        while True:
+            body = job(self.consent)
+            if not (question := self._attempt(body, helpers(body["metadata"]["name"]), there or self.runner)):
+                return
             self.runner.tell(f"Careful: {question}. What is overwritten or deleted will be set aside.")
             if self.consent.dry_run:
                 return
@@ -79,11 +87,26 @@ class Watcher:
         commands = "; ".join(f"kubectl gluster claims undo {each} -n {namespace}" for each in self.asides)
         return f"The former files are set aside until you discard them. To get them back: {commands}"
 
-    def _attempt(self, job: Object) -> str:
+    def _attempt(self, job: Object, helpers: Sequence[Object], there: JobRunner) -> str:
         """Returns the reason to ask, if there is one."""
-        self.outcome = Outcome()
+        self.outcome, created = Outcome(), dict[str, str]()
+
+        def take(line: str) -> None:
+            if container := created.get(name := line.removeprefix(STARTED)):
+                with suppress(Unavailable):  # the operation reports how it has ended
+                    there.follow(name, container, self._relay, tidies=False)
+            else:
+                self._take(line)
+
         try:
-            self.runner.execute(job, self._take)
+            for helper in helpers:
+                spec = helper["spec"]
+                created[helper["metadata"]["name"]] = spec["template"]["spec"]["containers"][0]["name"]
+                there.create({**helper, "spec": {**spec, "suspend": True}})
+            self.runner.execute(job, take)
+        except JobGoesOn:
+            created.clear()
+            raise
         except JobFailed as error:
             if self.outcome.asks:
                 return str(error)
@@ -91,7 +114,14 @@ class Watcher:
                 said = str(error) if self.outcome.displacing else f"nothing was changed: {error}"
                 raise Unavailable(said) from error
             raise
+        finally:
+            for name in created:
+                there.remove(name)
         return ""
+
+    def _relay(self, line: str) -> None:
+        if not line.startswith("{"):
+            self.runner.tell(line)
 
     def _take(self, line: str) -> None:
         with suppress(ValueError):

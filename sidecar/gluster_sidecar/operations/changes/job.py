@@ -6,7 +6,10 @@ import json
 import signal
 import sqlite3
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Final
 
 from gluster_sidecar.codec import encode
 from gluster_sidecar.contract.backup import FAILED
@@ -17,6 +20,8 @@ from gluster_sidecar.storage_node.report import printable
 from .errors import NeedsConsent, Refused, describe
 from .plan import Plan
 from .progress import Progress
+
+TERMINATION_LOG: Final = Path("/dev/termination-log")
 
 
 class Stopped(BaseException):
@@ -70,6 +75,10 @@ def run(work: Callable[[], None], outcome: Outcome | None) -> int:
             outcome.is_refused, outcome.asks = isinstance(error, Refused), isinstance(error, NeedsConsent)
     if outcome is not None:
         print(json.dumps(encode(outcome)), flush=True)
+        # Kubernetes keeps 4 KiB of it.
+        short = replace(outcome, displacing=outcome.displacing[:1], asides=outcome.asides[:20], listed=())
+        with suppress(OSError), TERMINATION_LOG.open("r+", encoding="utf-8") as file:
+            json.dump(encode(replace(short, failure=printable(failure)[:800])), file, ensure_ascii=False)
     if failure:
         say(f"{FAILED}{failure}")
     return int(bool(failure))

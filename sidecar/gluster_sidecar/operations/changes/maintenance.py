@@ -78,9 +78,9 @@ class Maintenance:
             if self.gate.admits(undo.plan(), progress):
                 undo.apply()
 
-    def collect(self) -> None:
+    def collect(self, *, is_last: bool) -> None:
         """Moves what an import has set aside out of its PVC."""
-        with self._site() as site, site.aside(is_last=self.order.is_last) as aside:
+        with self._site() as site, site.aside(is_last=is_last) as aside:
             if (entry := look(site.target, (IMPORT_FOLDER,))) and entry.is_folder:
                 inner = Aside(site.target / IMPORT_FOLDER, site.target)
                 inner.end_dropping()

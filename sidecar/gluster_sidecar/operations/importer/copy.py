@@ -64,7 +64,7 @@ class Copy:
         )
         if not self.gate.terms.dry_run:
             site.tidy()
-            if site.needs_collection and self.about.is_collected:  # from a command that was killed
+            if site.needs_collection:  # from an import that was killed
                 outcome.needs_collection = outcome.continues = True
                 return
         try:
@@ -72,11 +72,6 @@ class Copy:
                 self._change(change, site, progress)
         finally:
             outcome.needs_collection = outcome.has_begun and site.needs_collection
-        if outcome.needs_collection and not self.about.is_collected:
-            self.say(
-                f"What was in the way is in the PVC's folder /{IMPORT_FOLDER}/data: delete it when you"
-                " are sure"
-            )
 
     def _change(self, change: Change, site: ImportSite, progress: Progress) -> None:
         change.compare()
@@ -123,7 +118,7 @@ class Copy:
         first."""
         if (left := site.quota_left()) is None:
             return None
-        leaving = plan.overwritten.usage + plan.deleted.usage if self.about.is_collected else 0
+        leaving = plan.overwritten.usage + plan.deleted.usage
         needs = demand(change.comparison, change.is_expendable, _usage)
         # A folder that is concerned may be in the scratch folder and among the set-aside ones too.
         changing = (*NEW, Action.DELETE)

@@ -1,4 +1,4 @@
-"""`python3 -m gluster_sidecar.importer VERB SOURCE [TARGET TERMS]`, the last two as JSON.
+"""`python3 -m gluster_sidecar.importer VERB SOURCE [TARGET TERMS]`, the last two as JSON or in `ORDERS`.
 
 It exits with 1 after a line that begins with FAILED.
 """
@@ -6,6 +6,7 @@ It exits with 1 after a line that begins with FAILED.
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -16,6 +17,7 @@ from gluster_sidecar.common.system.volume_mount import mounted, unreachable_bric
 from gluster_sidecar.operations.changes.errors import ChangeFailed
 from gluster_sidecar.operations.changes.job import Gate, run, say
 from gluster_sidecar.operations.imports import (
+    ORDERS,
     SOURCE_FOLDER,
     TARGET_FOLDER,
     Kind,
@@ -51,7 +53,8 @@ def _opened(share: Share) -> Iterator[Copy]:
         yield Copy(folder, Path(TARGET_FOLDER), say, require_bricks)
 
 
-def main(verb: str, source: str, target: str = "{}", terms: str = "{}") -> int:
+def main(verb: str, source: str, *orders: str) -> int:
+    target, terms = ("{}", "{}") if verb == Verb.MEASURE else orders or (os.environ[key] for key in ORDERS)
     about, gate = decode(Target, json.loads(target)), Gate(decode(Terms, json.loads(terms)))
 
     def work() -> None:
@@ -64,4 +67,4 @@ def main(verb: str, source: str, target: str = "{}", terms: str = "{}") -> int:
             else:
                 copy.finish()
 
-    return run(work, gate.outcome if about.is_collected else None)
+    return run(work, None if verb == Verb.MEASURE else gate.outcome)

@@ -11,6 +11,7 @@ import os
 import time
 from collections.abc import Iterator
 from contextlib import suppress
+from datetime import datetime
 from typing import Final, NamedTuple
 
 from gluster_sidecar.common.kube import Object
@@ -20,6 +21,7 @@ from gluster_sidecar.contract.changes import FOLDERS, LOCK_LABEL, overlap
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.operations.changes.errors import Refused
+from gluster_sidecar.operations.orders import HELPER
 
 PAUSE_SECONDS: Final = 1.0
 PATIENCE_SECONDS: Final = 90.0
@@ -30,14 +32,21 @@ class Holder(NamedTuple):
     """A Job that runs, or still may. The least has the best right."""
 
     is_stopping: bool
-    created: str
+    created: datetime
     job: str
     namespace: str
     folders: tuple[str, ...]
     pod: str
+    is_suspended: bool
+
+    @property
+    def operation(self) -> str:
+        return self.job.partition(HELPER)[0]
 
     def minds(self, other: Holder) -> bool:
-        return other.job != self.job and any(overlap(a, b) for a in self.folders for b in other.folders)
+        if other.operation == self.operation or other.is_suspended:
+            return False
+        return any(overlap(ours, theirs) for ours in self.folders for theirs in other.folders)
 
 
 def take(storage: Source) -> Holder:
@@ -73,7 +82,13 @@ def _holder(name: str, job: Object | None, pod: Object | None) -> Holder:
     metadata, folders = (job or pod or {})["metadata"], tuple[str, ...]()
     with suppress(KeyError, TypeError, ValueError):
         folders = tuple(map(str, json.loads(metadata["annotations"][FOLDERS])))
-    is_stopping = not job or "activeDeadlineSeconds" in job["spec"] or job.get("status", {}).get("failed")
-    is_stopping = bool(is_stopping or (pod and "deletionTimestamp" in pod["metadata"]))
-    pod_name = pod["metadata"]["name"] if pod else ""
-    return Holder(is_stopping, metadata["creationTimestamp"], name, metadata["namespace"], folders, pod_name)
+    spec, own = job["spec"] if job else {"activeDeadlineSeconds": 0}, pod["metadata"] if pod else {}
+    return Holder(
+        is_stopping="activeDeadlineSeconds" in spec or "deletionTimestamp" in own,
+        created=datetime.fromisoformat(metadata["creationTimestamp"]),
+        job=name,
+        namespace=metadata["namespace"],
+        folders=folders,
+        pod=own.get("name", ""),
+        is_suspended=bool(spec.get("suspend")) and not pod and HELPER in name,
+    )

@@ -12,7 +12,7 @@ from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import InPod, Unavailable, as_unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim
 from gluster_sidecar.operations.changes import job
-from gluster_sidecar.operations.changes.errors import ChangeFailed, Refused
+from gluster_sidecar.operations.changes.errors import ChangeFailed, NeedsConsent, Refused
 from gluster_sidecar.operations.orders import Outcome, Terms, in_use
 
 from . import lock
@@ -68,6 +68,15 @@ class Operation:
         ):
             raise Refused(in_use(title, pods))
         return terms
+
+    def adopt(self, helper: Outcome) -> None:
+        """Raises its failure."""
+        self.outcome.displacing += helper.displacing
+        self.outcome.asides += helper.asides
+        if helper.failure:
+            raise (NeedsConsent if helper.asks else Refused if helper.is_refused else ChangeFailed)(
+                helper.failure
+            )
 
     def require_no_new_writers(self, targets: list[Claim]) -> None:
         """Kubernetes cannot keep pods from starting meanwhile."""

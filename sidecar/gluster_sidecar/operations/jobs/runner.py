@@ -38,6 +38,10 @@ class JobNotStarted(JobFailed):
     """Its container has never run."""
 
 
+class JobGoesOn(Unavailable):
+    """The command cannot follow it any more."""
+
+
 @dataclass(frozen=True, slots=True)
 class JobRunner:
     """Methods raise Unavailable."""
@@ -49,18 +53,15 @@ class JobRunner:
 
     OUT_OF_MEMORY: ClassVar[str] = "it ran out of memory"
 
-    def execute(
-        self, body: Object, take: Callable[[str], None], start: Callable[[], None] | None = None
-    ) -> None:
-        """Calls `take` with each line of the log but the failure. `start` creates the job in its own way.
-        Ctrl-C stops the job. Raises JobFailed."""
+    def create(self, body: Object) -> None:
+        self.source.create(self._path("jobs"), body)
+
+    def execute(self, body: Object, take: Callable[[str], None]) -> None:
+        """Calls `take` with each line of the log but the failure. Ctrl-C stops the job. Raises JobFailed."""
         name, container = body["metadata"]["name"], body["spec"]["template"]["spec"]["containers"][0]["name"]
-        if start:
-            start()
-        else:
-            self.source.create(self._path("jobs"), body)
+        self.create(body)
         try:
-            self._follow(name, container, take)
+            self.follow(name, container, take)
         except KeyboardInterrupt:
             self._interrupt(name, container, take)
             raise
@@ -68,7 +69,7 @@ class JobRunner:
             raise
         except Unavailable as error:
             log = f"kubectl logs -n {self.source.namespace} --follow job/{name}"
-            raise Unavailable(f"{error}; the job may go on: {log}") from error
+            raise JobGoesOn(f"{error}; the job may go on: {log}") from error
 
     def _interrupt(self, name: str, container: str, take: Callable[[str], None]) -> None:
         """A job that is stopped still tells, as JSON, how far it has come."""
@@ -83,12 +84,14 @@ class JobRunner:
     def _stop(self, name: str) -> None:
         self.source.merge(name, {"spec": {"activeDeadlineSeconds": 1}}, "jobs")
 
-    def _remove(self, name: str) -> None:
-        change = {"spec": {"activeDeadlineSeconds": 1, "ttlSecondsAfterFinished": 0}}
+    def remove(self, name: str, kept_seconds: int = 0) -> None:
+        """A suspended Job has no deadline, so it is resumed without a pod."""
+        ends = {"activeDeadlineSeconds": 1, "ttlSecondsAfterFinished": kept_seconds}
+        change = {"spec": {**ends, "suspend": False, "parallelism": 0}}
         with contextlib.suppress(Unavailable):  # the result stands without it
             self.source.merge(name, change, "jobs")
 
-    def _follow(self, name: str, container: str, take: Callable[[str], None]) -> None:
+    def follow(self, name: str, container: str, take: Callable[[str], None], *, tidies: bool = True) -> None:
         """Goes by our own container, because a webhook may have injected others that never end."""
         core, seen, failure = f"/api/v1/namespaces/{self.source.namespace}", 0, ""
         pod, query = self._started(name), {"container": container, "follow": "true"}
@@ -108,12 +111,12 @@ class JobRunner:
                 break
             time.sleep(PAUSE_SECONDS)
             if (again := self._pod(name)) is None:
-                raise JobFailed(failure or _killed("its pod was deleted"))
+                raise JobFailed(failure or killed("its pod was deleted"))
             pod = again
-        if not has_ended(pod):
-            self._remove(name)
+        if tidies and not has_ended(pod):
+            self.remove(name)
         if not (ended["exitCode"] == 0 if ended else pod["status"]["phase"] == "Succeeded"):
-            raise JobFailed(failure or _killed(_end_of(pod, ended, self.OUT_OF_MEMORY)))
+            raise JobFailed(failure or killed(end_of(pod, ended, self.OUT_OF_MEMORY)))
 
     def _started(self, name: str) -> Object:
         began, last_reason, pod = time.monotonic(), "", None
@@ -124,7 +127,7 @@ class JobRunner:
             if pod and pod["status"].get("phase", "Pending") != "Pending":
                 return pod
             if was_there and pod is None:
-                raise JobFailed(_killed("its pod was deleted"))
+                raise JobFailed(killed("its pod was deleted"))
             if time.monotonic() - began > EXPLAIN_SECONDS:
                 why = warning(self.source, self.source.namespace, pod["metadata"]["name"] if pod else name)
                 if why and time.monotonic() - began > self.start_seconds:
@@ -145,8 +148,8 @@ class JobRunner:
             raise JobNotStarted(
                 f"job {name} could not start ({why}): remove the cause, and repeat the command"
             )
-        if item and has_finished(item) and self._pod(name) is None:
-            raise JobFailed(_killed("it has ended without a pod"))
+        if (item is None or has_finished(item)) and self._pod(name) is None:
+            raise JobFailed(killed("it has ended without a pod"))
 
     def _pod(self, name: str) -> Object | None:
         query = {"labelSelector": f"{JOB_NAME_LABEL}={name}"}
@@ -161,15 +164,13 @@ class JobRunner:
 class TidyJobRunner(JobRunner):
     """Removes each Job afterwards, because a pod that has ended still keeps its PVCs from being deleted."""
 
-    def execute(
-        self, body: Object, take: Callable[[str], None], start: Callable[[], None] | None = None
-    ) -> None:
+    def execute(self, body: Object, take: Callable[[str], None]) -> None:
         try:
-            super().execute(body, take, start)
+            super().execute(body, take)
         except (JobFailed, KeyboardInterrupt):
-            self._remove(body["metadata"]["name"])
+            self.remove(body["metadata"]["name"])
             raise
-        self._remove(body["metadata"]["name"])
+        self.remove(body["metadata"]["name"])
 
 
 def exit_code(work: Callable[[], None]) -> int:
@@ -197,7 +198,7 @@ def warning(source: Source, namespace: str, name: str) -> str:
     return ""
 
 
-def _end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:
+def end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:
     if ended and ended.get("reason") == "OOMKilled":
         return out_of_memory
     if ended:
@@ -205,5 +206,5 @@ def _end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:
     return str(pod["status"].get("message") or "its pod has failed")
 
 
-def _killed(why: str) -> str:
+def killed(why: str) -> str:
     return f"the job was killed ({why}); nothing is lost, and the same command goes on from here"

@@ -169,7 +169,7 @@ class Cluster:
                 if status == 201 and path.endswith("/jobs"):
                     job = Job(self, command, *key_of(answer), clock.skipped())
                     self._jobs[job.pod] = job
-                    if LOCK_LABEL in answer["metadata"]["labels"]:
+                    if LOCK_LABEL in answer["metadata"]["labels"] and not answer["spec"].get("suspend"):
                         command.operation = job
                 return status, answer
             case "log", pod:

@@ -4,8 +4,10 @@ import math
 import os
 import signal
 from dataclasses import dataclass
+from pathlib import Path
 
 from gluster_sidecar.common.kube.parse.claims import claims_of
+from gluster_sidecar.operations.changes import job as changes_job
 
 from . import clock, repository, sandbox
 from .api_server import key_of, merged, now
@@ -46,18 +48,25 @@ class Job:
     def pod(self):
         return f"{self.name}-pod"
 
+    @property
+    def _message(self):
+        return Path("/run", self.pod)
+
     def reconcile(self):
         api, time = self.cluster.api, clock.skipped()
         job, pod = api.get("jobs", self.namespace, self.name), api.get("pods", self.namespace, self.pod)
         if job is None:
             self._delete_pod()
+        elif job["spec"].get("suspend"):
+            self.began = time
         elif self.ended <= time:
             if time - self.ended >= job["spec"].get("ttlSecondsAfterFinished", math.inf):
                 api.delete("jobs", *key_of(job))
                 self._delete_pod()
         elif self.process and self.process.code is not None and self.stopped > time:
             code = self.process.code
-            self._set_phase(pod, "Failed" if code else "Succeeded", {"terminated": {"exitCode": code}})
+            ended = {"exitCode": code, "message": self._message.read_text()}
+            self._set_phase(pod, "Failed" if code else "Succeeded", {"terminated": ended})
             self._end(job, "BackoffLimitExceeded" if code else "")
         elif time - self.began >= job["spec"].get("activeDeadlineSeconds", math.inf):
             if self._delete_pod():
@@ -91,11 +100,15 @@ class Job:
         def prepare():
             sandbox.enter_container(self.pod, mounts)
             os.environ.update(GLUSTER_SIDECAR_K8SNAMESPACE=STORAGE, RESTIC_CACHE_DIR="/scratch/cache")
-            os.environ.update({variable["name"]: variable["value"] for variable in container.get("env", ())})
+            for variable in container.get("env", ()):
+                key = variable["valueFrom"]["fieldRef"]["fieldPath"].split("'")[1]
+                os.environ[variable["name"]] = pod["metadata"]["annotations"].get(key, "")
+            changes_job.TERMINATION_LOG = self._message
             if pod["spec"].get("automountServiceAccountToken", True):
                 os.environ["KUBERNETES_SERVICE_HOST"] = "stand-in"
 
         arguments = [word.replace("$$", "$") for word in container["args"][2:]]
+        self._message.write_text("")
         self.account = pod["spec"].get("serviceAccountName")
         self.process = self.cluster.spawn(self.command, arguments, prepare)
         self._set_phase(pod, "Running", {"running": {}})

@@ -11,7 +11,7 @@ from gluster_sidecar.cli.commands.imports.jobs import ImportJobs
 from gluster_sidecar.operations.changes.errors import ChangeFailed
 from gluster_sidecar.operations.importer.copy import Copy
 from gluster_sidecar.operations.importer.measure import measure
-from gluster_sidecar.operations.imports import Kind, Measured, Share, Verb, parse_share
+from gluster_sidecar.operations.imports import Kind, Measured, Share, parse_share
 
 from tests.sidecar.operations.changes.trees import put
 
@@ -111,7 +111,7 @@ def test_a_wrong_source_is_named(text):
 
 def test_an_export_is_mounted_read_only_and_its_path_stays_text():
     client = {"containers": [{"image": "ours", "imagePullPolicy": "Never"}]}
-    pod = ImportJobs("nfs://nas/$(HOME)", "new", client).job(Verb.COPY)["spec"]["template"]["spec"]
+    pod = ImportJobs("nfs://nas/$(HOME)", "new", client).measurement()["spec"]["template"]["spec"]
     assert pod["volumes"][0]["nfs"] == {"server": "nas", "path": "/$(HOME)", "readOnly": True}
     assert pod["containers"][0]["args"][-1] == "nfs://nas/$$(HOME)"
     assert not pod["containers"][0]["securityContext"]["privileged"]

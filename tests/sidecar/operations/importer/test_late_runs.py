@@ -22,7 +22,7 @@ pytestmark = [pytest.mark.linux, needs_rsync]
 class Import:
     def __init__(self, top):
         self.old, self.new, self.aside = top / "old", top / "new", top / "new" / IMPORT_FOLDER / "data"
-        self.about = Target("shop/new", "pvc/old", is_imported=True, is_collected=True)
+        self.about = Target("shop/new", "pvc/old", is_imported=True)
         for number in range(20):
             put(self.old / f"data/{number}")
         put(self.old / "db", "monday")

@@ -9,7 +9,9 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.operations.changes.errors import Refused
 from gluster_sidecar.operations.jobs import lock
-from gluster_sidecar.operations.jobs.operation import Patient
+from gluster_sidecar.operations.jobs.helpers import remove_abandoned
+from gluster_sidecar.operations.jobs.operation import Operation, Patient
+from gluster_sidecar.operations.orders import Outcome, Terms
 
 from tests.integration.operator.rig.api_server import ApiServer
 from tests.integration.operator.rig.clients import Api
@@ -103,3 +105,24 @@ def test_a_job_outlasts_a_restart_of_the_api_server_but_not_a_refusal(kube):
     answers.append((403, "forbidden"))
     with pytest.raises(Unavailable, match="forbidden"):
         kube.take("ours")
+
+
+def test_a_helper_keeps_the_lock_of_a_killed_operation_only_once_it_is_started(kube):
+    kube.start("first-helper0", "team", phase="", suspend=True)
+    kube.start("second", "team")
+    kube.start("second-helper0", "team")
+    assert kube.take("second") == "second"
+    kube.apply("jobs", "gluster", "first-helper0", {"spec": {"suspend": False}})
+    with pytest.raises(Refused, match="job/first-helper0"):
+        kube.take("second")
+
+
+def test_only_the_helpers_of_operations_that_are_long_gone_are_removed(kube):
+    for name in ("killed-helper0", "slow-helper0", "slow", "new-helper0", "ours"):
+        kube.start(name, name, phase="" if "helper" in name else "Running", suspend="helper" in name)
+        if name.startswith(("killed", "slow")):
+            kube.apply("jobs", "gluster", name, {"metadata": {"creationTimestamp": "2029-01-01T00:00:00Z"}})
+    kube.take("ours")
+    remove_abandoned(Operation(kube.storage, lock.take(kube.storage), Terms(), Outcome()))
+    ended = [job["metadata"]["name"] for job in kube.all("jobs") if "activeDeadlineSeconds" in job["spec"]]
+    assert ended == ["killed-helper0"]

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from gluster_sidecar.cli import common
-from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
 from gluster_sidecar.cli.commands.job_templates import Template, job_name
 from gluster_sidecar.cli.commands.operation import Watcher, consent_of
+from gluster_sidecar.cli.commands.sharers import refuse_borrower
 from gluster_sidecar.cli.common import print_lines
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.kube.parse.claims import Claim

@@ -5,14 +5,14 @@ from __future__ import annotations
 import argparse
 import json
 from dataclasses import dataclass
+from functools import partial
 
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.commands.backup import JOB_CODES
 from gluster_sidecar.cli.commands.backup.claims import Targets
-from gluster_sidecar.cli.commands.change.runner import ChangeRunner, Consent
-from gluster_sidecar.cli.commands.change.sharers import refuse_borrower
-from gluster_sidecar.cli.commands.job_templates import Template
-from gluster_sidecar.cli.commands.operation import add_flags
+from gluster_sidecar.cli.commands.job_templates import Template, job_name
+from gluster_sidecar.cli.commands.operation import Watcher, add_flags, consent_of
+from gluster_sidecar.cli.commands.sharers import refuse_borrower
 from gluster_sidecar.cli.common import Subparsers, UsageError, print_lines
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube import Object
@@ -22,14 +22,23 @@ from gluster_sidecar.contract import CLIENT, IMPORTED_ANNOTATION, mount_options
 from gluster_sidecar.contract.amounts import count, size
 from gluster_sidecar.contract.claims import directory
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.operations.imports import FORMS, Kind, Measured, Share, Verb, parse_share
-from gluster_sidecar.operations.jobs.runner import START_SECONDS, TidyJobRunner, exit_code
-from gluster_sidecar.operations.jobs.writers import bound_claims
+from gluster_sidecar.operations.imports import (
+    FORMS,
+    JOB_COMMAND,
+    MOST_COPIES,
+    Kind,
+    Measured,
+    Share,
+    Verb,
+    parse_share,
+)
+from gluster_sidecar.operations.jobs.runner import START_SECONDS, JobRunner, TidyJobRunner, exit_code
+from gluster_sidecar.operations.jobs.writers import bound_claims, writers
 from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find, new_title, wrong_namespace_error
+from gluster_sidecar.operations.orders import HELPER, argument, in_use
 
 from .jobs import LABEL, ImportJobs, label_of, require_pull_secrets
 from .placement import node_name_for, tolerations
-from .run import ImportRun
 
 
 def register(commands: Subparsers) -> None:
@@ -106,24 +115,36 @@ class Import:
 
     def run(self) -> None:
         self._refuse_second_job()
-        maintenance = Template.of_maintenance(self.storage)
-        change = ChangeRunner(self.storage, (), print_lines, Consent.of(self.options))
+        template, options = Template.of_maintenance(self.storage), self.options
         if existing := find(self.there, claims_path(self.there.namespace), self.jobs.claim):
-            change.targets = [self._volume()[1]]
-            if self.options.final:
-                change.refuse_writers()
+            claim = self._volume()[1]
+            if options.final and not (options.in_use or options.dry_run):  # spares the measurement
+                for pods in writers(self.storage, [claim]).values():
+                    raise Unavailable(f"nothing was changed: {in_use(self.title, pods)}")
         needs = self._measure()
-        with change.summing_up():
+        watcher = Watcher(TidyJobRunner(self.storage, print_lines, START_SECONDS), consent_of(options))
+        with watcher.summing_up():
             if not existing:
-                self._create(needs, dry_run=change.consent.dry_run)
-            if existing or not change.consent.dry_run:
-                change.targets = [self._prepare(needs, dry_run=change.consent.dry_run)]
-                ImportRun(change, self.there, self.jobs, maintenance, self.options.final).run()
+                self._create(needs, dry_run=options.dry_run)
+            if existing or not options.dry_run:
+                self._fill(watcher, template, self._prepare(needs, dry_run=options.dry_run))
+
+    def _fill(self, watcher: Watcher, template: Template, claim: Claim) -> None:
+        verb = Verb.FINAL if self.options.final else Verb.COPY
+        locking, words = (
+            partial(watcher.locking, folders=[claim.folder]),
+            (verb, self.jobs.source, self.title),
+        )
+        watcher.run(
+            lambda terms: locking(template).job(job_name("import"), (*JOB_COMMAND, *words, argument(terms))),
+            lambda name: [self.jobs.copy(f"{name}{HELPER}{n}", verb, locking) for n in range(MOST_COPIES)],
+            JobRunner(self.there, print_lines),
+        )
 
     def _measure(self) -> Measured:
         answers = list[str]()
         TidyJobRunner(self.there, print_lines, START_SECONDS).execute(
-            self.jobs.job(Verb.MEASURE),
+            self.jobs.measurement(),
             lambda line: answers.append(line) if line.startswith("{") else print_lines(line),
         )
         needs = decode(Measured, json.loads("".join(answers)))

@@ -3,17 +3,26 @@
 from __future__ import annotations
 
 import hashlib
-import secrets
+from collections.abc import Callable
 from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Final
 
-from gluster_sidecar.cli.commands.job_templates import KEPT_SECONDS
+from gluster_sidecar.cli.commands.job_templates import Template, job_name
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.jobs import POD_ANNOTATIONS, POD_LABELS
-from gluster_sidecar.operations.imports import COMMAND, SOURCE_FOLDER, TARGET_FOLDER, Kind, Verb, parse_share
+from gluster_sidecar.operations.imports import (
+    COMMAND,
+    CONTAINER,
+    ORDERS,
+    SOURCE_FOLDER,
+    TARGET_FOLDER,
+    Kind,
+    Verb,
+    parse_share,
+)
 
 LABEL: Final = f"{DOMAIN}/import"
 
@@ -51,18 +60,19 @@ class ImportJobs:
     """The only one that can mount the PVCs now."""
     tolerations: tuple[Object, ...] = ()
 
-    def job(self, verb: Verb, *arguments: str) -> Object:
-        labels = {LABEL: label_of(self.claim)}
-        metadata = {"labels": {**labels, **POD_LABELS}, "annotations": POD_ANNOTATIONS}
-        template = {"metadata": metadata, "spec": self._pod(verb, arguments)}
-        return {
-            "apiVersion": "batch/v1",
-            "kind": "Job",
-            "metadata": {"name": f"gluster-import-{verb}-{secrets.token_hex(3)}", "labels": labels},
-            "spec": {"backoffLimit": 0, "ttlSecondsAfterFinished": KEPT_SECONDS, "template": template},
-        }
+    def measurement(self) -> Object:
+        return self._template(Verb.MEASURE).job(
+            job_name("import-measure"), (*COMMAND, Verb.MEASURE, self.source)
+        )
 
-    def _pod(self, verb: Verb, arguments: tuple[str, ...]) -> Object:
+    def copy(self, name: str, verb: Verb, locking: Callable[[Template], Template]) -> Object:
+        return locking(self._template(verb)).job(name, (*COMMAND, verb, self.source))
+
+    def _template(self, verb: Verb) -> Template:
+        labels = {LABEL: label_of(self.claim), **POD_LABELS}
+        return Template({"labels": labels, "annotations": POD_ANNOTATIONS}, self._pod(verb))
+
+    def _pod(self, verb: Verb) -> Object:
         share, volumes = parse_share(self.source), dict[str, Object]()
         if share.kind is Kind.CLAIM:
             volumes[SOURCE_FOLDER] = {"persistentVolumeClaim": {"claimName": share.name}}
@@ -71,10 +81,12 @@ class ImportJobs:
         if verb is not Verb.MEASURE:
             volumes[TARGET_FOLDER] = {"persistentVolumeClaim": {"claimName": self.claim}}
         container = {
-            "name": "import",
+            "name": CONTAINER,
             **{key: self.client["containers"][0][key] for key in ("image", "imagePullPolicy")},
-            # Kubernetes would expand $(NAME).
-            "args": [word.replace("$", "$$") for word in (*COMMAND, verb, self.source, *arguments)],
+            "env": [
+                {"name": name, "valueFrom": {"fieldRef": {"fieldPath": f"metadata.annotations['{key}']"}}}
+                for name, key in ORDERS.items()
+            ],
             "securityContext": {"runAsUser": 0, "privileged": share.kind is Kind.GLUSTERFS},  # for FUSE
             "volumeMounts": [
                 {"name": path[1:], "mountPath": path, "readOnly": path == SOURCE_FOLDER} for path in volumes

@@ -1,1 +1,0 @@
-"""What the commands that change a PVC's files share. They begin at `runner`."""
