@@ -20,11 +20,11 @@ def declare_maintenance(
     name: str, args: GlusterClusterArgs, cluster: ClusterReference, opts: pulumi.ResourceOptions
 ) -> core.PodTemplate:
     """The template owns the Jobs that are made from it, so a destroy ends them before it deletes the PVC."""
-    name = f"{name}-maintenance"
+    rights, name = [*declare_rights(name, args, opts)], f"{name}-maintenance"
     whole = GlusterClaimArgs(
         claim=MAINTENANCE, namespace=args.namespace, cluster=cluster, mount_options=backup.MOUNT_OPTIONS
     )
-    needs = [own_claim(name, whole, opts), *declare_rights(name, args, opts)]
+    needs = [own_claim(name, whole, opts), *rights]
     return core.PodTemplate(
         name,
         metadata=meta.ObjectMetaArgs(

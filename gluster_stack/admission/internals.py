@@ -14,7 +14,7 @@ from typing import Any, Final
 import pulumi
 from gluster_sidecar import contract
 from gluster_sidecar.contract import backup_settings
-from gluster_sidecar.contract.changes import MAINTENANCE
+from gluster_sidecar.contract.changes import MAINTENANCE, RECOVERY
 from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.contract.scrub import SCRUB
 from pulumi_kubernetes.admissionregistration import v1 as admission
@@ -36,7 +36,7 @@ CLAIMS: Final = (
 )
 ACCOUNTS: Final = (
     *(rbac.NAME, contract.CLIENT, PLUGIN, contract.FILTER),
-    *(contract.CONTROLLER, contract.BACKUP, SCRUB, contract.PAGE, MAINTENANCE),
+    *(contract.CONTROLLER, contract.BACKUP, SCRUB, contract.PAGE, MAINTENANCE, RECOVERY),
 )
 
 _IS_CLAIM: Final = f"name.matches('^({'|'.join(CLAIMS)})$')"

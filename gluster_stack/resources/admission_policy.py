@@ -65,6 +65,15 @@ def rule(
     )
 
 
+def by_accounts(namespace: str, *accounts: str) -> list[admission.MatchConditionArgs]:
+    users = [f"system:serviceaccount:{namespace}:{account}" for account in accounts]
+    return [
+        admission.MatchConditionArgs(
+            name="by-its-account", expression=f"request.userInfo.username in {users}"
+        )
+    ]
+
+
 def require(resources: list[str], condition: str, message: str) -> admission.ValidationArgs:
     expression = f"!(request.resource.resource in {resources}) || ({condition})"
     return admission.ValidationArgs(expression=expression, message=message, reason="Forbidden")

@@ -5,17 +5,21 @@ Admission policies narrow what RBAC cannot. Pulumi creates the permissions after
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
 from typing import Final
 
 import pulumi
 from gluster_sidecar import contract
-from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE
+from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE, RECOVERY
+from gluster_sidecar.contract.tools import RECOVER, module_command
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
     METADATA,
+    by_accounts,
     declare_policy,
     matching,
     only_annotations,
@@ -24,9 +28,12 @@ from gluster_stack.resources.admission_policy import (
     unchanged,
 )
 from gluster_stack.resources.rbac import Rules, allow_everywhere, grant, policy_rules
+from gluster_stack.resources.tool_policy import Tool, brick_pattern
 
 MARKS: Final = "an operation changes only its own annotations of a PVC"
 JOBS: Final = "an operation only starts and ends the Jobs of operations"
+REBUILDS: Final = "a recovery only runs its own program on storage nodes"
+RECORDS: Final = "a recovery only records its phase"
 
 RULES: Final[Rules] = (("", "configmaps", ("get", "list")),)  # the reports, and the backups' settings
 """In the storage's namespace."""
@@ -37,22 +44,42 @@ CLUSTER_RULES: Final[Rules] = (
     ("batch", "jobs", ("list", "patch")),  # the lock, and to start and end its helpers
     ("", "events", ("list",)),  # why a helper does not start
 )
+RECOVERY_RULES: Final[Rules] = (
+    *RULES,
+    ("", "configmaps", ("patch",)),  # its phase
+    ("", "pods/exec", ("get", "create")),  # to rebuild the folders while no pod can mount the volume
+    ("coordination.k8s.io", "leases", ("get",)),  # whether the state of the sets is recent
+    ("apps", "deployments", ("list",)),  # how long the trash keeps a PVC
+)
+RECOVERY_CLUSTER_RULES: Final[Rules] = (
+    *CLUSTER_RULES,
+    ("", "nodes", ("list",)),  # the state of the sets
+    ("storage.k8s.io", "storageclasses", ("list",)),  # the PVCs' parameters
+    ("snapshot.storage.k8s.io", "volumesnapshotcontents", ("list",)),  # the lost snapshots
+)
+ACCOUNTS: Final = {MAINTENANCE: (RULES, CLUSTER_RULES), RECOVERY: (RECOVERY_RULES, RECOVERY_CLUSTER_RULES)}
 
 
 def declare_rights(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
-) -> tuple[pulumi.Resource, ...]:
-    labels, role = layout.cluster_labels(args.cluster_name), f"{args.namespace}-{MAINTENANCE}"
-    policy = declare_policy(name, role, labels, _limits(args), opts)
-    opts = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*policy]))
-    return (
-        *grant(name, MAINTENANCE, RULES, args, opts),
-        *allow_everywhere(name, role, MAINTENANCE, args.namespace, policy_rules(CLUSTER_RULES), labels, opts),
-    )
+) -> Iterator[pulumi.Resource]:
+    labels, space = layout.cluster_labels(args.cluster_name), args.namespace
+    arguments = ("[a-z]+", re.escape(args.settings().volume_name), brick_pattern(args), "-")
+    tool = Tool(module_command(RECOVER), arguments, REBUILDS, [contract.RECOVERY_ANNOTATION], RECORDS, True)
+    policies = [
+        *declare_policy(f"{name}-maintenance", f"{space}-{MAINTENANCE}", labels, _limits(args), opts),
+        *declare_policy(f"{name}-recovery", f"{space}-{RECOVERY}", labels, tool.limits(args, RECOVERY), opts),
+    ]
+    opts = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=policies))
+    for own, account in ((f"{name}-maintenance", MAINTENANCE), (f"{name}-recovery", RECOVERY)):
+        rules, everywhere = ACCOUNTS[account]
+        yield from grant(own, account, rules, args, opts, {"leases": contract.LEASE_NAME})
+        yield from allow_everywhere(
+            own, f"{space}-{account}", account, space, policy_rules(everywhere), labels, opts
+        )
 
 
 def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
-    is_ours = f"request.userInfo.username == 'system:serviceaccount:{args.namespace}:{MAINTENANCE}'"
     marks = [contract.RESTORING_ANNOTATION, contract.CHANGED_BY_ANNOTATION]
     marks += [contract.IMPORTED_ANNOTATION, contract.IMPORTED_FILES_ANNOTATION]
     # `dyn` keeps the API server from warning that a PVC has no template.
@@ -64,7 +91,7 @@ def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpec
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
         match_constraints=matching(None, rules),
-        match_conditions=[admission.MatchConditionArgs(name="by-an-operation", expression=is_ours)],
+        match_conditions=by_accounts(args.namespace, *ACCOUNTS),
         validations=[
             require(["persistentvolumeclaims"], only_annotations(marks, "spec"), MARKS),
             require(["jobs"], " && ".join((is_locking, unchanged(*METADATA), *pod)), JOBS),

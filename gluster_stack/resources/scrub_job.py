@@ -1,23 +1,15 @@
-"""The CronJob that compares the copies on a schedule.
-
-Only the privileged container of a node can read the attributes of GlusterFS, and `exec` into it means root on
-the Kubernetes node. RBAC cannot limit the command, so an admission policy allows just the read-only inventory
-of a brick. The permissions depend on the policy: Pulumi creates them after it and deletes them before it.
-"""
+"""The CronJob that compares the copies on a schedule. It may only list bricks (`tool_policy`)."""
 
 from __future__ import annotations
 
-import json
-import re
 from collections.abc import Sequence
 from typing import Final
 
 import pulumi
 from gluster_sidecar import contract
 from gluster_sidecar.contract import schedule
-from gluster_sidecar.contract.scrub import BRICK_FOLDER, IDLE, SCRUB
+from gluster_sidecar.contract.scrub import IDLE, SCRUB
 from gluster_sidecar.contract.tools import INVENTORY, module_command
-from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.batch import v1 as batch
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
@@ -26,14 +18,11 @@ from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
     declare_policy,
-    matching,
-    only_annotations,
-    require,
-    rule,
 )
 from gluster_stack.resources.pod import environment, job_template, pull_secrets, toleration, unprivileged
 from gluster_stack.resources.rbac import grant
 from gluster_stack.resources.scheduling import fitting
+from gluster_stack.resources.tool_policy import Tool, brick_pattern
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.cli.scheduled")
 LATE_SECONDS: Final = 3600
@@ -55,7 +44,9 @@ def declare_scrub(
 ) -> batch.CronJob:
     """Declares the CronJob, its permissions, and the policy that limits them."""
     name, labels = f"{name}-scrub", layout.cluster_labels(args.cluster_name)
-    policy = declare_policy(name, layout.scrub_policy(args.namespace), labels, _limits(args), opts)
+    results = [contract.SCRUBBED_ANNOTATION, contract.DIFFERENCES_ANNOTATION]
+    tool = Tool(module_command(INVENTORY, *IDLE), (brick_pattern(args), ""), LISTS, results, RECORDS)
+    policy = declare_policy(name, layout.scrub_policy(args.namespace), labels, tool.limits(args, SCRUB), opts)
     limited = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *policy]))
     granted = grant(name, SCRUB, RULES, args, limited, {"configmaps": contract.STATUS_NAME})
     own = layout.workload_labels(args.cluster_name, SCRUB)
@@ -96,41 +87,3 @@ def _pod(args: GlusterClusterArgs) -> core.PodSpecArgs:
         image_pull_secrets=pull_secrets(args),
         containers=[container],
     )
-
-
-def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:
-    by_the_scrub = f"request.userInfo.username == 'system:serviceaccount:{args.namespace}:{SCRUB}'"
-    return admission.ValidatingAdmissionPolicySpecArgs(
-        failure_policy="Fail",
-        match_constraints=matching(
-            args.namespace, [rule(["pods/exec"], ["CONNECT"]), rule(["configmaps"], ["UPDATE"])]
-        ),
-        match_conditions=[admission.MatchConditionArgs(name="by-the-scrub", expression=by_the_scrub)],
-        validations=[
-            require(["pods"], _lists_a_brick(args.settings().disk), LISTS),
-            require(["configmaps"], _records_a_result(), RECORDS),
-        ],
-    )
-
-
-def _lists_a_brick(disk: str) -> str:
-    """Fixes every word of the command except the number of the brick and the question.
-
-    `dyn` keeps the API server from warning that a ConfigMap lacks these fields.
-    """
-    words = module_command(INVENTORY, *IDLE)
-    conditions = (
-        f"request.name.matches('^{contract.controller_name(0).removesuffix('0')}[0-9]+-[a-z0-9]+$')",
-        f"dyn(object).container == '{contract.DATA_CONTAINER}'",
-        "!dyn(object).?stdin.orValue(false) && !dyn(object).?tty.orValue(false)",
-        f"size(dyn(object).command) == {len(words) + 2}",
-        *(f"dyn(object).command[{i}] == {json.dumps(word)}" for i, word in enumerate(words)),
-        f"dyn(object).command[{len(words)}].matches(r'^{re.escape(disk)}/{BRICK_FOLDER}$')",
-    )
-    return " && ".join(conditions)
-
-
-def _records_a_result() -> str:
-    """Protects the rest of the status object: the leader's notes there decide which copies it trusts."""
-    own = [contract.SCRUBBED_ANNOTATION, contract.DIFFERENCES_ANNOTATION]
-    return only_annotations(own, "?data", "?binaryData", "?immutable")

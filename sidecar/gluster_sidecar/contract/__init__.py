@@ -22,7 +22,7 @@ ConfigMap (claims)        `gluster-claims`: the controller's report on provision
                           watches it
 ConfigMap (backup)        `gluster-backup`: the settings of backups, and how the last ones have ended
 CronJob                   `gluster-backup`, `gluster-rehearsal`: back the PVCs up, and rehearse a restore
-PodTemplate + PVC         `gluster-maintenance`: for the Jobs of `claims revert`, `undo` and `discard`
+PodTemplate + PVC         `gluster-maintenance`: for the Jobs of imports, reverts and other operations
 Service + EndpointSlice   `<cluster name>`: where clients fetch the volume file; also Endpoints
 Secret                    `gluster-authority`, `gluster-client-certificate`: keys for encrypted connections
 Lease                     `gluster-actor`: held by the leader, the only sidecar that may change the cluster
@@ -136,7 +136,6 @@ from .objects import (
     PLAN_NAME,
     READERS_ANNOTATION,
     RECOVERY_ANNOTATION,
-    RECOVERY_LOCK_ANNOTATION,
     REHEARSAL,
     REMOUNTED_REASON,
     RESTORING_ANNOTATION,
@@ -234,7 +233,6 @@ __all__ = [
     "POD_VARIABLE",
     "READERS_ANNOTATION",
     "RECOVERY_ANNOTATION",
-    "RECOVERY_LOCK_ANNOTATION",
     "REHEARSAL",
     "REMOUNTED_REASON",
     "RESTORING_ANNOTATION",

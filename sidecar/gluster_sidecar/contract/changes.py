@@ -11,6 +11,8 @@ from .objects import DOMAIN
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.changes")
 MAINTENANCE: Final = "gluster-maintenance"
 """Names a PVC of the whole volume, the PodTemplate of the Jobs that mount it, and their ServiceAccount."""
+RECOVERY: Final = "gluster-recovery"
+"""The ServiceAccount of the Job of a recovery. It also begins that Job's name."""
 ASIDE_PREFIX: Final = "pvc-aside-"
 LOCK_LABEL: Final = f"{DOMAIN}/changes"
 """On the Job of an operation and on its pod: the storage's namespace."""

@@ -66,10 +66,8 @@ NOT_STARTED_ANNOTATION: Final = f"{DOMAIN}/not-started"
 """On such a Job, written by the leader as it ends it: why its pod did not start."""
 
 RECOVERY_ANNOTATION: Final = f"{DOMAIN}/recovery"
-"""On the status object, written by `kubectl gluster recover`: the bricks that were given up, and how far the
+"""On the status object, written by the Job of a recovery: the bricks that were given up, and how far the
 recovery is, as JSON. The leader repeats its phase on the clients' EndpointSlice."""
-RECOVERY_LOCK_ANNOTATION: Final = f"{DOMAIN}/recovery-lock"
-"""On the status object: the `kubectl gluster recover` that is running, as JSON. It expires by itself."""
 IMPORTED_ANNOTATION: Final = f"{DOMAIN}/imported-from"
 """On a PVC that `kubectl gluster import` has created: its source, until the final run. Any other import
 needs a confirmation."""

@@ -32,6 +32,7 @@ STATEDUMPS: Final = "tools.statedumps"
 ISSUE: Final = "tools.certificate"
 """The module that signs a certificate. Its arguments are the client's name and the days."""
 BLAME: Final = "daemon.blame"
+RECOVER: Final = "recovery"
 
 
 def module_command(module: str, *how: str) -> tuple[str, ...]:

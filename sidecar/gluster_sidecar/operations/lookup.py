@@ -11,6 +11,7 @@ from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.storage_node.status.reader import Reader
 
 VOLUMES: Final = "/api/v1/persistentvolumes"
+CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 _TITLE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
 
 

@@ -9,12 +9,17 @@ from enum import StrEnum
 from typing import Final
 
 from gluster_sidecar.codec import encode
+from gluster_sidecar.contract import DOMAIN
 from gluster_sidecar.contract.claims import Entry
 
 IMPORT_FOLDER: Final = ".gluster-import"
 """In a PVC, while an import works on it. Its Job can reach no other part of the volume."""
 HELPER: Final = "-helper"
 """Follows the name of an operation's Job in those of its further Jobs."""
+ITEMS: Final = f"{DOMAIN}/items"
+"""An annotation with the order of a recovery's restore: each `BACKUP=NAMESPACE/NAME`, separated by spaces."""
+ID_LENGTH: Final = 16
+"""So much of a backup's ID names it there, because annotations hold only 256 KiB."""
 STARTED: Final = "Started job "
 """Begins the line after which the command shows the log of such a Job."""
 

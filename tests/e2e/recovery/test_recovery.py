@@ -125,7 +125,7 @@ def await_line(process, pattern):
 
 
 def kill_restore(stack):
-    """Sends SIGKILL to the processes of the restore Job's pod, which are also this host's."""
+    """Sends SIGKILL to the processes of the recovery's two pods, which are also this host's."""
     path = "jsonpath={.items[*].status.containerStatuses[*].containerID}"
     running = ("-l", "name=gluster-backup", "--field-selector=status.phase=Running")
     containers = re.findall(r"://(\w+)", stack.kubectl("get", "pods", *running, "-o", path))
@@ -252,7 +252,12 @@ def test_the_only_set(stack, team):
     expected = contents(team)
     backup(stack, "now")
     lose(stack, 1, 2)
-    stack.checked(*advised_command(stack), "--yes", seconds=SECONDS)
+    with stack.started(*advised_command(stack), "--yes", stderr=subprocess.STDOUT) as laptop:
+        try:
+            await_line(laptop, "Making empty bricks")
+        finally:
+            laptop.kill()
+    wait_for("the recovery ends without its command", lambda: '"done"' in recorded(stack), SECONDS)
     await_app(team)
     assert contents(team) == expected
     assert texts(team, "cache") == []

@@ -30,7 +30,15 @@ def _options():
 
 def _preload():
     """Spares each forked process the imports."""
-    for program in ("cli.__main__", "backup", "importer", "recovery", "changes", "operations.importer.job"):
+    for program in (
+        "cli.__main__",
+        "backup",
+        "importer",
+        "recovery",
+        "changes",
+        "operations.importer.job",
+        "operations.recovery.job",
+    ):
         del sys.modules[importlib.import_module(f"gluster_sidecar.{program}").__name__]
     gc.freeze()
 

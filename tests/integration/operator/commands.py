@@ -162,6 +162,7 @@ class Restore(Operation):
 class Recover(Operation):
     roll_back: str = ""
     restores: bool = True
+    clears_mark = True
 
     def is_possible(self, site):
         return not site.cluster.storage.admits()

@@ -86,7 +86,9 @@ def describe(site):
         lines.append(f"$ kubectl gluster {' '.join(command.words)}  # exit code {command.code}")
         if command.interrupted_at:
             lines.append(f"  # {command.mishap.kind} before: {command.interrupted_at}")
-        lines.append(textwrap.indent(command.output.rstrip(), "  "))
+        is_unwatched = command.interrupted_at and command.mishap.kind == "close"
+        for process in command.processes if is_unwatched else command.processes[:1]:
+            lines.append(textwrap.indent(process.output.rstrip(), "  "))
     return "\n".join(
         [*lines, "History:", f"{site.media_mib}, [", *(f"    {move}," for move in site.moves), "]"]
     )

@@ -7,7 +7,6 @@ import sys
 import tempfile
 
 from gluster_sidecar.contract import BACKUP
-from gluster_sidecar.contract.changes import MAINTENANCE
 
 from gluster_stack import backup
 from gluster_stack.resources import operation_rights
@@ -18,10 +17,7 @@ from tests.sidecar.storage_node.status import states
 from .rig import sandbox, storage
 
 _END_WITH_PARENT = ("setpriv", "--pdeathsig=KILL")
-RIGHTS = {
-    BACKUP: (backup.RULES, backup.CLUSTER_RULES),
-    MAINTENANCE: (operation_rights.RULES, operation_rights.CLUSTER_RULES),
-}
+RIGHTS = {BACKUP: (backup.RULES, backup.CLUSTER_RULES), **operation_rights.ACCOUNTS}
 
 
 def launch(*flags):

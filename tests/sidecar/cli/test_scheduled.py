@@ -28,7 +28,8 @@ GOOD = InventoryEntry("/f", entry="file", contents="good")
 def scrub(on_node_4: InventoryEntry | None) -> tuple[scheduled.Result, Any]:
     """Returns the result and the patch of the status object. None stands for a node that does not answer."""
 
-    def execute(pod: str, container: str, command: tuple[str, ...], seconds: float) -> str:
+    def execute(pod: str, container: str, command: tuple[str, ...], seconds: float, stdin: str) -> str:
+        assert not stdin, "the policy allows none"
         assert command[:-2] == module_command(INVENTORY, *IDLE), "the policy allows nothing else"
         assert json.loads(command[-1])["rate"] == 7
         if held := on_node_4 if "/gluster-4" in pod else GOOD:

@@ -8,10 +8,11 @@ from __future__ import annotations
 from tests.stack.recording import record
 
 
-def test_nobody_may_exec_by_default() -> None:
-    rules = [str(one.object.get("rules")) for one in record().requests.values()]
-    assert any("pods" in some for some in rules)
-    assert not [some for some in rules if "pods/exec" in some]
+def test_only_a_recovery_may_exec_by_default() -> None:
+    requests = record().requests.values()
+    assert [one.name for one in requests if "pods/exec" in str(one.object.get("rules"))] == [
+        "gluster-recovery"
+    ]
 
 
 def test_the_permission_to_exec_never_exists_without_its_policy() -> None:

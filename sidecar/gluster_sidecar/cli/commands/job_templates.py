@@ -37,13 +37,7 @@ class Template:
             raise Unavailable(
                 "the storage runs an earlier release: upgrade it, or use that release's command"
             )
-        owner = {
-            "apiVersion": "v1",
-            "kind": "PodTemplate",
-            "name": MAINTENANCE,
-            "uid": item["metadata"]["uid"],
-        }
-        return cls(item["template"]["metadata"], item["template"]["spec"], (owner,))
+        return cls._owned(item["template"], "v1", "PodTemplate", item["metadata"])
 
     @classmethod
     def of_backups(cls, storage: Source) -> Template:
@@ -54,8 +48,12 @@ class Template:
                 " setting `backup` (docs/backup.md), or use -n if the storage is in another namespace"
             )
         pod = item["spec"]["jobTemplate"]["spec"]["template"]
-        owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": BACKUP, "uid": item["metadata"]["uid"]}
-        return cls(pod["metadata"], pod["spec"], (owner,))
+        return cls._owned(pod, "batch/v1", "CronJob", item["metadata"])
+
+    @classmethod
+    def _owned(cls, pod: Object, version: str, kind: str, owner: Object) -> Template:
+        reference = {"apiVersion": version, "kind": kind, "name": owner["name"], "uid": owner["uid"]}
+        return cls(pod["metadata"], pod["spec"], (reference,))
 
     def run_as(self, account: str) -> Template:
         return replace(self, spec={**self.spec, "serviceAccountName": account, "serviceAccount": account})

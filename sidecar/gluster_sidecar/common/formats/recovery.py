@@ -43,12 +43,8 @@ class Recovery:
     """Whether a PVC without a backup by this storage gets another storage's."""
     owes_files: bool = False
     """Whether it has replaced a recovery that had yet to restore, so that it cannot be called off."""
-    is_closing: bool = False
-    """Set before the last look for restore Jobs, so that none can start unseen."""
-
-    @property
-    def admits_restore(self) -> bool:
-        return self.phase is Phase.FILES and not self.is_closing
+    term: int = 0
+    """Higher for each Job that goes on with it."""
 
     @property
     def mark(self) -> str:
@@ -119,7 +115,7 @@ class Request:
     claims: tuple[DeclaredClaim, ...] = ()
     """For FINISH, only those that are restored."""
     term: int = 0
-    """That of the command's lock."""
+    """That of the recovery."""
     reported: Reported | None = None
     since: datetime | None = None
     """When the recovery began; None until it restores files."""

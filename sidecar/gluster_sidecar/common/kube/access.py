@@ -173,7 +173,7 @@ class InPod:
     namespace: str
     api: Any
     may_execute: bool = False
-    """Only the account of the scheduled scrub has that permission."""
+    """Only the accounts of the scheduled scrub and of a recovery have that permission."""
 
     @classmethod
     def of(cls, namespace: str | None) -> InPod:
@@ -200,12 +200,14 @@ class InPod:
         seconds: float = ANSWER_SECONDS,
         stdin: str = "",
     ) -> str:
-        if stdin or not self.may_execute:
+        if not self.may_execute:
             raise Unavailable(
                 "a pod of the storage may not run anything in others: run this on a workstation"
             )
         with as_unavailable():
-            return str(self.api.execute(_path(self.namespace, "pods", pod), container, command, seconds))
+            return str(
+                self.api.execute(_path(self.namespace, "pods", pod), container, command, seconds, stdin)
+            )
 
     def merge(self, name: str, change: Object, kind: str = "configmaps") -> None:
         with as_unavailable():

@@ -183,16 +183,19 @@ class Api:
         """`options` holds fields of DeleteOptions, such as preconditions."""
         return self.request("DELETE", path, {"apiVersion": "v1", "kind": "DeleteOptions", **options})
 
-    def execute(self, pod: str, container: str, command: tuple[str, ...], seconds: float) -> str:
+    def execute(
+        self, pod: str, container: str, command: tuple[str, ...], seconds: float, stdin: str = ""
+    ) -> str:
         """Runs a command in the pod with the API path `pod`, and returns its output. Raises ApiError."""
-        from . import pod_exec  # only the scrub spends memory on it
+        from . import pod_exec  # only the scrub and a recovery spend memory on it
 
         self._follow_authorities()
-        url = self._server + pod_exec.path(pod, container, command)
+        url = self._server + pod_exec.path(pod, container, command, stdin)
         tls = {"context": self._pool.connection_pool_kw["ssl_context"]}
         headers = self._credentials().items()
-        socket = pod_exec.connect(url, headers, [pod_exec.V4], seconds, sslopt=tls, http_no_proxy=["*"])
-        return pod_exec.output(socket, seconds)
+        protocol = pod_exec.V5 if stdin else pod_exec.V4
+        socket = pod_exec.connect(url, headers, [protocol], seconds, sslopt=tls, http_no_proxy=["*"])
+        return pod_exec.output(socket, seconds, stdin)
 
     def watch(self, path: str, query: Mapping[str, str]) -> Iterator[Object]:
         """The events of a watch until the server ends it. Raises ApiError, or WatchTimeout."""

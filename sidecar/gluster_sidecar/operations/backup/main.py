@@ -19,6 +19,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.common.formats.recovery import Phase
 from gluster_sidecar.common.kube.client import Api
 from gluster_sidecar.common.kube.event_recorder import EventRecorder
 from gluster_sidecar.common.kube.events import Events
@@ -30,7 +31,7 @@ from gluster_sidecar.operations.changes import job
 from gluster_sidecar.operations.changes.job import Gate, say
 from gluster_sidecar.operations.jobs.operation import Operation, run_operation
 from gluster_sidecar.operations.marks import backup_to_resume
-from gluster_sidecar.operations.orders import Terms
+from gluster_sidecar.operations.orders import ID_LENGTH, ITEMS, Terms
 from gluster_sidecar.storage_node.report import printable
 
 from . import catalog, marks, run
@@ -106,6 +107,10 @@ class Job:
         say("The rehearsal has passed" if attempt.good else "There is no backup to rehearse yet")
 
     def list(self, options: argparse.Namespace) -> None:
+        for one in self.listed(options):
+            print(json.dumps(encode(one)))
+
+    def listed(self, options: argparse.Namespace) -> Sequence[catalog.Listed]:
         (repository := self._repository()).open()
         backups = repository.backups()
         if options.prefer_own:
@@ -123,14 +128,14 @@ class Job:
                 require_path(repository, backup, options.path, listed)
                 listed = [backup]
             found = [replace(by_title[title], backup=one) for one in listed]
-        for one in found:
-            print(json.dumps(encode(one)))
+        return found
 
     def restore(self, options: argparse.Namespace, operation: Operation) -> None:
-        wanted = {title: identity for identity, _, title in (item.partition("=") for item in options.items)}
+        words = options.items or operation.own.annotations[ITEMS].split()
+        wanted = {title: identity[:ID_LENGTH] for identity, _, title in (it.partition("=") for it in words)}
         targets = [] if options.recovery else operation.targets(wanted)
         (repository := self._repository()).open()
-        backups, claims = {one.id: one for one in repository.backups()}, self._cluster.claims()
+        backups, claims = {one.id[:ID_LENGTH]: one for one in repository.backups()}, self._cluster.claims()
         items = []
         for title, identity in wanted.items():
             if identity not in backups:
@@ -153,8 +158,10 @@ class Job:
             )
 
     def _require_recovery(self, since: datetime | None) -> None:
-        """The Job of a stale command would roll back PVCs that are in use again."""
-        if since and not ((now := self._cluster.recovery()) and now.since == since and now.admits_restore):
+        """A late Job would roll back PVCs that are in use again."""
+        if since and not (
+            (now := self._cluster.recovery()) and now.since == since and now.phase is Phase.FILES
+        ):
             raise Unusable("the recovery has ended meanwhile, so nothing more is restored")
 
     def _repository(self, ended: Sequence[str] = ()) -> Repository:
@@ -203,6 +210,10 @@ def _parser() -> argparse.ArgumentParser:
     for flag in ("--reread", "--take-over", "--overwrite", "--resume"):
         parser.add_argument(flag, action="store_true")
     return parser
+
+
+def own_backups() -> Sequence[catalog.Listed]:
+    return Job().listed(_parser().parse_args([Verb.LIST, "--prefer-own"]))
 
 
 def main() -> int:

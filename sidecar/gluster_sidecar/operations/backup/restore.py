@@ -181,8 +181,9 @@ class Restore:
         if not (kept := unlike + sum(not entry.is_folder for entry in source.entries(Action.SAME))):
             return ""
         said = f"; kept {count(kept, 'file that was', 'files that were')} there"
-        way = "a folder is never replaced" if self.overwrite else "--overwrite replaces them"
-        return f"{said}, {unlike} of them unlike the backup ({differing.named}): {way}" if unlike else said
+        way = ": a folder is never replaced" if self.overwrite else ": --overwrite replaces them"
+        way = "" if self.is_recovery else way
+        return f"{said}, {unlike} of them unlike the backup ({differing.named}){way}" if unlike else said
 
 
 def _in_order(items: Sequence[Item]) -> list[Item]:

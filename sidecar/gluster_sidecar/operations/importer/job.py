@@ -25,7 +25,7 @@ from gluster_sidecar.operations.changes.errors import ChangeFailed, describe
 from gluster_sidecar.operations.changes.job import Gate, say
 from gluster_sidecar.operations.changes.maintenance import Maintenance
 from gluster_sidecar.operations.imports import CONTAINER, MOST_COPIES, ORDERS, Target, Verb
-from gluster_sidecar.operations.jobs.helpers import HelperRunner, remove_abandoned
+from gluster_sidecar.operations.jobs.helpers import HelperRunner
 from gluster_sidecar.operations.jobs.marker import Marker
 from gluster_sidecar.operations.jobs.operation import Operation, run_operation
 from gluster_sidecar.operations.jobs.runner import START_SECONDS
@@ -45,18 +45,13 @@ class Import:
 
     def run(self) -> None:
         operation = self._operation
-        names = [f"{operation.own.job}{HELPER}{n}" for n in range(MOST_COPIES)]
-        remove_abandoned(operation)
-        try:
-            while (outcome := self._copy(names[0])).continues:
-                if not (names := names[1:]):
-                    raise ChangeFailed(
-                        f"{self._claim.title} has no room for files that keep changing: enlarge it, and"
-                        " repeat this"
-                    )
-        finally:
-            for unused in names[1:]:
-                self._helpers.remove(unused)
+        for number in range(MOST_COPIES):
+            if not (outcome := self._copy(f"{operation.own.job}{HELPER}{number}")).continues:
+                break
+        else:
+            raise ChangeFailed(
+                f"{self._claim.title} has no room for files that keep changing: enlarge it, and repeat this"
+            )
         if operation.consent.dry_run:
             return
         operation.require_no_new_writers([self._claim])

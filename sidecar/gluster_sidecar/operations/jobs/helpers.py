@@ -11,22 +11,18 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
-from datetime import timedelta
 from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube.parse.jobs import container_end
 from gluster_sidecar.contract.pods import has_ended
-from gluster_sidecar.operations.changes.job import Stopped, say
+from gluster_sidecar.operations.changes.job import Stopped
 from gluster_sidecar.operations.orders import STARTED, Outcome
 
-from . import lock
-from .operation import Operation
 from .runner import PAUSE_SECONDS, JobFailed, JobNotStarted, JobRunner, end_of, killed
 
 LOG_SECONDS: Final = 120
 """The command may still read the log, but a pod that has ended keeps its PVCs from being deleted."""
-ABANDONED: Final = timedelta(minutes=10)
 
 
 class HelperRunner(JobRunner):
@@ -56,12 +52,3 @@ class HelperRunner(JobRunner):
         with suppress(ValueError):
             return decode(Outcome, json.loads((ended or {}).get("message", "")))
         return Outcome(has_begun=True, failure=killed(end_of(pod, ended, self.OUT_OF_MEMORY)))
-
-
-def remove_abandoned(operation: Operation) -> None:
-    """Takes those whose operation was killed while no command watched it."""
-    present = [*lock.holders(operation.storage)]
-    alive = {holder.operation for holder in present if not holder.is_suspended}
-    for holder in present:
-        if holder.operation not in alive and holder.created < operation.own.created - ABANDONED:
-            JobRunner(replace(operation.storage, namespace=holder.namespace), say).remove(holder.job)

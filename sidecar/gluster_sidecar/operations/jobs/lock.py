@@ -1,4 +1,4 @@
-"""Lets one operation at a time change a folder. Its Job is the lock, so nothing expires or is left behind.
+"""Lets one operation at a time change a folder. Its Job is the lock, so there is nothing to renew.
 
 A Job looks for others when it starts, and goes on only if it finds none. Of two that do so at once, at least
 one sees the other. Functions raise Unavailable.
@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
 from typing import Final, NamedTuple
@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.kube.access import Source
 from gluster_sidecar.common.kube.parse.jobs import has_finished
-from gluster_sidecar.contract.changes import FOLDERS, LOCK_LABEL, overlap
+from gluster_sidecar.contract.changes import FOLDERS, LOCK_LABEL, RECOVERY, overlap
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.operations.changes.errors import Refused
@@ -38,14 +38,25 @@ class Holder(NamedTuple):
     folders: tuple[str, ...]
     pod: str
     is_suspended: bool
+    annotations: Mapping[str, str]
+    """Those of its pod."""
 
     @property
     def operation(self) -> str:
         return self.job.partition(HELPER)[0]
 
+    @property
+    def leads_recovery(self) -> bool:
+        return self.job.startswith(RECOVERY) and HELPER not in self.job
+
     def minds(self, other: Holder) -> bool:
+        """A recovery excludes all changes, but stops those that are under way instead of waiting."""
         if other.operation == self.operation or other.is_suspended:
             return False
+        if self.job.startswith(RECOVERY):
+            return self.leads_recovery and other.leads_recovery
+        if other.job.startswith(RECOVERY):
+            return bool(self.folders)
         return any(overlap(ours, theirs) for ours in self.folders for theirs in other.folders)
 
 
@@ -91,4 +102,5 @@ def _holder(name: str, job: Object | None, pod: Object | None) -> Holder:
         folders=folders,
         pod=own.get("name", ""),
         is_suspended=bool(spec.get("suspend")) and not pod and HELPER in name,
+        annotations=own.get("annotations", {}),
     )

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from functools import partial
 from typing import Final, TypeVar
 
@@ -16,10 +18,12 @@ from gluster_sidecar.operations.changes.errors import ChangeFailed, NeedsConsent
 from gluster_sidecar.operations.orders import Outcome, Terms, in_use
 
 from . import lock
+from .runner import JobRunner
 from .writers import bound_claims, writers
 
 T = TypeVar("T")
 OUTAGE_SECONDS: Final = 600.0
+ABANDONED: Final = timedelta(minutes=10)
 
 
 class Patient(InPod):
@@ -33,7 +37,7 @@ class Patient(InPod):
 
 
 def _patiently(request: Callable[[], T]) -> T:
-    end = time.monotonic() + OUTAGE_SECONDS
+    end, has_told = time.monotonic() + OUTAGE_SECONDS, False
     while True:
         try:
             with as_unavailable():
@@ -41,6 +45,9 @@ def _patiently(request: Callable[[], T]) -> T:
         except Unavailable as error:
             if error.status not in (0, 429, 500, 502, 503, 504) or time.monotonic() > end:
                 raise
+            if not has_told:
+                job.say(f"Waiting for the API server: {error}")
+        has_told = True
         time.sleep(lock.PAUSE_SECONDS)
 
 
@@ -63,10 +70,8 @@ class Operation:
     def terms(self, targets: list[Claim], *, needs_quiet: bool = False) -> Terms:
         """`needs_quiet` is for a change that is no use beside writers, whatever its plan is."""
         terms = replace(self.consent, writers=writers(self.storage, targets))
-        for title, pods in (
-            terms.writers.items() if needs_quiet and not (terms.in_use or terms.dry_run) else ()
-        ):
-            raise Refused(in_use(title, pods))
+        if needs_quiet and terms.writers and not (terms.in_use or terms.dry_run):
+            raise Refused(in_use(*min(terms.writers.items())))
         return terms
 
     def adopt(self, helper: Outcome) -> None:
@@ -74,9 +79,20 @@ class Operation:
         self.outcome.displacing += helper.displacing
         self.outcome.asides += helper.asides
         if helper.failure:
-            raise (NeedsConsent if helper.asks else Refused if helper.is_refused else ChangeFailed)(
-                helper.failure
-            )
+            kind = NeedsConsent if helper.asks else Refused if helper.is_refused else ChangeFailed
+            raise kind(helper.failure)
+
+    def remove(self, holder: lock.Holder) -> None:
+        JobRunner(replace(self.storage, namespace=holder.namespace), job.say).remove(holder.job)
+
+    def remove_unused(self) -> None:
+        """Takes its own spare helpers, and those of operations that were killed while no command watched."""
+        present = [*lock.holders(self.storage)]
+        alive = {holder.operation for holder in present if not holder.is_suspended}
+        for holder in present:
+            is_abandoned = holder.operation not in alive and holder.created < self.own.created - ABANDONED
+            if holder.is_suspended and (is_abandoned or holder.operation == self.own.job):
+                self.remove(holder)
 
     def require_no_new_writers(self, targets: list[Claim]) -> None:
         """Kubernetes cannot keep pods from starting meanwhile."""
@@ -93,6 +109,11 @@ def run_operation(consent: Terms, work: Callable[[Operation], None]) -> int:
 
     def locked() -> None:
         storage = Patient.of(None)
-        work(Operation(storage, lock.take(storage), consent, outcome))
+        operation = Operation(storage, lock.take(storage), consent, outcome)
+        try:
+            work(operation)
+        finally:
+            with suppress(Unavailable):  # the result stands without it
+                operation.remove_unused()
 
     return job.run(locked, outcome := Outcome())

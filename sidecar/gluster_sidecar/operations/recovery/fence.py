@@ -1,4 +1,4 @@
-"""Keeps a command that has lost the recovery's lock from changing the volume, however late its request is."""
+"""Keeps an earlier Job of the recovery from changing the volume, however late its request arrives."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _TERM: Final = "user.recovery.term"
 
 
 class Superseded(Exception):
-    """A later holder of the lock has worked on the volume."""
+    """A later Job has worked on the volume."""
 
     def __init__(self, term: int) -> None:
         super().__init__(term)

@@ -28,7 +28,7 @@ def install(ask):
 
     client.Api.in_cluster = in_cluster
     access.Kubectl.of = lambda namespace, *_: access.Kubectl(namespace, Connection(ask))
-    access.Kubectl.execute = staticmethod(partial(_execute, ask))
+    access.Kubectl.execute = access.InPod.execute = staticmethod(partial(_execute, ask))
 
 
 class Connection:

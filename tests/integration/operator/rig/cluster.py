@@ -8,7 +8,7 @@ from functools import partial
 from types import SimpleNamespace
 from typing import NamedTuple
 
-from gluster_sidecar.contract import CONTROLLER
+from gluster_sidecar.contract import BACKUP, CONTROLLER
 from gluster_sidecar.contract.changes import LOCK_LABEL
 
 from . import clock, sandbox
@@ -159,6 +159,7 @@ class Cluster:
         account = next((job.account for job in self._jobs.values() if job.process is process), None)
         is_limited = account and process.call[0] == "request"
         if is_limited and not allows(*self._rights[account], STORAGE, *process.call[1:3]):
+            assert account == BACKUP, f"{account} may not {process.call[1:3]}"  # that one expects refusals
             return 403, "Forbidden"
         return None
 

@@ -94,7 +94,7 @@ def _static(namespace, name, folder):
 
 def _pod(pvc, **fields):
     container = {
-        "name": "main",
+        "name": backup.CONTAINER,
         **_IMAGE,
         "volumeMounts": [{"name": "data", "mountPath": backup.MOUNT_POINT}],
     }

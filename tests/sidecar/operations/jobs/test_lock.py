@@ -9,7 +9,6 @@ from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.operations.changes.errors import Refused
 from gluster_sidecar.operations.jobs import lock
-from gluster_sidecar.operations.jobs.helpers import remove_abandoned
 from gluster_sidecar.operations.jobs.operation import Operation, Patient
 from gluster_sidecar.operations.orders import Outcome, Terms
 
@@ -117,12 +116,24 @@ def test_a_helper_keeps_the_lock_of_a_killed_operation_only_once_it_is_started(k
         kube.take("second")
 
 
-def test_only_the_helpers_of_operations_that_are_long_gone_are_removed(kube):
-    for name in ("killed-helper0", "slow-helper0", "slow", "new-helper0", "ours"):
+def test_an_operation_removes_its_spare_helpers_and_those_of_operations_that_are_long_gone(kube):
+    for name in ("killed-helper0", "slow-helper0", "slow", "new-helper0", "ours-helper1", "ours"):
         kube.start(name, name, phase="" if "helper" in name else "Running", suspend="helper" in name)
         if name.startswith(("killed", "slow")):
             kube.apply("jobs", "gluster", name, {"metadata": {"creationTimestamp": "2029-01-01T00:00:00Z"}})
     kube.take("ours")
-    remove_abandoned(Operation(kube.storage, lock.take(kube.storage), Terms(), Outcome()))
+    Operation(kube.storage, lock.take(kube.storage), Terms(), Outcome()).remove_unused()
     ended = [job["metadata"]["name"] for job in kube.all("jobs") if "activeDeadlineSeconds" in job["spec"]]
-    assert ended == ["killed-helper0"]
+    assert ended == ["killed-helper0", "ours-helper1"]
+
+
+def test_a_recovery_minds_only_another_and_keeps_all_changes_from_beginning(kube):
+    for name in ("revert", "gluster-recovery-0-helper", "gluster-recovery-1", "gluster-recovery-1-helper"):
+        kube.start(name, *["db"] * (name == "revert"))
+    assert kube.take("gluster-recovery-1")
+    for name in ("gluster-recovery-2", "restore"):
+        kube.start(name, *["files"] * (name == "restore"))
+        with pytest.raises(Refused, match="job/gluster-recovery-"):
+            kube.take(name)
+    kube.start("dry")
+    assert (kube.take("gluster-recovery-1-helper"), kube.take("dry"), kube.pauses)[1:] == ("dry", 0)

@@ -1,4 +1,4 @@
-"""A storage that has lost replica set 2: the real command and tool on a local folder, with stand-ins for
+"""A storage that has lost replica set 2: the real command, Job and tool on a local folder, with stand-ins for
 Kubernetes and for the backups' Jobs."""
 
 import io
@@ -14,8 +14,8 @@ from types import SimpleNamespace
 from gluster_sidecar.cli import common
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
-from gluster_sidecar.cli.commands.recover.steps import RecoverySteps
-from gluster_sidecar.codec import decode, encode
+from gluster_sidecar.cli.commands.job_templates import Template
+from gluster_sidecar.codec import encode
 from gluster_sidecar.common.formats.recovery import parse_recovery
 from gluster_sidecar.common.kube.access import Changed
 from gluster_sidecar.contract import (
@@ -33,16 +33,25 @@ from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.csi.claims.store import Store
 from gluster_sidecar.csi.controller import report
 from gluster_sidecar.operations.backup import main as backup_job
-from gluster_sidecar.operations.backup.catalog import Backup, Description, Listed
+from gluster_sidecar.operations.backup.catalog import Backup, Description
+from gluster_sidecar.operations.jobs import lock
+from gluster_sidecar.operations.jobs.helpers import HelperRunner
+from gluster_sidecar.operations.jobs.operation import Patient
+from gluster_sidecar.operations.jobs.runner import JobFailed
+from gluster_sidecar.operations.orders import ITEMS, Outcome
+from gluster_sidecar.operations.recovery import job
 from gluster_sidecar.operations.recovery import main as tool
+from gluster_sidecar.operations.recovery.survey import Survey
 from gluster_sidecar.storage_node.status.overview import status
 from gluster_sidecar.storage_node.status.reader import Reader
 from gluster_sidecar.storage_node.status.snapshot import picture
 
+from tests.integration.operator.rig.api_server import selects
 from tests.sidecar.storage_node.status import states
 
 GIB = 1 << 30
 _WRITING = Lock()
+TEMPLATE = Template({"labels": {}}, {"containers": [{"name": "backup", "volumeMounts": []}], "volumes": []})
 
 
 def now():
@@ -53,6 +62,7 @@ def now():
 class Kubernetes:
     site: "Site"
     namespace: str = "default"
+    may_execute: bool = False
 
     def get(self, path, query):
         *_, above, last = path.split("/")
@@ -60,9 +70,9 @@ class Kubernetes:
             if above == "configmaps":
                 return deepcopy(self.site.objects[above][last])
             items = deepcopy([*self.site.objects[last].values()])
-        name, label = (query.get(key, "").partition("=")[2] for key in ("fieldSelector", "labelSelector"))
+        name, label = query.get("fieldSelector", "").partition("name=")[2], query.get("labelSelector", "")
         items = [item for item in items if name in ("", item["metadata"]["name"])]
-        return {"items": [item for item in items if label in ("", item["metadata"]["labels"].get("name"))]}
+        return {"items": [item for item in items if selects(label, item["metadata"]["labels"].get)]}
 
     def merge(self, name, change, kind="configmaps"):
         assert self.namespace == ("shop" if kind == "persistentvolumeclaims" else "default")
@@ -75,6 +85,11 @@ class Kubernetes:
             metadata["resourceVersion"] = str(int(metadata["resourceVersion"]) + 1)
             metadata["annotations"] |= wanted.get("annotations", {})
             item["spec"] |= change.get("spec", {})
+            if "activeDeadlineSeconds" in item["spec"]:
+                item["status"] = {"conditions": [{"type": "Failed", "status": "True"}]}
+
+    def create(self, path, body):
+        self.site.add("jobs", body["metadata"]["name"], body["metadata"]["labels"], **body["spec"])
 
     def execute(self, pod, container, command, seconds, stdin=""):
         assert len(" ".join(command)) < 8000, "a proxy refuses such a URL"
@@ -105,10 +120,14 @@ class Site:
         written.world.used, written.world.free = dict.fromkeys((3, 4), 0), dict.fromkeys((3, 4), 200 * GIB)
         self.broken = written.objects()
         patch.setattr(common, "connect", lambda _: Reader(Kubernetes(self)))
-        patch.setattr(RecoverySteps, "observe", self._observe)
-        patch.setattr(RecoverySteps, "_await_bricks", lambda _, recovery: (self._observe()[1], recovery))
+        patch.setattr(Survey, "observe", self._observe)
+        patch.setattr(job.RecoveryJob, "_await_bricks", lambda _: self._observe()[1])
+        patch.setattr(job, "own_backups", lambda: self._list("--prefer-own"))
         patch.setattr(Jobs, "listed", self._list)
-        patch.setattr(Jobs, "restore", self._restore)
+        patch.setattr(Jobs, "execute", self._execute)
+        patch.setattr(HelperRunner, "run", self._restore)
+        for name in ("of_maintenance", "of_backups"):
+            patch.setattr(Template, name, lambda _: TEMPLATE)
         patch.setattr(tool, "LOCK", folder / "lock")
         patch.setattr(tool, "mounted", lambda *_: nullcontext(self.root))
 
@@ -117,7 +136,11 @@ class Site:
 
     def add(self, kind, name, labels=(), **spec):
         metadata = {"name": name, "uid": "ours", "resourceVersion": "1", "annotations": {}}
-        metadata |= {"labels": dict(labels), "creationTimestamp": "2020-01-01T00:00:00Z"}
+        metadata |= {
+            "namespace": "default",
+            "labels": dict(labels),
+            "creationTimestamp": "2020-01-01T00:00:00Z",
+        }
         self.objects[kind][name] = {"metadata": metadata, "spec": spec, "status": {"phase": "Bound"}}
         return self.objects[kind][name]
 
@@ -171,18 +194,35 @@ class Site:
     def _list(self, *words):
         self.reach("list")
         repository = SimpleNamespace(open=lambda: None, backups=lambda: self.backups)
-        job = SimpleNamespace(
+        lister = SimpleNamespace(
             _repository=lambda: repository, _cluster=SimpleNamespace(identity=lambda: "ours", claims=list)
         )
+        return backup_job.Job.listed(lister, backup_job._parser().parse_args(["list", *words]))
+
+    def _execute(self, body, take):
+        name, (container,) = body["metadata"]["name"], body["spec"]["template"]["spec"]["containers"]
+        self.reach("start")
         with self.patch.context() as patch:
             patch.setattr("sys.stdout", log := io.StringIO())
-            backup_job.Job.list(job, backup_job._parser().parse_args(["list", *words]))
-        return [decode(Listed, json.loads(line)) for line in log.getvalue().splitlines()]
+            patch.setattr("signal.signal", lambda *_: None)
+            patch.setattr(Patient, "of", lambda _: Kubernetes(self))
+            patch.setattr(
+                lock, "take", lambda _: lock.Holder(False, now(), name, "default", (), "", False, {})
+            )
+            code = job.main(*container["args"][3:])
+        *lines, last = log.getvalue().splitlines()
+        for line in lines if code else (*lines, last):
+            take(line)
+        if code:
+            raise JobFailed(last)
 
-    def _restore(self, change, folders, words):
-        self.reach("restore")
-        self.restores.append(words)
-        for name in (word.rpartition("/")[2] for word in words if not word.startswith("--")):
-            self.objects["persistentvolumeclaims"][name]["metadata"]["annotations"].clear()
-        if words[0].startswith("--roll-back"):
-            change.asides["pvc-aside-0000"] = None
+    def _restore(self, name, container, orders):
+        try:
+            self.reach("restore")
+        except JobFailed as error:
+            return Outcome(failure=str(error))
+        flags = self.objects["jobs"][name]["spec"]["template"]["spec"]["containers"][0]["args"][4:]
+        self.restores.append([*flags, *(items := orders[ITEMS].split())])
+        for item in items:
+            self.objects["persistentvolumeclaims"][item.rpartition("/")[2]]["metadata"]["annotations"].clear()
+        return Outcome(asides=("pvc-aside-0000",) if flags[1:] else ())

@@ -7,11 +7,11 @@ from copy import deepcopy
 import pytest
 from gluster_sidecar.common.formats.recovery import Phase
 from gluster_sidecar.contract import (
-    BACKUP,
     RESTORING_ANNOTATION,
     STATUS_NAME,
-    backup,
 )
+from gluster_sidecar.contract.changes import LOCK_LABEL
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.operations import marks
@@ -21,7 +21,6 @@ from gluster_sidecar.operations.jobs.runner import JobFailed
 from tests.sidecar.operations.recovery.site import GIB, now
 
 pytestmark = pytest.mark.linux
-LOCK = "gluster_sidecar.cli.commands.recover.lock"
 
 
 @pytest.fixture
@@ -68,7 +67,7 @@ def test_the_job_rolls_back_and_nothing_is_emptied(site, data):
     assert site.recover("--yes", "--roll-back=db").endswith("claims undo pvc-aside-0000 -n default\n")
     assert (data / "newer").exists()
     since = site.recovery.since.isoformat()
-    assert site.restores == [["--roll-back=shop/db", f"--recovery={since}", "aaaa=shop/db"]]
+    assert site.restores == [[f"--recovery={since}", "--roll-back=shop/db", "aaaa=shop/db"]]
     assert site.mark("db") == ""
 
 
@@ -142,32 +141,33 @@ def test_a_pvc_that_surely_has_no_backup_gets_its_first(site):
     assert site.mark("new") == ""
 
 
-def test_a_second_command_is_refused_while_the_first_runs(site, data, monkeypatch):
-    monkeypatch.setattr(f"{LOCK}.RENEW_SECONDS", 0.01)
-    outputs = []
-    site.before["folders"] = lambda: outputs.append(site.recover(code=2))
-    site.recover("--yes")
-    assert "another `recover` is running" in outputs[0]
-    assert len(site.restores) == 1
+def start_pod(site, job):
+    site.add("pods", job, {LOCK_LABEL: "default", JOB_NAME_LABEL: job})
 
 
-@pytest.mark.parametrize("step", ["survey", "patch configmaps", "folders", "claims", "finish"])
-def test_a_suspended_command_changes_nothing_after_another_has_finished(site, data, monkeypatch, step):
+def test_a_second_command_is_refused_while_the_first_runs(site, data):
+    interrupt(site)
+    start_pod(site, "gluster-recovery-0")
+    assert "another `recover` is running" in site.recover(code=2)
+    assert "Lost: " in site.recover("--dry-run")
+    assert site.restores == []
+
+
+@pytest.mark.parametrize("step", ["survey", "start", "patch configmaps", "folders", "claims", "finish"])
+def test_a_late_command_or_job_changes_nothing_after_another_has_finished(site, data, step):
     def overtake():
         site.recover("--yes")
         site.restores.clear()
         Meter(data.parent).set(base=777)
         states.append(({path: path.stat().st_ctime_ns for path in site.root.rglob("*")}, site.recovery))
 
-    monkeypatch.setattr(f"{LOCK}.EXPIRY_SECONDS", 0)
-    monkeypatch.setattr(f"{LOCK}.RENEW_SECONDS", 3600)
     states, site.before[step] = [], overtake
     assert "has gone on meanwhile" in site.recover("--yes", "--roll-back=db", code=2)
     assert states == [({path: path.stat().st_ctime_ns for path in site.root.rglob("*")}, site.recovery)]
     assert (site.restores, Meter(data.parent).used()) == ([], 777)
 
 
-def test_the_loss_of_the_locks_annotation_blocks_no_recovery(site, data):
+def test_the_loss_of_the_record_blocks_no_recovery(site, data):
     for _ in range(3):
         interrupt(site)
     site.recover()
@@ -175,25 +175,21 @@ def test_the_loss_of_the_locks_annotation_blocks_no_recovery(site, data):
     assert "Recovered." in site.recover("--yes")
 
 
-@pytest.mark.parametrize("is_late", [False, True])
-def test_the_recovery_does_not_end_while_another_restore_runs(site, data, monkeypatch, is_late):
-    def start():
-        spec = {"containers": [{"args": [*backup.COMMAND, "restore"]}]}
-        site.add("jobs", "other", {"name": BACKUP}, template={"spec": spec})
-        site.add("pods", "other", {"name": BACKUP, "batch.kubernetes.io/job-name": "other"}, **spec)
-
+@pytest.mark.parametrize("other", ["gluster-backup-restore-0", "gluster-recovery-0-helper"])
+def test_the_recovery_goes_on_only_once_other_changes_have_ended(site, data, monkeypatch, other):
     def end_slowly(_):
-        assert site.objects["jobs"]["other"]["spec"]["activeDeadlineSeconds"] == 1
-        seen.append((site.recovery.phase, site.recovery.admits_restore))
-        site.objects["jobs"]["other"]["status"] = {"conditions": [{"type": "Failed", "status": "True"}]}
+        assert site.objects["jobs"][other]["spec"]["activeDeadlineSeconds"] == 1
+        seen.append((site.recovery.phase, len(site.restores)))
         if len(seen) == 2:
             site.objects["pods"].clear()
 
     interrupt(site)
-    seen, site.before["restore" if is_late else "patch configmaps"] = [], start
+    site.add("jobs", other, {LOCK_LABEL: "default"})
+    start_pod(site, other)
+    seen = []
     monkeypatch.setattr(time, "sleep", end_slowly)
-    site.recover(*([] if is_late else ["--no-restore"]))
-    assert seen == [(Phase.FILES, not is_late)] * 2
+    site.recover()
+    assert (seen, len(site.restores)) == ([(Phase.FILES, 0)] * 2, 1)
 
 
 def silence_the_leader(site):

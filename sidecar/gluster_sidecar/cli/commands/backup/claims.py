@@ -25,11 +25,10 @@ from gluster_sidecar.csi.claims.meter import NAME_BYTES
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import Backup, Description
 from gluster_sidecar.operations.jobs.runner import warning
-from gluster_sidecar.operations.lookup import VOLUMES, claims_path, find
+from gluster_sidecar.operations.lookup import CLASSES, VOLUMES, claims_path, find
 
 BIND_SECONDS: Final = 120.0
 """How long the next PVC may take to be bound."""
-CLASSES: Final = "/apis/storage.k8s.io/v1/storageclasses"
 STATIC_REQUEST: Final = "1Gi"
 
 

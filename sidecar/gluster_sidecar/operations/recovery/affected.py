@@ -9,7 +9,6 @@ from datetime import datetime, timedelta
 from pathlib import PurePosixPath
 from typing import Final
 
-from gluster_sidecar.cli.commands.backup.claims import CLASSES
 from gluster_sidecar.common.formats.recovery import DeclaredClaim, Survivors
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.kube.parse.claims import claims
@@ -25,7 +24,7 @@ from gluster_sidecar.contract.claims import (
 )
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.operations.backup.catalog import Backup
-from gluster_sidecar.operations.lookup import VOLUMES, table
+from gluster_sidecar.operations.lookup import CLASSES, VOLUMES, table
 from gluster_sidecar.storage_node.status.phrases import duration
 
 SNAPSHOT_AGE: Final = timedelta(hours=12)

@@ -11,7 +11,7 @@ from gluster_sidecar.csi.claims.trash import RESERVE
 from gluster_sidecar.operations.lookup import table
 from gluster_sidecar.storage_node.status.view import Set, View
 
-from .claims import AffectedClaim, room_needed
+from .affected import AffectedClaim, room_needed
 
 
 def plan_lines(affected: Sequence[AffectedClaim], recovery: Recovery, view: View) -> Iterator[str]:

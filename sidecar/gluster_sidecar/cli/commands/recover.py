@@ -7,17 +7,28 @@ import sys
 import time
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import product
 from pathlib import PurePosixPath
 from typing import Final
 
 from gluster_sidecar.cli import common
+from gluster_sidecar.cli.commands.backup.jobs import Jobs
+from gluster_sidecar.cli.commands.job_templates import Template, job_name
+from gluster_sidecar.cli.commands.operation import Watcher
 from gluster_sidecar.cli.common import Subparsers, UsageError, confirm, print_lines
 from gluster_sidecar.common.formats.recovery import Phase, Recovery
-from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.contract import backup
+from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE, RECOVERY
+from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.operations.backup.catalog import title_of
 from gluster_sidecar.operations.jobs.runner import JobFailed, exit_code
+from gluster_sidecar.operations.orders import HELPER, argument
+from gluster_sidecar.operations.recovery.affected import AffectedClaim, loss_table
+from gluster_sidecar.operations.recovery.plan import plan_lines
+from gluster_sidecar.operations.recovery.survey import PAUSE_SECONDS, Survey
 from gluster_sidecar.storage_node.planner.lost_sets import (
     full_copies,
     lost_sets,
@@ -26,10 +37,7 @@ from gluster_sidecar.storage_node.planner.lost_sets import (
 )
 from gluster_sidecar.storage_node.planner.queries import is_ready, said_lost, the_bricks, the_nodes
 
-from .claims import AffectedClaim, loss_table
-from .plan import plan_lines
-from .steps import PAUSE_SECONDS, RecoverySteps
-
+COMMAND: Final = ("python3", "-m", "gluster_sidecar.operations.recovery.job")
 REPORT_SECONDS: Final = 60.0
 
 
@@ -56,16 +64,18 @@ def register(commands: Subparsers) -> None:
 
 
 def execute(options: argparse.Namespace) -> int:
-    steps = RecoverySteps(
-        common.connect(options), print_lines, not options.no_restore, options.foreign_backups
-    )
+    reader = common.connect(options)
+    listed = partial(Jobs(reader.source, print_lines).listed, "--prefer-own")
+    steps = Survey(reader, listed, not options.no_restore, options.foreign_backups)
     return exit_code(lambda: _recover(steps, options))
 
 
-def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
+def _recover(steps: Survey, options: argparse.Namespace) -> None:
     cluster, wanted = _await_proposal(steps, gives_up=options.give_up)
     last = cluster.notes.recovery
     running = last if last and last.is_running else None
+    if running and not options.dry_run:
+        _refuse_second(steps.reader.source)
     if running and running.foreign_backups:
         steps = replace(steps, foreign_backups=True)
     if wanted is not None:
@@ -75,15 +85,38 @@ def _recover(steps: RecoverySteps, options: argparse.Namespace) -> None:
         planned = _planned(steps, wanted, options)
         if _goes_on(options):
             _ask(options, "Give the lost disks up, and recover?")
-            with steps.lock.held(last):
-                steps.run(steps.record(planned))
+            _run(steps, last, planned)
     elif running:
         _resume(replace(steps, restores=steps.restores and running.restores), running, options)
     else:
         print_lines("No replica set is lost. `kubectl gluster status` shows what else may be wrong.")
 
 
-def _await_proposal(steps: RecoverySteps, *, gives_up: bool) -> tuple[Cluster, Recovery | None]:
+def _refuse_second(storage: Source) -> None:
+    """Spares the plan and the questions. The lock would refuse only after them."""
+    query = {"labelSelector": LOCK_LABEL, "fieldSelector": "status.phase=Running"}
+    for pod in storage.get(f"/api/v1/namespaces/{storage.namespace}/pods", query)["items"]:
+        job = pod["metadata"]["labels"][JOB_NAME_LABEL]
+        if job.startswith(RECOVERY) and HELPER not in job and "deletionTimestamp" not in pod["metadata"]:
+            log = f"kubectl -n {storage.namespace} logs --follow job/{job}"
+            raise Unavailable(f"nothing was changed: another `recover` is running: {log}")
+
+
+def _run(steps: Survey, last: Recovery | None, wanted: Recovery) -> None:
+    storage, has_backups = steps.reader.source, bool(steps.restores and steps.observe()[1].backups)
+    template = Template.of_maintenance(storage)
+    template = (Template.of_backups(storage) if has_backups else template).locking(storage, ())
+    words = (*COMMAND, last.text() if last else "", wanted.text(), argument(has_backups))
+    restore = [*backup.COMMAND, backup.Verb.RESTORE, f"--recovery={wanted.since.isoformat()}"]
+    restore += (f"--roll-back={title}" for title in wanted.rolled_back)
+    with (watcher := Watcher(Jobs(storage, print_lines))).summing_up():
+        watcher.run(
+            lambda _: template.without_volume().run_as(RECOVERY).job(job_name("recovery"), words),
+            lambda name: [template.run_as(MAINTENANCE).job(name + HELPER, restore)] if has_backups else [],
+        )
+
+
+def _await_proposal(steps: Survey, *, gives_up: bool) -> tuple[Cluster, Recovery | None]:
     """A leader with a blank disk restarts its glusterd, and reports no volume meanwhile."""
     deadline = time.monotonic() + REPORT_SECONDS
     while True:
@@ -100,13 +133,13 @@ def _await_proposal(steps: RecoverySteps, *, gives_up: bool) -> tuple[Cluster, R
         time.sleep(PAUSE_SECONDS)
 
 
-def _resume(steps: RecoverySteps, recovery: Recovery, options: argparse.Namespace) -> None:
+def _resume(steps: Survey, recovery: Recovery, options: argparse.Namespace) -> None:
     for name in options.roll_back:
         title_of(name, recovery.rolled_back, "the recovery has begun without --roll-back")
     print_lines(f"The recovery of {recovery.since:%Y-%m-%d %H:%M} UTC has not finished")
+    steps.require_roll_backs(recovery)
     if options.dry_run:
         affected = _show_loss(steps, recovery)
-        steps.require_roll_backs(recovery)
         for line in plan_lines(affected, replace(recovery, restores=steps.restores), steps.observe()[1]):
             print_lines(line)
     if abandoned := recovery.rolled_back if options.no_restore else ():
@@ -117,7 +150,7 @@ def _resume(steps: RecoverySteps, recovery: Recovery, options: argparse.Namespac
     if _goes_on(options):
         if abandoned:
             _ask(options, "Go on without the backups?")
-        steps.run(recovery)
+        _run(steps, recovery, replace(recovery, foreign_backups=steps.foreign_backups))
 
 
 def _goes_on(options: argparse.Namespace) -> bool:
@@ -157,7 +190,7 @@ def proposal(cluster: Cluster, *, gives_up: bool) -> Recovery | None:
     return Recovery(cluster.at, Phase.BRICKS, bricks, tuple(sorted(sets)), earlier)
 
 
-def _show_loss(steps: RecoverySteps, recovery: Recovery) -> list[AffectedClaim]:
+def _show_loss(steps: Survey, recovery: Recovery) -> list[AffectedClaim]:
     print_lines(
         f"Lost: {the_bricks(recovery.bricks)}. Looking at the backups, and at the files that are left"
     )
@@ -171,7 +204,7 @@ def _show_loss(steps: RecoverySteps, recovery: Recovery) -> list[AffectedClaim]:
     return affected
 
 
-def _planned(steps: RecoverySteps, wanted: Recovery, options: argparse.Namespace) -> Recovery:
+def _planned(steps: Survey, wanted: Recovery, options: argparse.Namespace) -> Recovery:
     affected = _show_loss(steps, wanted)
     mixed = [claim.title for claim in affected if claim.is_mixed]
     rolled_back = {*wanted.rolled_back, *(_backed_up(name, affected) for name in options.roll_back)}
