@@ -23,6 +23,8 @@ from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.operations.changes.errors import Refused
 from gluster_sidecar.operations.orders import HELPER
 
+from .writers import bound_claims
+
 PAUSE_SECONDS: Final = 1.0
 PATIENCE_SECONDS: Final = 90.0
 """Enough for a later Job to start and give up, and for a pod to stop."""
@@ -65,7 +67,8 @@ def take(storage: Source) -> Holder:
     end = time.monotonic() + PATIENCE_SECONDS
     while True:
         present = [*holders(storage)]
-        if (own := next((each for each in present if each.pod == os.uname().nodename), None)) is None:
+        here = (storage.namespace, os.uname().nodename)
+        if (own := next((each for each in present if (each.namespace, each.pod) == here), None)) is None:
             raise Refused("this Job is not that of an operation: use the `kubectl gluster` of this release")
         if (rival := min(filter(own.minds, present), default=None)) is None:
             return own
@@ -79,19 +82,37 @@ def take(storage: Source) -> Holder:
 
 
 def holders(storage: Source) -> Iterator[Holder]:
+    """A team can label any Job of its namespace, so such a Job locks only the folders of that namespace."""
+    found = [*_labelled(storage)]
+    is_ours = all(holder.namespace == storage.namespace for holder in found)
+    owned = {(claim.namespace, claim.folder) for claim in (() if is_ours else bound_claims(storage))}
+    for holder in found:
+        if holder.namespace == storage.namespace:
+            yield holder
+        elif not holder.job.startswith(RECOVERY):
+            folders = tuple(folder for folder in holder.folders if (holder.namespace, folder) in owned)
+            if folders or holder.is_suspended:
+                yield holder._replace(folders=folders)
+
+
+def _labelled(storage: Source) -> Iterator[Holder]:
     query = {"labelSelector": f"{LOCK_LABEL}={storage.namespace}"}
     pods = storage.get("/api/v1/pods", query)["items"]
-    jobs = {job["metadata"]["name"]: job for job in storage.get("/apis/batch/v1/jobs", query)["items"]}
-    with_pod = [(pod["metadata"]["labels"].get(JOB_NAME_LABEL, ""), pod) for pod in pods]
-    yield from (_holder(name, jobs.get(name), pod) for name, pod in with_pod if not has_ended(pod))
-    for name in jobs.keys() - dict(with_pod).keys():
-        if not has_finished(jobs[name]):
-            yield _holder(name, jobs[name], None)
+    items = storage.get("/apis/batch/v1/jobs", query)["items"]
+    jobs = {(job["metadata"]["namespace"], job["metadata"]["name"]): job for job in items}
+    with_pod = [
+        ((pod["metadata"]["namespace"], pod["metadata"]["labels"].get(JOB_NAME_LABEL, "")), pod)
+        for pod in pods
+    ]
+    yield from (_holder(key[1], jobs.get(key), pod) for key, pod in with_pod if not has_ended(pod))
+    for key in jobs.keys() - dict(with_pod).keys():
+        if not has_finished(jobs[key]):
+            yield _holder(key[1], jobs[key], None)
 
 
 def _holder(name: str, job: Object | None, pod: Object | None) -> Holder:
     metadata, folders = (job or pod or {})["metadata"], tuple[str, ...]()
-    with suppress(KeyError, TypeError, ValueError):
+    with suppress(KeyError, TypeError, ValueError, RecursionError):
         folders = tuple(map(str, json.loads(metadata["annotations"][FOLDERS])))
     spec, own = job["spec"] if job else {"activeDeadlineSeconds": 0}, pod["metadata"] if pod else {}
     return Holder(

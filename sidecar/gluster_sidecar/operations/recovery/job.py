@@ -105,7 +105,8 @@ class RecoveryJob:
         ]:
             for other in others:
                 if other.job not in told and not other.is_suspended:
-                    say(f"Stopping Job {other.job}. If its node is lost, delete its pod with --force.")
+                    title = f"{other.namespace}/{other.job}"
+                    say(f"Stopping Job {title}. If its node is lost, delete its pod with --force.")
                     told.add(other.job)
                 self._operation.remove(other)
             time.sleep(PAUSE_SECONDS)

@@ -6,6 +6,8 @@ from types import SimpleNamespace
 import pytest
 from gluster_sidecar.cli.commands.job_templates import Template
 from gluster_sidecar.common.kube.access import Unavailable
+from gluster_sidecar.contract import driver_name
+from gluster_sidecar.contract.changes import FOLDERS
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.operations.changes.errors import Refused
 from gluster_sidecar.operations.jobs import lock
@@ -33,6 +35,11 @@ class Kubernetes(ApiServer):
             )
             self.apply("pods", namespace, f"{name}-pod", {"metadata": {"labels": {JOB_NAME_LABEL: name}}})
 
+    def give(self, namespace, folder):
+        csi = {"driver": driver_name("gluster"), "volumeAttributes": {"directory": folder}}
+        spec = {"csi": csi, "claimRef": {"namespace": namespace, "name": "files"}}
+        self.apply("persistentvolumes", None, folder, {"spec": spec, "status": {"phase": "Bound"}})
+
     def end(self, name):
         self.apply("jobs", "gluster", name, FINISHED)
         self.delete("pods", "gluster", f"{name}-pod")
@@ -58,6 +65,7 @@ def kube(monkeypatch):
 
 @pytest.mark.parametrize("phase", ["", "Pending", "Running"])
 def test_the_later_job_gives_up_at_once(kube, phase):
+    kube.give("shop", "team")
     kube.start("first", "team", phase=phase, namespace="shop")
     kube.start("second", "team/a")
     with pytest.raises(Refused, match="-n shop logs --follow job/first"):
@@ -137,3 +145,30 @@ def test_a_recovery_minds_only_another_and_keeps_all_changes_from_beginning(kube
             kube.take(name)
     kube.start("dry")
     assert (kube.take("gluster-recovery-1-helper"), kube.take("dry"), kube.pauses)[1:] == ("dry", 0)
+
+
+@pytest.mark.parametrize("name", ["gluster-import-0-helper0", "gluster-recovery-0"])
+def test_a_job_in_a_teams_namespace_locks_only_that_teams_folders(kube, name):
+    kube.give("shop", "shop")
+    kube.start(name, "", "bank", "shop", namespace="shop")
+    kube.start("revert", "bank")
+    assert kube.take("revert")
+    kube.start("gluster-recovery-1")
+    assert (kube.take("gluster-recovery-1"), kube.pauses) == ("gluster-recovery-1", 0)
+
+
+def test_a_namesake_in_another_namespace_is_not_taken_for_a_job(kube):
+    kube.give("abc", "abc")
+    kube.start("first", "bank")
+    kube.start("second", "bank")
+    kube.start("first", namespace="shop")
+    kube.start("second", "abc", namespace="abc")
+    with pytest.raises(Refused, match="-n gluster logs --follow job/first"):
+        kube.take("second")
+
+
+def test_a_malformed_annotation_locks_nothing(kube):
+    kube.start("other", namespace="shop")
+    kube.apply("jobs", "shop", "other", {"metadata": {"annotations": {FOLDERS: "[" * 100_000}}})
+    kube.start("ours", "team")
+    assert kube.take("ours")
