@@ -15,11 +15,10 @@ from typing import Final
 
 from gluster_sidecar.codec import decode
 from gluster_sidecar.common.kube.parse.jobs import container_end
-from gluster_sidecar.contract.pods import has_ended
 from gluster_sidecar.operations.changes.job import Stopped
 from gluster_sidecar.operations.orders import STARTED, Outcome
 
-from .runner import PAUSE_SECONDS, JobFailed, JobNotStarted, JobRunner, end_of, killed
+from .runner import PAUSE_SECONDS, JobFailed, JobNotStarted, JobRunner, end_of, is_over, killed
 
 LOG_SECONDS: Final = 120
 """The command may still read the log, but a pod that has ended keeps its PVCs from being deleted."""
@@ -44,11 +43,12 @@ class HelperRunner(JobRunner):
         except JobFailed as error:
             return Outcome(has_begun=not isinstance(error, JobNotStarted), failure=str(error))
         self.tell(f"{STARTED}{name}")
-        while not ((ended := container_end(pod, container)) or has_ended(pod)):
+        while not is_over(pod, container):  # a deadline deletes a pod that still runs, and its log
             time.sleep(PAUSE_SECONDS)
             if (again := self._pod(name)) is None:
                 return Outcome(has_begun=True, failure=killed("its pod was deleted"))
             pod = again
+        ended = container_end(pod, container)
         with suppress(ValueError):
             return decode(Outcome, json.loads((ended or {}).get("message", "")))
         return Outcome(has_begun=True, failure=killed(end_of(pod, ended, self.OUT_OF_MEMORY)))

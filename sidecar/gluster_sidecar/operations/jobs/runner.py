@@ -59,7 +59,11 @@ class JobRunner:
     def execute(self, body: Object, take: Callable[[str], None]) -> None:
         """Calls `take` with each line of the log but the failure. Ctrl-C stops the job. Raises JobFailed."""
         name, container = body["metadata"]["name"], body["spec"]["template"]["spec"]["containers"][0]["name"]
-        self.create(body)
+        try:
+            self.create(body)
+        except KeyboardInterrupt:
+            self.remove(name)
+            raise
         try:
             self.follow(name, container, take)
         except KeyboardInterrupt:
@@ -92,7 +96,6 @@ class JobRunner:
             self.source.merge(name, change, "jobs")
 
     def follow(self, name: str, container: str, take: Callable[[str], None], *, tidies: bool = True) -> None:
-        """Goes by our own container, because a webhook may have injected others that never end."""
         core, seen, failure = f"/api/v1/namespaces/{self.source.namespace}", 0, ""
         pod, query = self._started(name), {"container": container, "follow": "true"}
         while True:
@@ -107,7 +110,7 @@ class JobRunner:
                     failure = line.removeprefix(FAILED)
                 else:
                     take(line)
-            if has_ended(pod) or (ended and len(pod["spec"]["containers"]) > 1):
+            if is_over(pod, container):
                 break
             time.sleep(PAUSE_SECONDS)
             if (again := self._pod(name)) is None:
@@ -196,6 +199,11 @@ def warning(source: Source, namespace: str, name: str) -> str:
                 re.sub(r"mount failed: .*\nOutput:", "", event["message"], flags=re.DOTALL).split()
             )
     return ""
+
+
+def is_over(pod: Object, container: str) -> bool:
+    """A webhook may have injected other containers that never end."""
+    return has_ended(pod) or bool(container_end(pod, container) and len(pod["spec"]["containers"]) > 1)
 
 
 def end_of(pod: Object, ended: Object | None, out_of_memory: str) -> str:
