@@ -33,7 +33,9 @@ RULES: Final[Rules] = (
 """In the storage's namespace."""
 CLUSTER_RULES: Final[Rules] = (
     ("", "persistentvolumes", ("list",)),
-    ("", "persistentvolumeclaims", ("get", "list")),
+    ("", "persistentvolumeclaims", ("get", "list", "patch")),  # a restore's marks (`operation_rights`)
+    ("", "pods", ("list",)),  # a restore's lock, and who can write to a PVC
+    ("batch", "jobs", ("list",)),  # that lock
     ("snapshot.storage.k8s.io", "volumesnapshots", ("get", "list", "create", "delete")),
     ("snapshot.storage.k8s.io", "volumesnapshotcontents", ("get",)),
 )

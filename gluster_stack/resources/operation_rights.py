@@ -35,7 +35,7 @@ JOBS: Final = "an operation only starts and ends the Jobs of operations"
 REBUILDS: Final = "a recovery only runs its own program on storage nodes"
 RECORDS: Final = "a recovery only records its phase"
 
-RULES: Final[Rules] = (("", "configmaps", ("get", "list")),)  # the reports, and the backups' settings
+RULES: Final[Rules] = (("", "configmaps", ("get", "list")),)  # the reports
 """In the storage's namespace."""
 CLUSTER_RULES: Final[Rules] = (
     ("", "persistentvolumes", ("list",)),  # the PVCs' folders
@@ -91,7 +91,7 @@ def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpec
     return admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
         match_constraints=matching(None, rules),
-        match_conditions=by_accounts(args.namespace, *ACCOUNTS),
+        match_conditions=by_accounts(args.namespace, *ACCOUNTS, contract.BACKUP),
         validations=[
             require(["persistentvolumeclaims"], only_annotations(marks, "spec"), MARKS),
             require(["jobs"], " && ".join((is_locking, unchanged(*METADATA), *pod)), JOBS),

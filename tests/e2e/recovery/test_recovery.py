@@ -12,6 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
+from gluster_sidecar.contract.changes import LOCK_LABEL
 
 from lab.errors import LabError
 from tests.e2e.backup.backups import backup, give_secret, in_pod, switched_on
@@ -127,7 +128,7 @@ def await_line(process, pattern):
 def kill_restore(stack):
     """Sends SIGKILL to the processes of the recovery's two pods, which are also this host's."""
     path = "jsonpath={.items[*].status.containerStatuses[*].containerID}"
-    running = ("-l", "name=gluster-backup", "--field-selector=status.phase=Running")
+    running = ("-l", LOCK_LABEL, "--field-selector=status.phase=Running")
     containers = re.findall(r"://(\w+)", stack.kubectl("get", "pods", *running, "-o", path))
     killed = 0
     for cgroup in Path("/proc").glob("[0-9]*/cgroup"):

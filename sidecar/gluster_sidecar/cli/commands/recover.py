@@ -21,7 +21,7 @@ from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.common.kube.access import Source, Unavailable
 from gluster_sidecar.common.model import Cluster
 from gluster_sidecar.contract import backup
-from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE, RECOVERY
+from gluster_sidecar.contract.changes import LOCK_LABEL, RECOVERY
 from gluster_sidecar.contract.jobs import JOB_NAME_LABEL
 from gluster_sidecar.operations.backup.catalog import title_of
 from gluster_sidecar.operations.jobs.runner import JobFailed, exit_code
@@ -103,16 +103,16 @@ def _refuse_second(storage: Source) -> None:
 
 
 def _run(steps: Survey, last: Recovery | None, wanted: Recovery) -> None:
-    storage, has_backups = steps.reader.source, bool(steps.restores and steps.observe()[1].backups)
-    template = Template.of_maintenance(storage)
-    template = (Template.of_backups(storage) if has_backups else template).locking(storage, ())
-    words = (*COMMAND, last.text() if last else "", wanted.text(), argument(has_backups))
+    storage, backups = steps.reader.source, steps.used_backups()
+    own = Template.of_maintenance(storage).without_volume().run_as(RECOVERY).locking(storage, ())
+    helpers = [Template.of_backups(storage).locking(storage, ())] if backups else []
+    words = (*COMMAND, last.text() if last else "", wanted.text(), *map(argument, (steps.restores, *backups)))
     restore = [*backup.COMMAND, backup.Verb.RESTORE, f"--recovery={wanted.since.isoformat()}"]
     restore += (f"--roll-back={title}" for title in wanted.rolled_back)
     with (watcher := Watcher(Jobs(storage, print_lines))).summing_up():
         watcher.run(
-            lambda _: template.without_volume().run_as(RECOVERY).job(job_name("recovery"), words),
-            lambda name: [template.run_as(MAINTENANCE).job(name + HELPER, restore)] if has_backups else [],
+            lambda _: own.job(job_name("recovery"), words),
+            lambda name: [helper.job(name + HELPER, restore) for helper in helpers],
         )
 
 

@@ -107,10 +107,6 @@ class Job:
         say("The rehearsal has passed" if attempt.good else "There is no backup to rehearse yet")
 
     def list(self, options: argparse.Namespace) -> None:
-        for one in self.listed(options):
-            print(json.dumps(encode(one)))
-
-    def listed(self, options: argparse.Namespace) -> Sequence[catalog.Listed]:
         (repository := self._repository()).open()
         backups = repository.backups()
         if options.prefer_own:
@@ -128,7 +124,8 @@ class Job:
                 require_path(repository, backup, options.path, listed)
                 listed = [backup]
             found = [replace(by_title[title], backup=one) for one in listed]
-        return found
+        for one in found:
+            print(json.dumps(encode(one)))
 
     def restore(self, options: argparse.Namespace, operation: Operation) -> None:
         words = options.items or operation.own.annotations[ITEMS].split()
@@ -210,10 +207,6 @@ def _parser() -> argparse.ArgumentParser:
     for flag in ("--reread", "--take-over", "--overwrite", "--resume"):
         parser.add_argument(flag, action="store_true")
     return parser
-
-
-def own_backups() -> Sequence[catalog.Listed]:
-    return Job().listed(_parser().parse_args([Verb.LIST, "--prefer-own"]))
 
 
 def main() -> int:

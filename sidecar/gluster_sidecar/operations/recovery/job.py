@@ -1,4 +1,4 @@
-"""`COMMAND LAST WANTED RESTORES`, all as JSON: the Job of a recovery. Each step can be repeated.
+"""`COMMAND LAST WANTED RESTORES BACKUP...`, all as JSON: the Job of a recovery. Each step can be repeated.
 
 It cannot mount the volume, which is closed. So storage nodes rebuild the folders, and a helper restores the
 files. Methods raise SidecarError.
@@ -26,7 +26,7 @@ from gluster_sidecar.common.formats.recovery import (
 )
 from gluster_sidecar.contract.backup import CONTAINER
 from gluster_sidecar.operations import marks
-from gluster_sidecar.operations.backup.main import own_backups
+from gluster_sidecar.operations.backup.catalog import Listed
 from gluster_sidecar.operations.changes.job import say
 from gluster_sidecar.operations.jobs import lock
 from gluster_sidecar.operations.jobs.helpers import HelperRunner
@@ -43,9 +43,8 @@ from .survey import PAUSE_SECONDS, WITHOUT_BACKUPS, Survey, surviving
 
 
 class RecoveryJob:
-    def __init__(self, last: Recovery | None, wanted: Recovery, restores: bool, operation: Operation) -> None:
-        self._operation, self._storage = operation, replace(operation.storage, may_execute=True)
-        self._survey = Survey(Reader(self._storage), own_backups, restores, wanted.foreign_backups)
+    def __init__(self, last: Recovery | None, wanted: Recovery, survey: Survey, operation: Operation) -> None:
+        self._operation, self._storage, self._survey = operation, operation.storage, survey
         self._recovery = record(self._storage, last, replace(wanted, term=last.term + 1 if last else 1))
 
     def run(self) -> None:
@@ -155,11 +154,16 @@ class RecoveryJob:
                 return
 
 
-def main(last: str, wanted: str, restores: str) -> int:
-    job = partial(
-        RecoveryJob, parse_recovery(last), decode(Recovery, json.loads(wanted)), json.loads(restores)
-    )
-    return run_operation(Terms(), lambda operation: job(operation).run())
+def main(last: str, wanted: str, restores: str, *backups: str) -> int:
+    recovery = decode(Recovery, json.loads(wanted))
+    listed = [decode(Listed, json.loads(backup)) for backup in backups]
+
+    def work(operation: Operation) -> None:
+        reader = Reader(replace(operation.storage, may_execute=True))
+        survey = Survey(reader, lambda: listed, json.loads(restores), recovery.foreign_backups)
+        RecoveryJob(parse_recovery(last), recovery, survey, operation).run()
+
+    return run_operation(Terms(), work)
 
 
 if __name__ == "__main__":

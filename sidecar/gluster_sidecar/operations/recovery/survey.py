@@ -18,9 +18,9 @@ from gluster_sidecar.common.formats.recovery import (
 )
 from gluster_sidecar.common.kube.access import Unavailable
 from gluster_sidecar.common.model import Cluster
+from gluster_sidecar.contract import BACKUP_ANNOTATION
 from gluster_sidecar.contract.tools import RECOVER
-from gluster_sidecar.operations.backup.catalog import Backup, Listed
-from gluster_sidecar.operations.backup.restic import Failed
+from gluster_sidecar.operations.backup.catalog import Backup, Description, Listed
 from gluster_sidecar.operations.jobs.runner import JobFailed
 from gluster_sidecar.operations.orders import argument
 from gluster_sidecar.storage_node.status.overview import status
@@ -91,7 +91,7 @@ class Survey:
             return _Backups()
         try:
             listed = self.list_backups()
-        except (JobFailed, Failed) as error:
+        except JobFailed as error:
             raise JobFailed(f"{error}. {WITHOUT_BACKUPS}") from error
         newest = {entry.backup.claim.title: entry.backup for entry in listed if entry.backup.is_complete}
         left_out = frozenset(entry.backup.claim.title for entry in listed if not entry.is_current)
@@ -108,6 +108,14 @@ class Survey:
                 claims.append(AffectedClaim(claim.declared, foreign=claim.backup))
         return sorted(with_enclosing(claims, self._backups.left_out), key=lambda claim: claim.title)
 
+    def used_backups(self) -> list[Listed]:
+        """Returns what `claims` needs of the list. The Job gets that, because it cannot read the bucket."""
+        used = filter(None, (claim.backup or claim.foreign for claim in self.claims()))
+        return [
+            Listed(replace(each, claim=_bare(each.claim)), 1, each.claim.title not in self._backups.left_out)
+            for each in used
+        ]
+
     def ask(self, view: View, replica_set: Set, verb: Verb, request: Request) -> Answer:
         assert view.volume
         copy, line = _good_copy(replica_set), f"{argument(request)}\n"
@@ -120,6 +128,14 @@ class Survey:
             raise Unavailable(
                 f"storage node {copy.node}: {error}; the same command goes on from here"
             ) from error
+
+
+def _bare(claim: Description) -> Description:
+    """A Job's arguments hold about a megabyte."""
+    wish = {
+        key: text for key, text in {**claim.labels, **claim.annotations}.items() if key == BACKUP_ANNOTATION
+    }
+    return Description(claim.title, labels=wish, borrowers=tuple(map(_bare, claim.borrowers)))
 
 
 def surviving(view: View, recovery: Recovery) -> list[Set]:

@@ -4,7 +4,7 @@ Kubernetes and for the backups' Jobs."""
 import io
 import json
 from collections import defaultdict
-from contextlib import nullcontext
+from contextlib import nullcontext, redirect_stdout
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -15,10 +15,11 @@ from gluster_sidecar.cli import common
 from gluster_sidecar.cli.__main__ import main
 from gluster_sidecar.cli.commands.backup.jobs import Jobs
 from gluster_sidecar.cli.commands.job_templates import Template
-from gluster_sidecar.codec import encode
+from gluster_sidecar.codec import decode, encode
 from gluster_sidecar.common.formats.recovery import parse_recovery
 from gluster_sidecar.common.kube.access import Changed
 from gluster_sidecar.contract import (
+    BACKUP,
     CLAIMS_NAME,
     CONTROLLER,
     RECOVERY_ANNOTATION,
@@ -26,6 +27,7 @@ from gluster_sidecar.contract import (
     STATUS_NAME,
     driver_name,
 )
+from gluster_sidecar.contract.changes import MAINTENANCE
 from gluster_sidecar.contract.claims import FOLDER, directory
 from gluster_sidecar.csi.claims.copies import Copies
 from gluster_sidecar.csi.claims.provisioner import Provisioner
@@ -33,7 +35,7 @@ from gluster_sidecar.csi.claims.records import Record
 from gluster_sidecar.csi.claims.store import Store
 from gluster_sidecar.csi.controller import report
 from gluster_sidecar.operations.backup import main as backup_job
-from gluster_sidecar.operations.backup.catalog import Backup, Description
+from gluster_sidecar.operations.backup.catalog import Backup, Description, Listed
 from gluster_sidecar.operations.jobs import lock
 from gluster_sidecar.operations.jobs.helpers import HelperRunner
 from gluster_sidecar.operations.jobs.operation import Patient
@@ -122,12 +124,11 @@ class Site:
         patch.setattr(common, "connect", lambda _: Reader(Kubernetes(self)))
         patch.setattr(Survey, "observe", self._observe)
         patch.setattr(job.RecoveryJob, "_await_bricks", lambda _: self._observe()[1])
-        patch.setattr(job, "own_backups", lambda: self._list("--prefer-own"))
         patch.setattr(Jobs, "listed", self._list)
         patch.setattr(Jobs, "execute", self._execute)
         patch.setattr(HelperRunner, "run", self._restore)
-        for name in ("of_maintenance", "of_backups"):
-            patch.setattr(Template, name, lambda _: TEMPLATE)
+        patch.setattr(Template, "of_maintenance", lambda _: TEMPLATE.run_as(MAINTENANCE))
+        patch.setattr(Template, "of_backups", lambda _: TEMPLATE.run_as(BACKUP))
         patch.setattr(tool, "LOCK", folder / "lock")
         patch.setattr(tool, "mounted", lambda *_: nullcontext(self.root))
 
@@ -197,7 +198,9 @@ class Site:
         lister = SimpleNamespace(
             _repository=lambda: repository, _cluster=SimpleNamespace(identity=lambda: "ours", claims=list)
         )
-        return backup_job.Job.listed(lister, backup_job._parser().parse_args(["list", *words]))
+        with redirect_stdout(io.StringIO()) as printed:
+            backup_job.Job.list(lister, backup_job._parser().parse_args(["list", *words]))
+        return [decode(Listed, json.loads(line)) for line in printed.getvalue().splitlines()]
 
     def _execute(self, body, take):
         name, (container,) = body["metadata"]["name"], body["spec"]["template"]["spec"]["containers"]
@@ -221,7 +224,9 @@ class Site:
             self.reach("restore")
         except JobFailed as error:
             return Outcome(failure=str(error))
-        flags = self.objects["jobs"][name]["spec"]["template"]["spec"]["containers"][0]["args"][4:]
+        pod = self.objects["jobs"][name]["spec"]["template"]["spec"]
+        assert pod["serviceAccountName"] == BACKUP, "with Workload Identity, no other can read the bucket"
+        flags = pod["containers"][0]["args"][4:]
         self.restores.append([*flags, *(items := orders[ITEMS].split())])
         for item in items:
             self.objects["persistentvolumeclaims"][item.rpartition("/")[2]]["metadata"]["annotations"].clear()

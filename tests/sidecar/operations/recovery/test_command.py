@@ -210,3 +210,9 @@ def test_a_leader_that_stays_silent_does_not_deny_the_loss(site):
     site.patch.setattr("gluster_sidecar.cli.commands.recover.REPORT_SECONDS", 0)
     assert "it is not known whether a replica set is lost" in site.recover("--yes", code=2)
     assert site.recovery is None
+
+
+def test_the_job_restores_the_backups_of_the_plan(site, data):
+    site.before["start"] = lambda: site.back_up("db", "bbbb")
+    site.recover("--yes")
+    assert site.restores[0][-1] == "aaaa=shop/db"

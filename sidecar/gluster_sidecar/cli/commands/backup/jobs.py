@@ -27,8 +27,8 @@ class Jobs(JobRunner):
             self.execute(template.job(name, (*COMMAND, verb, *words)), take)
 
     def restore(self, watcher: Watcher, folders: Sequence[str], words: Sequence[str]) -> None:
-        account = Template.of_maintenance(self.source).spec["serviceAccountName"]
-        template = watcher.locking(Template.of_backups(self.source).run_as(account), folders)
+        Template.of_maintenance(self.source)  # refuses an earlier release
+        template = watcher.locking(Template.of_backups(self.source), folders)
         watcher.run(
             lambda terms: template.job(
                 job_name("backup-restore"), (*COMMAND, Verb.RESTORE, f"--terms={argument(terms)}", *words)
