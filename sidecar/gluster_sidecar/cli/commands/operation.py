@@ -104,7 +104,7 @@ class Watcher:
                 created[helper["metadata"]["name"]] = spec["template"]["spec"]["containers"][0]["name"]
                 there.create({**helper, "spec": {**spec, "suspend": True}})
             self.runner.execute(job, take)
-        except JobGoesOn:
+        except (JobGoesOn, OSError):  # the connection or the terminal has gone
             created.clear()
             raise
         except JobFailed as error:

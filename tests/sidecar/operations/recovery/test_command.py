@@ -1,10 +1,14 @@
 """The plan, the choice of backups, the marks, and several commands at once."""
 
+import errno
 import re
 import time
 from copy import deepcopy
+from unittest.mock import Mock
 
 import pytest
+from gluster_sidecar.cli.arguments import parse
+from gluster_sidecar.cli.commands import recover
 from gluster_sidecar.common.formats.recovery import Phase
 from gluster_sidecar.contract import (
     RESTORING_ANNOTATION,
@@ -216,3 +220,12 @@ def test_the_job_restores_the_backups_of_the_plan(site, data):
     site.before["start"] = lambda: site.back_up("db", "bbbb")
     site.recover("--yes")
     assert site.restores[0][-1] == "aaaa=shop/db"
+
+
+@pytest.mark.parametrize("failure", [BrokenPipeError(), OSError(errno.EIO, "no terminal")])
+def test_a_command_that_cannot_print_leaves_the_helper_to_its_job(site, data, failure):
+    site.before["start"] = Mock(side_effect=failure)
+    with pytest.raises(type(failure)):
+        recover.execute(parse(["recover", "--yes"]))
+    (helper,) = site.objects["jobs"].values()
+    assert helper["spec"]["suspend"]
