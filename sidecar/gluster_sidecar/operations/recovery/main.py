@@ -59,6 +59,10 @@ def perform(verb: Verb, brick: Path, root: Path, request: Request) -> Answer:
 
 def _run(verb: str, volume: str, brick: str, _dash: str) -> Answer:
     request = decode(Request, json.loads(sys.stdin.readline() or "null"))
+    for claim in (each for owner in request.claims for each in (owner, *owner.borrowers)):
+        # The recovery's token must not reach the rest of this privileged container.
+        if "/" in claim.id or claim.folder.startswith("/") or ".." in (claim.id, *claim.folder.split("/")):
+            return Answer(f"the PersistentVolume of {claim.title} names a folder outside the volume")
     if verb == Verb.SURVEY:
         return survey(Path(brick), request)
     with LOCK.open("a") as lock:

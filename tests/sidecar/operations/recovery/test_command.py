@@ -9,7 +9,7 @@ from unittest.mock import Mock
 import pytest
 from gluster_sidecar.cli.arguments import parse
 from gluster_sidecar.cli.commands import recover
-from gluster_sidecar.common.formats.recovery import Phase
+from gluster_sidecar.common.formats.recovery import DeclaredClaim, Phase, Request
 from gluster_sidecar.contract import (
     RESTORING_ANNOTATION,
     STATUS_NAME,
@@ -21,8 +21,9 @@ from gluster_sidecar.csi.claims.volume import Volume
 from gluster_sidecar.operations import marks
 from gluster_sidecar.operations.backup.catalog import RUNS, Backup, Description
 from gluster_sidecar.operations.jobs.runner import JobFailed
+from gluster_sidecar.operations.orders import argument
 
-from tests.sidecar.operations.recovery.site import GIB, now
+from tests.sidecar.operations.recovery.site import GIB, Kubernetes, now
 
 pytestmark = pytest.mark.linux
 
@@ -229,3 +230,18 @@ def test_a_command_that_cannot_print_leaves_the_helper_to_its_job(site, data, fa
         recover.execute(parse(["recover", "--yes"]))
     (helper,) = site.objects["jobs"].values()
     assert helper["spec"]["suspend"]
+
+
+@pytest.mark.parametrize(
+    "claim",
+    [
+        DeclaredClaim("shop/db", "../outside"),
+        DeclaredClaim("shop/db", "", "../../outside"),
+        DeclaredClaim("shop/db", "", "pvc-db", borrowers=(DeclaredClaim("shop/a", "", "../../outside"),)),
+    ],
+)
+def test_the_tool_stays_in_the_volume(site, claim):
+    words = ("gluster_sidecar.recovery", "claims", "volume", "brick", "-")
+    answer = Kubernetes(site).execute("", "", words, 1, argument(Request((claim,))))
+    assert not (site.root.parent / "outside").exists()
+    assert "outside the volume" in answer
