@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from gluster_sidecar.contract import RECOVERY_ANNOTATION, RESTORING_ANNOTATION, STATUS_NAME
+from gluster_sidecar.contract import BACKUP, RECOVERY_ANNOTATION, RESTORING_ANNOTATION, STATUS_NAME
 from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE, RECOVERY
 
 from gluster_stack.resources.operation_rights import JOBS, MARKS, RECORDS
@@ -38,7 +38,7 @@ def limited(plane):
     plane.kubectl("-n", NAMESPACE, "create", "rolebinding", "reads", "--role=reads", "--group=readers")
     plane.kubectl("-n", NAMESPACE, "create", "configmap", STATUS_NAME)
     kinds = ("ServiceAccount", "Role", "RoleBinding", "AdmissionPolicy", "AdmissionPolicyBinding")
-    stack = declared(kinds, namespace=NAMESPACE)
+    stack = declared(kinds, namespace=NAMESPACE, backup={"repository": "gs:bucket:/"})
     claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
     others = [
         {"apiVersion": version, "kind": kind, "metadata": {"namespace": NAMESPACE, **metadata}, "spec": spec}
@@ -53,9 +53,8 @@ def limited(plane):
             ),
         )
     ]
-    apply(
-        plane, [*(one for one in stack if one["metadata"]["name"].endswith((MAINTENANCE, RECOVERY))), *others]
-    )
+    ours = (one for one in stack if one["metadata"]["name"].endswith((MAINTENANCE, RECOVERY, BACKUP)))
+    apply(plane, [*ours, *others])
     for what, change, said in (
         ("job/foreign", START, JOBS),
         (f"cm/{STATUS_NAME}", annotated("other"), RECORDS),
@@ -70,6 +69,9 @@ def limited(plane):
     [
         (MAINTENANCE, "pvc/files", annotated(RESTORING_ANNOTATION), ""),
         (MAINTENANCE, "pvc/files", annotated("other"), MARKS),
+        (BACKUP, "pvc/files", annotated(RESTORING_ANNOTATION), ""),
+        (BACKUP, "pvc/files", annotated("other"), MARKS),
+        (BACKUP, "job/helper", START, "forbidden"),
         (MAINTENANCE, "job/foreign", START, JOBS),
         (MAINTENANCE, f"cm/{STATUS_NAME}", annotated(RECOVERY_ANNOTATION), "forbidden"),
         (RECOVERY, f"cm/{STATUS_NAME}", annotated(RECOVERY_ANNOTATION), ""),
