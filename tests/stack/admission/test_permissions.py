@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from gluster_sidecar import contract
+from gluster_sidecar.contract.changes import RECOVERY
 
 from gluster_stack.admission import identity
 from gluster_stack.resources.rbac import RULES
@@ -111,7 +112,8 @@ def test_the_sidecars_change_only_objects_with_the_label_of_their_cluster(odd: R
     (who,) = policy.object["spec"]["matchConditions"]
     assert who["expression"].endswith("'system:serviceaccount:storage:gluster-sidecar'")
     for role in odd.of(ROLE):
-        for rule in role.object["rules"]:
+        # A recovery has a policy of its own (tests/stack/test_maintenance.py).
+        for rule in role.object["rules"] if role.name != RECOVERY else ():
             if rule.get("resourceNames") or not {"create", "patch", "delete"} & {*rule["verbs"]}:
                 continue
             changes = {*rule["resources"]} - {"events", "leases", "endpointslices"}
