@@ -74,8 +74,10 @@ fuse_read_has_turn(fuse_state_t *state)
 static gf_boolean_t
 fuse_shortens(fuse_state_t *state, fuse_node_t *node)
 {
-    return state->off + state->found.iov_len <
-           min(state->known_length, fuse_most_length(node));
+    uint64_t length = node->shrink_time ? fuse_most_length(node)
+                                        : fuse_least_length(node);
+
+    return state->off + state->found.iov_len < min(state->known_length, length);
 }
 
 static void
