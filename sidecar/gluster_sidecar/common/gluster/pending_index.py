@@ -127,11 +127,6 @@ class BlameReport:
     oldest: float | None = None
     """Seconds that the oldest entry on any brick has blamed others; None: there is none."""
 
-    @property
-    def has_abandoned(self) -> bool:
-        """Whether a dead client has left an entry dirty."""
-        return any(ANYBODY in names for _, names in self.blamed.values())
-
 
 def parse_report(text: str) -> BlameReport | None:
     """Returns None if the daemon has not reported yet."""

@@ -138,8 +138,6 @@ class Own:
     """As `MemberKey.LOCK_WAITS`."""
     oldest_heal: float | None = None
     """Seconds that the oldest entry on its bricks has blamed another brick; None: none, or not known."""
-    has_abandoned: bool = False
-    """Whether a dead client has left an entry dirty on its brick, so that the copies may differ."""
     writable: bool | None = None
     restarted: datetime | None = None
     """When this sidecar last had glusterd restarted."""

@@ -254,8 +254,6 @@ class Loop:
         self.health.readiness = ready
         brick = report.own_brick(cluster)
         pending = brick_folders.pending_heals(brick.path) if brick else None
-        if pending == 0 and cluster.own.has_abandoned:  # the leader then asks `heal info`, which counts those
-            pending = 1
         name = member_name(cluster.me)
         if name in seen.documents:
             taken = own_replaced(cluster).union([brick.path] if brick else ())

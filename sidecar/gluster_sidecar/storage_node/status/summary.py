@@ -160,8 +160,6 @@ def _data(facts: Facts) -> Iterator[str]:
         yield f"{rest} files are available" + ("." if weak else f", with {sets[0].layout} in sync.")
     if weak:
         yield _weak(weak, sets)
-    elif waiting := sum(one.pending or 0 for one in sets if one.available):  # as after a writer's death
-        yield f"A heal has yet to compare the copies of {count(waiting, 'entry', 'entries')}."
 
 
 def _weak(weak: Sequence[Set], sets: tuple[Set, ...]) -> str:

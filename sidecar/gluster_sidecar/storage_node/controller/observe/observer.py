@@ -178,10 +178,8 @@ class Observer:
         told = self._told()
         blames = self.blames.of(cluster, told, self.gluster.volfile)
         unhealed = tuple(name for names in told.unhealed.values() for name in names) if told else ()
-        oldest, abandoned = (told.oldest, told.has_abandoned) if told else (None, False)
-        own = replace(
-            cluster.own, blames=blames, unhealed=unhealed, oldest_heal=oldest, has_abandoned=abandoned
-        )
+        oldest = told.oldest if told else None
+        own = replace(cluster.own, blames=blames, unhealed=unhealed, oldest_heal=oldest)
         cluster = replace(cluster, own=replace(own, unclean=own.unclean and open_cut(cluster)))
         if holds_lease:
             controllers = _guarded(self.controllers, self._read.controllers)
