@@ -167,23 +167,27 @@ afr_is_missing_elsewhere(xlator_t *this, int child, loc_t *file)
     return _gf_false;
 }
 
-/* Whether all copies but `child` are known to hide something. */
-static gf_boolean_t
+/* Returns 1 if all copies but `child` hide something, 0, or an error. */
+static int
 afr_others_hide_entries(xlator_t *this, int child)
 {
     afr_private_t *priv = this->private;
-    gf_boolean_t all = _gf_true;
+    int ret = 1;
 
-    for (int i = 0; all && i < priv->child_count; i++) {
+    for (int i = 0; ret == 1 && i < priv->child_count; i++) {
         inode_t *hidden = NULL;
 
-        if (i != child)
-            all = !afr_anon_inode_create(this, i, &hidden) && hidden &&
-                  afr_selfheal_has_entries(this, i, hidden) == 1;
+        if (i == child)
+            continue;
+        ret = afr_anon_inode_create(this, i, &hidden);
+        if (!ret && hidden)
+            ret = afr_selfheal_has_entries(this, i, hidden);
+        else if (ret != -ENOTCONN) /* it has no room for that folder */
+            ret = 0;
         if (hidden)
             inode_unref(hidden);
     }
-    return all;
+    return ret;
 }
 
 /* Visits all that is below a folder, until `visit` returns other than 0. */
@@ -235,11 +239,12 @@ afr_recover_last_names(call_frame_t *frame, int child, loc_t *name,
                        loc_t *folder)
 {
     afr_walk_t walk = {frame->this, child, frame, name};
+    int ret = 0;
 
-    if (!afr_is_missing_elsewhere(frame->this, child, folder) ||
-        !afr_others_hide_entries(frame->this, child))
-        return 0;
-    return afr_walk_below(&walk, folder->gfid, afr_recover_if_last);
+    if (afr_is_missing_elsewhere(frame->this, child, folder))
+        ret = afr_others_hide_entries(frame->this, child);
+    return ret == 1 ? afr_walk_below(&walk, folder->gfid, afr_recover_if_last)
+                    : ret;
 }
 
 /* Takes a stale name from the copy `child` by calling `hide`, unless it is the
