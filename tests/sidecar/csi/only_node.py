@@ -7,10 +7,13 @@ from gluster_sidecar.csi.plugin import __main__ as plugin
 
 
 class OnlyNode:
-    """No other node has any PVC."""
+    """No other node has any PVC, and every owner consents."""
 
     def attached(self, target, use):
         return nullcontext()
+
+    def require_consent(self, *_):
+        pass
 
     def run(self, stop):
         stop.wait()
