@@ -173,12 +173,10 @@ PARTS: Final[dict[str, Callable[[], None]]] = {
     "sets": lambda: sets.report(say),
 }
 
-FORMER_NAMES: Final = {"recovery": "resync"}
 WITH_FIO: Final = ("profiles", "encryption", "latency", "pauses", "driver", "claim")
 
 
 def main(wanted: list[str]) -> int:
-    wanted = [FORMER_NAMES.get(name, name) for name in wanted]
     if unknown := [name for name in wanted if name not in PARTS]:
         print(f"bench: {unknown[0]} is not known; known are {', '.join(PARTS)}", file=sys.stderr)
         return 2
