@@ -135,18 +135,8 @@ def move_out_and_remove(pool, top, file):
     return gfids
 
 
-@pytest.mark.parametrize("file", ["moved", "moved/file"], ids=["file", "folder"])
-def test_it_leaves_a_folder_that_the_source_has_removed(pool, nodes, top, file):
-    moved, old = move_out_and_remove(pool, top, file)
-    heal_from(pool, nodes, nodes[1:], f"{top}/new")
-    heal_from(pool, nodes, nodes[:1], top)
-    await_sweep(pool, nodes, old)
-    assert contents(pool, nodes, top) == {file.replace("moved", f"moved.recovered-{moved}"): "synced"}
-
-
-def test_a_removed_folder_outlasts_the_sweeps_before_the_heal_of_the_new_one(pool, nodes, top):
+def heal_new_after_sweeps(pool, nodes, top):
     """A file in split-brain stands for that pending heal. An empty folder shows that a sweep has come."""
-    _, old = move_out_and_remove(pool, top, "moved")
     pool.shell(CLIENT, f"cd /m/{top}; mkdir first second; printf text > split")
     wait_for("its write is over", lambda: not any(is_dirty(pool, node, f"{top}/split") for node in nodes))
     for node in nodes:
@@ -161,5 +151,35 @@ def test_a_removed_folder_outlasts_the_sweeps_before_the_heal_of_the_new_one(poo
         for name in names_but(nodes, [node]):
             os.removexattr(brick(pool, node) / top / "split", MARK + name)
     heal(pool, *nodes)
+
+
+@pytest.mark.parametrize("file", ["moved", "moved/file"], ids=["file", "folder"])
+def test_it_leaves_a_folder_that_the_source_has_removed(pool, nodes, top, file):
+    moved, old = move_out_and_remove(pool, top, file)
+    heal_from(pool, nodes, nodes[1:], f"{top}/new")
+    heal_from(pool, nodes, nodes[:1], top)
+    await_sweep(pool, nodes, old)
+    assert contents(pool, nodes, top) == {file.replace("moved", f"moved.recovered-{moved}"): "synced"}
+
+
+@pytest.mark.parametrize("first", ["new", "top"])
+def test_a_file_with_two_links_leaves_a_removed_folder(pool, nodes, top, first):
+    pool.shell(CLIENT, f"cd /m/{top}/old; printf synced > one; ln one two")
+    old = gfid_at(str(brick(pool, 1) / top / "old"))
+    for name in ("one", "two"):
+        move_on_one_copy(pool, f"{top}/old/{name}", f"{top}/new/{name}")
+    remove_on_one_copy(pool, f"{top}/old")
+    if first == "new":
+        heal_from(pool, nodes, nodes[1:], f"{top}/new")
+        heal_from(pool, nodes, nodes[:1], top)
+    else:
+        heal_new_after_sweeps(pool, nodes, top)
+    await_sweep(pool, nodes, old)
+    assert "synced" in contents(pool, nodes, top).values()
+
+
+def test_a_removed_folder_outlasts_the_sweeps_before_the_heal_of_the_new_one(pool, nodes, top):
+    _, old = move_out_and_remove(pool, top, "moved")
+    heal_new_after_sweeps(pool, nodes, top)
     await_sweep(pool, nodes, old)
     assert contents(pool, nodes, top) == {"new/moved": "synced", "split": "text"}

@@ -17,6 +17,9 @@
 #include "afr-self-heal.h"
 #include <glusterfs/syncop-utils.h>
 
+/* That a brick tells of one file. */
+#define MOST_PATHS 500
+
 /* A walk through a stale folder of the copy `child`. */
 typedef struct {
     xlator_t *this;
@@ -25,29 +28,38 @@ typedef struct {
     loc_t *folder;
 } afr_walk_t;
 
-/* Returns 1 if the file's only name on that copy is in the heal's hidden
+static uint32_t
+afr_occurrences(data_t *text, const char *word)
+{
+    size_t length = strlen(word);
+    uint32_t count = 0;
+
+    for (size_t at = 0; text && at + length <= text->len; at++)
+        count += !memcmp(text->data + at, word, length);
+    return count;
+}
+
+/* Returns 1 if all the file's names on that copy are in the heal's hidden
  * folder, or below it. Otherwise returns 0, or an error. */
 static int
 afr_is_hidden_on(xlator_t *this, int child, loc_t *file)
 {
     afr_private_t *priv = this->private;
-    size_t length = strlen(priv->anon_inode_name);
     struct iatt found = {0};
     dict_t *reply = NULL;
-    data_t *path = NULL;
+    uint32_t hidden = 0;
     int ret = syncop_lookup(priv->children[child], file, &found, NULL, NULL,
                             NULL);
 
-    if (ret >= 0 && (IA_ISDIR(found.ia_type) || found.ia_nlink == 1))
+    if (ret >= 0 && (IA_ISDIR(found.ia_type) || found.ia_nlink <= MOST_PATHS))
         ret = syncop_getxattr(priv->children[child], file, &reply,
                               GFID2PATH_VIRT_XATTR_KEY, NULL, NULL);
     if (!reply)
         return ret == -ENOTCONN ? ret : 0;
-    path = dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY);
-    ret = path && path->len > length + 1 &&
-          !memcmp(path->data + 1, priv->anon_inode_name, length);
+    hidden = afr_occurrences(dict_get_sizen(reply, GFID2PATH_VIRT_XATTR_KEY),
+                             priv->anon_inode_name);
     dict_unref(reply);
-    return ret;
+    return hidden && (IA_ISDIR(found.ia_type) || hidden >= found.ia_nlink);
 }
 
 /* Returns 1 if all copies but `child` have hidden the file, 0, or an error. */
@@ -295,11 +307,12 @@ afr_stop_if_moved(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
 
     gf_uuid_copy(file.gfid, entry->d_stat.ia_gfid);
     return file.inode && !gf_uuid_is_null(file.gfid) &&
-           (IA_ISDIR(entry->d_stat.ia_type) || entry->d_stat.ia_nlink == 1) &&
-           !afr_is_missing_elsewhere(walk->this, walk->child, &file);
+           !afr_is_missing_elsewhere(walk->this, walk->child, &file) &&
+           (entry->d_stat.ia_nlink == 1 ||
+            afr_is_hidden_on(walk->this, walk->child, &file));
 }
 
-/* Whether a hidden folder of `child` may hold its only name of a file that all
+/* Whether a hidden folder of `child` may hold all its names of a file that all
  * other copies have. Without it, a heal from this copy would delete theirs. */
 gf_boolean_t
 afr_selfheal_holds_moved_files(xlator_t *this, int child, inode_t *inode)
