@@ -361,7 +361,9 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
 
     WITH_NODE(node, state->this, inode)
     {
-        fuse_note_reading_thread(state, node);
+        /* A listing's caller is noted for the folder. */
+        if (opcode != FUSE_READDIRPLUS)
+            fuse_note_reading_thread(state, node);
         node->tell_time = now;
         if (only_reads && state->began < node->check_start && node->check_end)
             *attr = node->attr;
@@ -381,7 +383,7 @@ fuse_tell_attr(fuse_state_t *state, inode_t *inode, struct iatt *attr)
             node->is_attr_unstable = _gf_false;
 
         if (!node->is_attr_unstable && !node->has_broken_handle &&
-            state->began >= node->check_end &&
+            !node->followers && state->began >= node->check_end &&
             !(is_pinned && attr->ia_size != real_size))
             until = max(
                 now, (node->readers ? fuse_last_check(node) : now) + timeout);

@@ -143,6 +143,9 @@ typedef struct fuse_node {
     int opens;
     int readers; /* the opens that read through the page cache */
     int mappers; /* the opens that allow a shared mapping to write */
+    /* The readers that bypass those pages beside another client's writer. They
+     * find bytes past any known length, so no cache may give them one. */
+    int followers;
     gf_boolean_t was_locked;
     /* Until the last close. The kernel then keeps no attributes, or a read at
      * the end of the file would return nothing instead of EIO. */

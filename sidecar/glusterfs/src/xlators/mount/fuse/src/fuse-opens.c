@@ -24,6 +24,7 @@ fuse_count_open(xlator_t *this, fd_t *fd, inode_t *inode, gf_boolean_t created)
         fdctx->opened = inode_ref(inode);
         fdctx->reads_pages = (fd->flags & O_ACCMODE) != O_WRONLY;
         node->readers += fdctx->reads_pages;
+        node->followers += fdctx->reads_pages && fdctx->is_direct;
         if (fdctx->reads_pages)
             fuse_watch_reader(node, inode);
         fdctx->may_map = (fd->flags & O_ACCMODE) == O_RDWR;
@@ -49,6 +50,7 @@ fuse_count_release(xlator_t *this, fuse_fd_ctx_t *fdctx)
     WITH_NODE(node, this, fdctx->opened)
     {
         node->readers -= fdctx->reads_pages;
+        node->followers -= fdctx->reads_pages && fdctx->is_direct;
         node->mappers -= fdctx->may_map;
         if (--node->opens == 0)
             node->has_broken_handle = _gf_false;
@@ -151,12 +153,14 @@ fuse_needs_direct_io(fuse_state_t *state, fd_t *fd, struct iatt *attr)
     fdctx->is_direct = 1;
     /* sendfile() reads pages even through a direct descriptor. Only a lone
      * appender is not counted, or each of its writes would drop pages. */
-    if (state->check.foreign_appends)
-        return _gf_true;
     WITH_NODE(node, state->this, fdctx->opened)
     {
-        node->readers -= fdctx->reads_pages;
-        fdctx->reads_pages = 0;
+        if (state->check.foreign_appends) {
+            node->followers += fdctx->reads_pages;
+        } else {
+            node->readers -= fdctx->reads_pages;
+            fdctx->reads_pages = 0;
+        }
     }
     return _gf_true;
 }

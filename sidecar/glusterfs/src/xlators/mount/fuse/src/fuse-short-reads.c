@@ -94,6 +94,7 @@ fuse_answer_short_read(fuse_state_t *state)
     uint64_t id = state->finh->nodeid;
     uint64_t now = gf_now_ns();
     gf_boolean_t is_refused = _gf_false;
+    gf_boolean_t is_sent = _gf_false;
 
     fuse_await_callers(id);
     WITH_NODE(node, state->this, fuse_kernel_inode(state))
@@ -120,11 +121,11 @@ fuse_answer_short_read(fuse_state_t *state)
         node->has_shrunk = _gf_true;
         node->short_read_end = state->off + state->found.iov_len;
         node->former_size = min(node->former_size, node->short_read_end);
-        id = 0;
+        is_sent = _gf_true;
     }
     if (is_refused)
         send_fuse_err(state->this, state->finh, EIO);
-    else if (id)
+    else if (!is_sent)
         fuse_send_found(state);
     GF_FREE(state->found.iov_base);
     free_fuse_state(state);
