@@ -124,7 +124,7 @@ SEEDS = {
     },
     "server": {
         "news": message(
-            {"position": 1, "names-position": 1, "watched": b"\1" * 128, "glusterfs.unchanged": 5}
+            {"position": 1, "names-position": 1, "watched": b"\1" * 128, "glusterfs.read-grant": 5}
         ),
         "recall": message({"scope": 0, "names-position": 1, "watched": b"\1" * 128, "expiring": b"\1" * 128}),
         "journal": message({"journal": 2, "trusted.afr.brick": pack(">III", 1, 0, 0)}),

@@ -7,12 +7,12 @@ import stat
 import pytest
 
 from tests.integration.bare import await_bricks, heal, remount
+from tests.integration.caching.quiet_files import NAMES, pool, sides
 from tests.integration.commands import wait_for
 from tests.integration.sharing.pools import (
     CLIENT,
     CLIENTS,
     await_volfile,
-    counting_volume,
     cut_off,
     option,
     requests,
@@ -22,21 +22,14 @@ from tests.integration.sharing.pools import (
 from tests.sharing.promises import FUTURE
 from tests.tries import assert_repeatable, await_fresh
 
-__all__ = ["start"]
+__all__ = ["pool", "sides", "start"]
 
 pytestmark = [pytest.mark.lab]
 
 KERNEL = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2]))
 NODES = (1, 2, 3)
 A, B = CLIENTS
-NAMES = [f"f{number}" for number in range(30)]
 PAST_THE_TIMEOUTS = 2.1
-
-
-@pytest.fixture(scope="module")
-def pool(tmp_path_factory):
-    with counting_volume(tmp_path_factory.mktemp("leases")) as pool:
-        yield pool
 
 
 def lease(pool, reader):
@@ -51,28 +44,8 @@ def lease(pool, reader):
     wait_for("the files are leased", is_cached)
 
 
-@pytest.fixture
-def sides(pool, start):
-    """A writer, and a reader on another machine that has a lease on each of `NAMES`."""
-    writer, reader = start(0), start(1)
-    writer.each([("write", name, "old", FUTURE) for name in NAMES])
-    lease(pool, reader)
-    return writer, reader
-
-
 def seen(condition):
     await_fresh("the change", condition)
-
-
-def test_an_open_of_a_quiet_file_needs_no_lookup(pool, sides):
-    _, reader = sides
-
-    def needs_none():
-        lease(pool, reader)  # a pause of the machine ends all leases
-        asked = requests(pool, lambda: reader.each([("read", name) for name in NAMES]))
-        return asked["OPEN"] == len(NAMES) and asked.get("LOOKUP", 0) < len(NAMES) / 3
-
-    assert_repeatable("the opens alone suffice", needs_none)
 
 
 @pytest.mark.thorough

@@ -48,7 +48,8 @@
  * with ESTALE if that has lost the name. */
 #define GF_VICTIM "glusterfs.victim"
 
-/* In an open: the bricks must have the file open before the reply. */
+/* In an open or a flush: the bricks must have the file open before the
+ * reply. */
 #define GF_OPEN_NOW "glusterfs.open-now"
 
 /* In an open: fail with ETXTBSY if another client runs the file. An open that
@@ -152,9 +153,17 @@ gf_scopes_have(const gf_scopes_t *scopes, int scope)
 }
 
 /* In an open, with milliseconds as the value. The reply has the key if no other
- * client has changed the file in that time, and none appends to it.
- * In a stat: the client knows that already. */
-#define GF_UNCHANGED "glusterfs.unchanged"
+ * client has changed the file in that time, and none appends to it. That is a
+ * read grant: for GF_GRANT_MS, other clients' changes of the file wait until
+ * this one has heard of them, or has not asked for news in GF_RECALL_MS.
+ * In a stat: the client knows of no such change. */
+#define GF_UNCHANGED "glusterfs.read-grant"
+#define GF_GRANT_MS 300000
+/* In a request for news: the client has yet to open a file on the bricks that a
+ * program has open, and whose change was before its position. */
+#define GF_OPENING "opening"
+/* In the reply: a number that changes when the client loses its grants. */
+#define GF_GRANTEE "grantee"
 
 /* A virtual attribute of a folder that is not too large: gf_name_hash() of each
  * of its names, with . and .., as big-endian numbers. */

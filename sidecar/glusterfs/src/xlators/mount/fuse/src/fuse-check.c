@@ -266,7 +266,7 @@ fuse_known_quiet(fuse_state_t *state)
 }
 
 /* Larger files get a check: it tells the version, without which a later one
- * would drop their pages. */
+ * would drop their pages. One is enough. */
 #define SMALL (1024 * 1024)
 /* rsync opens its new file again to set the mode. Later opens are for reading,
  * and their check brings the contents. */
@@ -278,7 +278,8 @@ fuse_needs_no_check(fuse_node_t *node)
     fuse_lease_t *lease = &node->lease;
 
     return fuse_lease_holds(node) && lease->name && !node->entry_loss_time &&
-           !node->is_attr_unstable && node->i_size <= SMALL &&
+           !node->is_attr_unstable &&
+           (node->i_size <= SMALL || node->pages_version) &&
            node->lookup_time >= lease->since &&
            (!node->has_pages || node->pages_valid_time >= lease->since ||
             gf_now_ns() < node->create_time + JUST_NOW);
@@ -305,6 +306,15 @@ fuse_open_needs_quiet(fuse_state_t *state)
     return known ? (state->began + SLACK - known) / 1000000 + 2 : 0;
 }
 
+static void
+fuse_confirm(fuse_state_t *state, fuse_node_t *node)
+{
+    node->has_pages = _gf_true;
+    node->pages_valid_time = max(node->pages_valid_time, state->began);
+    node->confirm_time = max(node->confirm_time, state->began);
+    node->refresh_time = max(node->refresh_time, state->began);
+}
+
 /* The bricks have answered with GF_UNCHANGED. Returns whether that suffices. */
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state)
@@ -316,11 +326,67 @@ fuse_open_confirmed(fuse_state_t *state)
         suffices = gf_now_ns() < state->began + SLACK &&
                    fuse_needs_no_check(node);
         if (suffices) {
-            node->has_pages = _gf_true;
-            node->pages_valid_time = max(node->pages_valid_time, state->began);
-            node->confirm_time = max(node->confirm_time, state->began);
-            node->refresh_time = max(node->refresh_time, state->began);
+            fuse_confirm(state, node);
+            node->lease.read_grant_end = state->began - SLACK +
+                                         GF_GRANT_MS * MILLISECOND;
         }
     }
     return suffices;
+}
+
+/* A brick waits for a silent holder twice as long as this one trusts it. */
+static gf_boolean_t
+fuse_has_grant(fuse_node_t *node)
+{
+    fuse_news_t news = fuse_news();
+    uint64_t now = gf_now_ns();
+
+    return now < node->lease.read_grant_end && !node->wants_no_grant &&
+           news.from_all && now < news.heard + GF_RECALL_MS / 2 * MILLISECOND &&
+           fuse_needs_no_check(node);
+}
+
+/* After fuse_open_needs_quiet(). Whether the bricks need not be asked at all.
+ * They must know of a program that runs. */
+gf_boolean_t
+fuse_open_is_granted(fuse_state_t *state)
+{
+    gf_boolean_t is_granted = _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        is_granted = !(state->flags & O_FMODE_EXEC) && fuse_has_grant(node);
+    }
+    return is_granted;
+}
+
+/* open-behind has that open. Returns false if the grant has ended meanwhile. */
+gf_boolean_t
+fuse_open_by_grant(fuse_state_t *state)
+{
+    gf_boolean_t is_granted = _gf_false;
+
+    if (!fuse_lazy_open_begin(state->fd))
+        return _gf_false;
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        if ((is_granted = fuse_has_grant(node)))
+            fuse_confirm(state, node);
+    }
+    if (!is_granted)
+        fuse_lazy_open_end(state->fd);
+    return is_granted;
+}
+
+/* Before this machine removes a name of the file, for which no brick recalls
+ * its grant. open-behind then sends the opens that it already has. */
+void
+fuse_give_up_grant(xlator_t *this, inode_t *inode)
+{
+    if (inode && IA_ISREG(inode->ia_type)) {
+        WITH_NODE(node, this, inode)
+        {
+            node->wants_no_grant = _gf_true;
+        }
+    }
 }

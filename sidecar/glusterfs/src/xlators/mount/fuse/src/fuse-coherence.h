@@ -28,6 +28,20 @@ typedef struct {
     gf_boolean_t are_unknown; /* to a stock brick, as in an import */
 } fuse_news_t;
 
+/* Returns xdata with these keys, or NULL without memory. */
+static inline dict_t *
+fuse_keys(char *first, char *second)
+{
+    dict_t *xdata = dict_new();
+
+    if (xdata && (dict_set_int8(xdata, first, 1) ||
+                  (second && dict_set_int8(xdata, second, 1)))) {
+        dict_unref(xdata);
+        return NULL;
+    }
+    return xdata;
+}
+
 /* fuse-names.c */
 void
 fuse_names_init(void (*folder_expired)(xlator_t *this));
@@ -46,6 +60,18 @@ void
 fuse_guard_lost_names(xlator_t *this, int scope);
 gf_boolean_t
 fuse_folder_is_guarded(uint64_t nodeid);
+
+/* fuse-lazy-opens.c */
+gf_boolean_t
+fuse_lazy_open_begin(fd_t *fd);
+void
+fuse_lazy_open_end(fd_t *fd);
+void
+fuse_lazy_opens_recall(unsigned char *gfid);
+gf_boolean_t
+fuse_has_recalled_opens(void);
+void
+fuse_lazy_opens_send(xlator_t *this);
 
 /* fuse-news.c */
 uint64_t
@@ -162,6 +188,12 @@ uint32_t
 fuse_open_needs_quiet(fuse_state_t *state);
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state);
+gf_boolean_t
+fuse_open_is_granted(fuse_state_t *state);
+gf_boolean_t
+fuse_open_by_grant(fuse_state_t *state);
+void
+fuse_give_up_grant(xlator_t *this, inode_t *inode);
 
 /* fuse-settle.c */
 void

@@ -11,8 +11,8 @@
  *
  * A lease is the usual second, extended for as long as the bricks report no
  * change by another client. It is revoked within a second of such a change, or
- * of their falling silent, so nothing gets staler than without it. No brick
- * knows of a lease, and no writer waits for one.
+ * of their falling silent, so nothing gets staler than without it. The first
+ * open makes it a read grant, which the bricks recall before such a change.
  *
  * The first second of a lease is never revoked, or the invalidation could reach
  * the kernel before the answer. Folders get none, because DHT learns of a new

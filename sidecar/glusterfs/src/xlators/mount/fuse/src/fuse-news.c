@@ -35,6 +35,7 @@ typedef struct {
     xlator_t *client;
     uint64_t position;
     uint64_t names_position;
+    uint64_t grantee;
     gf_boolean_t is_down;
     uint64_t fastest; /* answer; 0 before the first */
     gf_boolean_t was_slow;
@@ -55,6 +56,7 @@ static gf_boolean_t all_answer;
 static gf_boolean_t asks_again;
 static gf_scopes_t watching;
 static gf_scopes_t expiring;
+static gf_boolean_t is_opening;
 static gf_scopes_t active_now;
 static fuse_news_t so_far;    /* of this round */
 static uint64_t granted_term; /* for the watch, by the answers so far */
@@ -77,6 +79,14 @@ __fuse_news_note(unsigned char *gfid, uint64_t time)
     uint32_t *place = fuse_place_of(gfid);
 
     *place = max(*place, (time >> UNIT_BITS) + 1);
+    fuse_lazy_opens_recall(gfid);
+}
+
+static void
+__fuse_news_note_all(uint64_t time)
+{
+    all_changed = max(all_changed, time);
+    fuse_lazy_opens_recall(NULL);
 }
 
 /* Call fuse_news() first, to know up to when this is complete. */
@@ -135,6 +145,7 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
     uint64_t now = gf_now_ns();
     data_t *data = reply ? dict_get_sizen(reply, GF_NEWS) : NULL;
     gf_news_t one;
+    uint64_t grantee = 0;
     uint32_t gap = 0;
     size_t at = 0;
 
@@ -148,7 +159,7 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
     if (error == EOPNOTSUPP)
         all_changed = now + LEASE_SECONDS * (uint64_t)GF_SEC_IN_NS;
     if (brick->is_down != (error == ENOTCONN) || (error && error != ENOTCONN))
-        all_changed = max(all_changed, now);
+        __fuse_news_note_all(now);
     brick->is_down = error == ENOTCONN;
     if (error)
         return;
@@ -156,7 +167,11 @@ __fuse_news_read(fuse_brick_t *brick, int error, dict_t *reply)
     __fuse_news_read_load(brick, reply, now - asked);
     __fuse_news_read_names(brick, reply);
     if (!dict_get_uint32(reply, GF_NEWS_GAP, &gap))
-        all_changed = max(all_changed, fuse_ago(now, gap));
+        __fuse_news_note_all(fuse_ago(now, gap));
+    if (!dict_get_uint64(reply, GF_GRANTEE, &grantee) && brick->grantee &&
+        grantee != brick->grantee)
+        __fuse_news_note_all(now);
+    brick->grantee = grantee;
     for (at = 0; data && at + sizeof(one) <= data->len; at += sizeof(one)) {
         memcpy(&one, data->data + at, sizeof(one));
         __fuse_news_note(one.gfid, fuse_ago(now, be32toh(one.age)));
@@ -190,6 +205,8 @@ fuse_news_answered(xlator_t *this, fuse_brick_t *brick, int error,
         __fuse_news_end_round();
     repeats = is_last && asks_again;
     pthread_mutex_unlock(&mutex);
+    if (fuse_has_recalled_opens())
+        fuse_lazy_opens_send(this);
     if (is_last)
         fuse_wake();
     if (repeats)
@@ -222,6 +239,7 @@ fuse_news_wind(xlator_t *this, fuse_brick_t *brick)
         !dict_set_static_bin(xdata, GF_EXPIRING, &expiring, sizeof(expiring)) &&
         !dict_set_static_bin(xdata, GF_ACTIVE, &active_now,
                              sizeof(active_now)) &&
+        !(is_opening && dict_set_int8(xdata, GF_OPENING, 1)) &&
         !dict_set_uint64(xdata, GF_NAMES_POSITION, brick->names_position) &&
         !dict_set_uint64(xdata, GF_NEWS_POSITION, brick->position)) {
         frame->root->op = frame->op = GF_FOP_IPC;
@@ -245,7 +263,7 @@ __fuse_news_find_bricks(xlator_t *active)
     xlator_t *each = NULL;
 
     if (top)
-        all_changed = max(all_changed, gf_now_ns());
+        __fuse_news_note_all(gf_now_ns());
     GF_FREE(bricks);
     bricks = GF_CALLOC(active->graph->xl_count, sizeof(*bricks),
                        gf_fuse_mt_node_t);
@@ -269,6 +287,7 @@ __fuse_news_begin_round(void)
     active_now = active_next;
     watching = active_next = (gf_scopes_t){0};
     expiring = fuse_expiring_scopes();
+    is_opening = fuse_has_recalled_opens();
     for (int scope = 0; scope < GF_SCOPES; scope++) {
         if (asked < use_time[scope] + WATCH_TERM)
             gf_scopes_add(&watching, scope);

@@ -41,6 +41,7 @@ typedef struct {
     inode_t *inode; /* with a reference; NULL without a lease */
     uint64_t since; /* it holds while nobody has changed the file after this */
     uint64_t grant_time;
+    uint64_t read_grant_end; /* until then, the bricks recall it */
     gf_boolean_t name;
     gf_boolean_t attr;
     gf_boolean_t is_revoked;
@@ -131,6 +132,7 @@ typedef struct fuse_node {
 
     /* -- fuse-leases.c */
     fuse_lease_t lease;
+    gf_boolean_t wants_no_grant; /* this machine has begun to remove a name */
 
     /* -- fuse-xattr-lists.c */
     uint64_t no_xattrs_time; /* when a listing found none */

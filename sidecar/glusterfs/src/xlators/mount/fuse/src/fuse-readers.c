@@ -167,6 +167,7 @@ fuse_reader_thread(void *this)
         list_append_init(&arrived, &watched);
         pthread_mutex_unlock(&mutex);
 
+        fuse_lazy_opens_send(this);
         news = fuse_news();
         list_for_each_entry_safe(node, next, &watched, watch.list)
         {

@@ -16,6 +16,7 @@ fuse_handle_end(fd_t *base, fuse_fd_ctx_t *fdctx)
 {
     if (!fdctx || !fdctx->handle)
         return;
+    fuse_lazy_open_end(base);
     if (fdctx->was_locked)
         fuse_forget_locks(base);
     fuse_folder_left(fdctx, _gf_true);

@@ -18,20 +18,6 @@ fuse_top_of(fd_t *fd)
     return fd->inode->table->xl;
 }
 
-/* Returns NULL without memory. */
-static dict_t *
-fuse_keys(char *first, char *second)
-{
-    dict_t *xdata = dict_new();
-
-    if (xdata && (dict_set_int8(xdata, first, 1) ||
-                  (second && dict_set_int8(xdata, second, 1)))) {
-        dict_unref(xdata);
-        return NULL;
-    }
-    return xdata;
-}
-
 /* Asks the bricks, and fills the loc. */
 int
 fuse_find_file(xlator_t *top, uuid_t gfid, loc_t *loc, struct iatt *attr)

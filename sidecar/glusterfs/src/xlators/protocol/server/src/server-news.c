@@ -9,8 +9,8 @@
 
 /* The latest changes of files, for clients that cache names and attributes.
  *
- * A change is noted after it is made, and before it is answered. The brick
- * keeps nothing for each client, and waits for none: clients ask. */
+ * A change is noted after it is made, and before it is answered. Clients ask
+ * for these news. A recall notes the change beforehand, too. */
 
 #include <glusterfs/sharing.h>
 #include <glusterfs/turns.h>
@@ -57,15 +57,10 @@ server_is_foreign(change_t *change, uint64_t client)
 }
 
 static void
-server_note(inode_t *inode, uint64_t client)
+__server_note(inode_t *inode, uint64_t client)
 {
-    change_t *change = NULL;
+    change_t *change = &ring[next++ % RING];
 
-    if (!inode || !IA_ISREG(inode->ia_type))
-        return;
-
-    pthread_mutex_lock(&mutex);
-    change = &ring[next++ % RING];
     if (next - first > RING) {
         known_from = change->time;
         first++;
@@ -73,21 +68,32 @@ server_note(inode_t *inode, uint64_t client)
     gf_uuid_copy(change->gfid, inode->gfid);
     change->client = client;
     change->time = server_now_ms();
-    pthread_mutex_unlock(&mutex);
 }
 
-/* Call it before each reply. A request that failed may have changed a part. */
-void
-server_news_note(call_frame_t *frame)
+/* Fills in the regular files that the request names, and counts them. */
+int
+server_files_of(call_frame_t *frame, inode_t *files[2])
 {
     server_state_t *state = CALL_STATE(frame);
-    uint64_t client = 0;
+    inode_t *one = state->fd ? state->fd->inode : state->loc.inode;
+    inode_t *other = state->fd_out ? state->fd_out->inode : state->loc2.inode;
+    int count = 0;
 
+    if (one && IA_ISREG(one->ia_type))
+        files[count++] = one;
+    if (other && other != one && IA_ISREG(other->ia_type))
+        files[count++] = other;
+    return count;
+}
+
+gf_boolean_t
+server_is_change(call_frame_t *frame)
+{
     switch (frame->root->op) {
         case GF_FOP_OPEN:
-            if (!(state->flags & O_TRUNC))
-                return;
-            break;
+            return (CALL_STATE(frame)->flags & O_TRUNC) != 0;
+        case GF_FOP_INODELK: /* a batch moves files by other requests */
+            return frame->root->pid == GF_CLIENT_PID_DEFRAG;
         case GF_FOP_ACCESS:
         case GF_FOP_ENTRYLK:
         case GF_FOP_FENTRYLK:
@@ -97,7 +103,6 @@ server_news_note(call_frame_t *frame)
         case GF_FOP_FSTAT:
         case GF_FOP_FSYNC:
         case GF_FOP_GETXATTR:
-        case GF_FOP_INODELK:
         case GF_FOP_IPC:
         case GF_FOP_LK:
         case GF_FOP_LOOKUP:
@@ -106,17 +111,35 @@ server_news_note(call_frame_t *frame)
         case GF_FOP_SEEK:
         case GF_FOP_STAT:
         case GF_FOP_STATFS:
-            return;
+            return _gf_false;
         default:
-            break;
+            return _gf_true;
     }
+}
 
-    client = server_client_of(frame);
-    server_note(state->fd ? state->fd->inode : state->loc.inode, client);
-    if (state->loc2.inode != state->loc.inode)
-        server_note(state->loc2.inode, client);
-    if (state->fd_out)
-        server_note(state->fd_out->inode, client);
+/* Lists the request's files as changed. Returns the position after them. */
+uint64_t
+server_news_add(call_frame_t *frame)
+{
+    uint64_t client = server_client_of(frame);
+    inode_t *files[2];
+    int count = server_files_of(frame, files);
+    uint64_t position = 0;
+
+    pthread_mutex_lock(&mutex);
+    for (int i = 0; i < count; i++)
+        __server_note(files[i], client);
+    position = next;
+    pthread_mutex_unlock(&mutex);
+    return position;
+}
+
+/* Call it before each reply. A request that failed may have changed a part. */
+void
+server_news_note(call_frame_t *frame)
+{
+    if (server_is_change(frame))
+        server_news_add(frame);
 }
 
 /* Notes the scopes that a client names, and counts all. See GF_ACTIVE. */
@@ -154,6 +177,7 @@ server_news_reply(call_frame_t *frame)
     int count = 0;
 
     if (!news || !reply || server_names_reply(frame, origin, reply) ||
+        dict_set_uint64(reply, GF_GRANTEE, client) ||
         dict_set_uint32(reply, GF_ACTIVE, server_active_scopes(state->xdata)))
         goto failed;
     if (!state->xdata ||
@@ -197,7 +221,7 @@ failed:
     return NULL;
 }
 
-/* Whether the reply to this open may have GF_UNCHANGED. */
+/* Whether no other client has changed the file in this open's GF_UNCHANGED. */
 gf_boolean_t
 server_news_has_none(call_frame_t *frame)
 {

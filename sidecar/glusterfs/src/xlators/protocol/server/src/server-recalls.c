@@ -8,10 +8,11 @@
 */
 
 /* Recalls the old name of a renamed folder from the clients that watch its
- * scope. fuse-recalls.c has the other side.
+ * scope, and read grants from their holders. fuse-recalls.c and
+ * fuse-lazy-opens.c have the other side.
  *
  * The brick prompts them to ask for news. Their next question acknowledges all
- * names before its position. A watch outlasts its connection, because the
+ * before its positions. A watch outlasts its connection, because the
  * kernel's cache outlasts a client. */
 
 #include <glusterfs/sharing.h>
@@ -23,14 +24,16 @@
 /* For watches that end without an acknowledgement. */
 #define TICK_NS (20 * GF_MS_IN_NS)
 
-/* Times are in milliseconds, and positions are those of server-names.c. */
+/* Times are in milliseconds. */
 typedef struct {
     struct list_head list;
     uint64_t client;
     void *connection;         /* only to compare: it may be gone */
     gf_boolean_t is_prompted; /* since its last question */
-    uint64_t position;
+    uint64_t position;        /* in server-names.c */
     gf_scopes_t expiring;
+    uint64_t news_position;
+    gf_boolean_t is_opening;
     uint64_t question_time;
     uint64_t scope_times[GF_SCOPES]; /* of the last question for each */
 } watcher_t;
@@ -41,7 +44,9 @@ typedef struct {
     fop_ipc_cbk_t answer;
     uint64_t client;
     uint32_t scope;
-    uint64_t position;
+    /* For grants, in place of a scope. */
+    gf_boolean_t (*holds)(call_frame_t *frame, uint64_t client);
+    uint64_t position; /* that the watchers must reach */
     uint64_t start;
     gf_boolean_t is_watched;
 } recall_t;
@@ -54,11 +59,24 @@ static struct list_head recalls = {&recalls, &recalls};
 static uint64_t rename_position; /* after the latest rename of a folder */
 static gf_timer_t *timer;
 
-/* Whether it may still rely on an answer from before that time. */
+/* Whether it may still rely on an answer from before the recall. */
 static gf_boolean_t
-server_watches(watcher_t *watcher, int scope, uint64_t time, uint64_t now)
+server_concerns(recall_t *recall, watcher_t *watcher, uint64_t now)
 {
-    return now <= min(watcher->scope_times[scope], time) + GF_RECALL_MS;
+    uint64_t time = recall->holds ? watcher->question_time
+                                  : watcher->scope_times[recall->scope];
+
+    return watcher->client != recall->client &&
+           now <= min(time, recall->start) + GF_RECALL_MS &&
+           (!recall->holds || recall->holds(recall->frame, watcher->client));
+}
+
+static gf_boolean_t
+server_must_ask(recall_t *recall, watcher_t *watcher)
+{
+    if (recall->holds)
+        return watcher->news_position < recall->position || watcher->is_opening;
+    return watcher->position < recall->position;
 }
 
 /* Also frees those that have fallen silent. */
@@ -111,13 +129,14 @@ __server_pursue(xlator_t *this, recall_t *recall)
 
     list_for_each_entry(watcher, &watchers, list)
     {
-        if (watcher->client == recall->client ||
-            !server_watches(watcher, recall->scope, recall->start, now))
+        if (!server_concerns(recall, watcher, now))
             continue;
         recall->is_watched = _gf_true;
-        if (watcher->position < recall->position)
+        if (server_must_ask(recall, watcher)) {
             __server_prompt(this, watcher);
-        waits |= watcher->position < recall->position ||
+            waits = _gf_true;
+        }
+        waits |= !recall->holds &&
                  gf_scopes_have(&watcher->expiring, recall->scope);
     }
     return waits;
@@ -170,35 +189,50 @@ server_recalls_tick(void *this)
     server_review_recalls(this);
 }
 
+static void
+server_begin_recall(recall_t wanted)
+{
+    recall_t *recall = gf_memdup(&wanted, sizeof(wanted));
+    xlator_t *this = wanted.frame->this;
+
+    if (!recall) {
+        wanted.answer(wanted.frame, NULL, this, -1, ENOMEM, NULL);
+        return;
+    }
+    recall->client = server_client_of(recall->frame);
+    pthread_mutex_lock(&mutex);
+    if (!recall->holds)
+        recall->position = rename_position;
+    recall->start = server_now_ms();
+    list_add_tail(&recall->list, &recalls);
+    pthread_mutex_unlock(&mutex);
+    server_review_recalls(this);
+}
+
 /* Serves GF_IPC_RECALL. */
 void
 server_recall(call_frame_t *frame, fop_ipc_cbk_t answer)
 {
     dict_t *request = CALL_STATE(frame)->xdata;
-    xlator_t *this = frame->this;
-    recall_t *recall = NULL;
-    uint32_t scope = 0;
+    recall_t recall = {.frame = frame, .answer = answer};
 
-    if (!request || dict_get_uint32(request, GF_RECALL_SCOPE, &scope) ||
-        scope >= GF_SCOPES) {
-        answer(frame, NULL, this, -1, EINVAL, NULL);
-        return;
-    }
-    if (!(recall = GF_MALLOC(sizeof(*recall), gf_common_mt_char))) {
-        answer(frame, NULL, this, -1, ENOMEM, NULL);
-        return;
-    }
+    if (!request || dict_get_uint32(request, GF_RECALL_SCOPE, &recall.scope) ||
+        recall.scope >= GF_SCOPES)
+        answer(frame, NULL, frame->this, -1, EINVAL, NULL);
+    else
+        server_begin_recall(recall);
+}
 
-    pthread_mutex_lock(&mutex);
-    *recall = (recall_t){.frame = frame,
-                         .answer = answer,
-                         .client = server_client_of(frame),
-                         .scope = scope,
-                         .position = rename_position,
-                         .start = server_now_ms()};
-    list_add_tail(&recall->list, &recalls);
-    pthread_mutex_unlock(&mutex);
-    server_review_recalls(this);
+/* Answers when those who hold a grant have the news up to that position. */
+void
+server_recall_files(call_frame_t *frame, uint64_t position,
+                    gf_boolean_t (*holds)(call_frame_t *, uint64_t),
+                    fop_ipc_cbk_t answer)
+{
+    server_begin_recall((recall_t){.frame = frame,
+                                   .answer = answer,
+                                   .holds = holds,
+                                   .position = position});
 }
 
 void
@@ -223,7 +257,11 @@ __server_renew_watch(watcher_t *watcher, call_frame_t *frame)
 {
     gf_scopes_t *scopes = server_get_scopes(frame, GF_WATCHED);
     gf_scopes_t *expiring = server_get_scopes(frame, GF_EXPIRING);
+    dict_t *request = CALL_STATE(frame)->xdata;
 
+    if (dict_get_uint64(request, GF_NEWS_POSITION, &watcher->news_position))
+        watcher->news_position = 0;
+    watcher->is_opening = dict_get_sizen(request, GF_OPENING) != NULL;
     watcher->connection = frame->root->client;
     watcher->is_prompted = _gf_false;
     watcher->question_time = server_now_ms();
