@@ -4,7 +4,7 @@
     python3 as_driver.py hold VOLUME POINT...
 
 `options` prints the volume options of a default stack as JSON. `hold` mounts one new claim at each point,
-with a client of its own, and stays. It may use only what the last release has too.
+with a client of its own, and stays. The last release runs its own copy of this file.
 """
 
 from __future__ import annotations

@@ -14,7 +14,7 @@ from typing import Final
 
 from bench.comparison.systems import OURS, STOCK, THREE, Mounts, as_driver, await_mount
 from bench.machines import CLIENT, IDLE
-from bench.pool import Pool
+from bench.pool import ROOT, Pool
 from lab import releases, rootfs, stock
 from lab.errors import LabError
 from lab.tools import cache
@@ -42,7 +42,8 @@ class Ours(Pool):
 
     def volume(self, sets: int, copies: int) -> Mounts:
         volume = volume_name(sets, copies)
-        shutil.copy(as_driver.__file__, self.seen_from_here(DRIVER))
+        program = self._checkout() / Path(as_driver.__file__).relative_to(ROOT)
+        shutil.copy(program, self.seen_from_here(DRIVER))
         driver = ("env", "PYTHONDONTWRITEBYTECODE=1", "python3", DRIVER)
         self.create(volume, json.loads(self.inside(CLIENT, *driver, "options", str(copies))), sets, copies)
         mounts = _mounts(self, volume)
