@@ -5,15 +5,17 @@ import subprocess
 
 import pytest
 
+from tests.integration.bare import await_bricks
 from tests.integration.caching.quiet_files import NAMES, grant, pool, sides
 from tests.integration.commands import wait_for
-from tests.integration.sharing.pools import CLIENT, CLIENTS, requests, start
+from tests.integration.sharing.pools import CLIENT, CLIENTS, cut_off, requests, start
 from tests.sharing.promises import FUTURE
 from tests.tries import assert_repeatable
 
 __all__ = ["pool", "sides", "start"]
 
 pytestmark = [pytest.mark.lab]
+NODES = (1, 2, 3)
 A, B = CLIENTS
 
 
@@ -52,6 +54,17 @@ def test_a_frozen_holder_stops_no_writer_and_then_sees_its_changes(pool, sides):
     finally:
         pool.shell(B, f"kill -CONT {CLIENT}")
     assert reader.end() == ["new"] * len(NAMES)
+
+
+@pytest.mark.thorough
+def test_a_file_that_was_opened_just_before_an_outage_is_usable_after_it(pool, sides):
+    _, reader = sides
+    fd = reader.call("open", "f0", os.O_RDONLY | os.O_DIRECT)
+    with cut_off(pool, B, *NODES):
+        await_bricks(pool, B, 0)
+    await_bricks(pool, B, len(NODES))
+    assert reader.pread(fd) == "old"
+    reader.lock("flock", fd, "LOCK_SH")
 
 
 @pytest.mark.thorough

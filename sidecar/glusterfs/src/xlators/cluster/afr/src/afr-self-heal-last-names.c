@@ -308,7 +308,7 @@ afr_stop_if_moved(xlator_t *subvol, gf_dirent_t *entry, loc_t *parent,
     gf_uuid_copy(file.gfid, entry->d_stat.ia_gfid);
     return file.inode && !gf_uuid_is_null(file.gfid) &&
            !afr_is_missing_elsewhere(walk->this, walk->child, &file) &&
-           (entry->d_stat.ia_nlink == 1 ||
+           (IA_ISDIR(entry->d_stat.ia_type) || entry->d_stat.ia_nlink == 1 ||
             afr_is_hidden_on(walk->this, walk->child, &file));
 }
 

@@ -347,7 +347,7 @@ fuse_has_grant(fuse_node_t *node)
 }
 
 /* After fuse_open_needs_quiet(). Whether the bricks need not be asked at all.
- * They must know of a program that runs. */
+ * They must know of a program that runs, and of a close beside a lock. */
 gf_boolean_t
 fuse_open_is_granted(fuse_state_t *state)
 {
@@ -355,7 +355,8 @@ fuse_open_is_granted(fuse_state_t *state)
 
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        is_granted = !(state->flags & O_FMODE_EXEC) && fuse_has_grant(node);
+        is_granted = !(state->flags & O_FMODE_EXEC) && !node->opens &&
+                     fuse_has_grant(node);
     }
     return is_granted;
 }

@@ -91,7 +91,7 @@ fuse_has_recalled_opens(void)
     return has;
 }
 
-/* If the open has failed, open-behind fails each later request. */
+/* open-behind reports a failure to the program's next request. */
 static int
 fuse_lazy_open_cbk(call_frame_t *frame, void *fd, xlator_t *this,
                    int32_t op_ret, int32_t op_errno, dict_t *xdata)

@@ -173,6 +173,7 @@ fuse_reader_thread(void *this)
         {
             fuse_reader_review(this, node, &news);
             if (fuse_await_checks()) {
+                fuse_lazy_opens_send(this);
                 fuse_renew_news(this);
                 news = fuse_news();
             }

@@ -137,7 +137,8 @@ server_holds_grant(call_frame_t *frame, uint64_t client)
 
     pthread_mutex_lock(&mutex);
     for (int i = 0; i < state->changed.count; i++)
-        holds |= !!__server_find_grant(state->changed.gfids[i], client, 1);
+        holds |= !!__server_find_grant(state->changed.gfids[i], client,
+                                       _gf_true);
     pthread_mutex_unlock(&mutex);
     return holds;
 }
