@@ -17,6 +17,7 @@ __all__ = ["pool", "sides", "start"]
 pytestmark = [pytest.mark.lab]
 NODES = (1, 2, 3)
 A, B = CLIENTS
+QUIET_SECONDS = 4.2
 
 
 @pytest.mark.parametrize("size", [3, pytest.param(1_100_000, marks=pytest.mark.thorough)])
@@ -30,6 +31,21 @@ def test_an_unchanged_file_is_read_without_a_request(pool, start, size):
         return not asked.keys() & {"OPEN", "READ", "FLUSH"} and asked.get("LOOKUP", 0) < len(NAMES) / 3
 
     assert_repeatable("no brick is asked", needs_none)
+
+
+@pytest.mark.thorough
+def test_the_first_read_of_a_listed_file_brings_its_grant(pool, start):
+    writer, reader = start(0), start(1)
+
+    def second_needs_none():
+        folder = os.urandom(4).hex()
+        reads = [("read", f"{folder}/{name}") for name in NAMES]
+        writer.each([("call", "mkdir", folder), *(("write", path, "text") for _, path in reads)])
+        reader.repeat([("stat", ".")], QUIET_SECONDS)
+        reader.each([("call", "listdir", folder), *reads])
+        return "OPEN" not in requests(pool, lambda: reader.each(reads))
+
+    assert_repeatable("the second read asks no brick", second_needs_none)
 
 
 @pytest.mark.parametrize("machine", [0, 1], ids=["elsewhere", "here"])

@@ -286,7 +286,7 @@ fuse_needs_no_check(fuse_node_t *node)
 }
 
 /* Returns for how many milliseconds the bricks must know of no change, so that
- * the open needs no check; 0 if it needs one anyway. */
+ * the open gets a grant; 0 if the file has no lease. */
 uint32_t
 fuse_open_needs_quiet(fuse_state_t *state)
 {
@@ -299,7 +299,7 @@ fuse_open_needs_quiet(fuse_state_t *state)
 
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        if (fuse_needs_no_check(node))
+        if (fuse_lease_holds(node))
             known = max(news.heard, node->lease.since);
     }
     /* A brick counts back from when it gets the request. */
@@ -315,6 +315,19 @@ fuse_confirm(fuse_state_t *state, fuse_node_t *node)
     node->refresh_time = max(node->refresh_time, state->began);
 }
 
+/* After fuse_open_needs_quiet(). Whether a grant would spare the check. */
+gf_boolean_t
+fuse_open_skips_check(fuse_state_t *state)
+{
+    gf_boolean_t skips = _gf_false;
+
+    WITH_NODE(node, state->this, state->loc.inode)
+    {
+        skips = fuse_needs_no_check(node);
+    }
+    return skips;
+}
+
 /* The bricks have answered with GF_UNCHANGED. Returns whether that suffices. */
 gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state)
@@ -323,13 +336,12 @@ fuse_open_confirmed(fuse_state_t *state)
 
     WITH_NODE(node, state->this, state->loc.inode)
     {
-        suffices = gf_now_ns() < state->began + SLACK &&
-                   fuse_needs_no_check(node);
-        if (suffices) {
+        if (gf_now_ns() >= state->began + SLACK || !fuse_lease_holds(node))
+            continue;
+        node->lease.read_grant_end = state->began - SLACK +
+                                     GF_GRANT_MS * MILLISECOND;
+        if ((suffices = fuse_needs_no_check(node)))
             fuse_confirm(state, node);
-            node->lease.read_grant_end = state->began - SLACK +
-                                         GF_GRANT_MS * MILLISECOND;
-        }
     }
     return suffices;
 }
@@ -346,7 +358,7 @@ fuse_has_grant(fuse_node_t *node)
            fuse_needs_no_check(node);
 }
 
-/* After fuse_open_needs_quiet(). Whether the bricks need not be asked at all.
+/* After fuse_open_skips_check(). Whether the bricks need not be asked at all.
  * They must know of a program that runs, and of a close beside a lock. */
 gf_boolean_t
 fuse_open_is_granted(fuse_state_t *state)

@@ -187,6 +187,8 @@ fuse_known_quiet(fuse_state_t *state);
 uint32_t
 fuse_open_needs_quiet(fuse_state_t *state);
 gf_boolean_t
+fuse_open_skips_check(fuse_state_t *state);
+gf_boolean_t
 fuse_open_confirmed(fuse_state_t *state);
 gf_boolean_t
 fuse_open_is_granted(fuse_state_t *state);
