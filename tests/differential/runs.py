@@ -174,7 +174,9 @@ class RunBesideEvents(Run):
 
     def next_event(self, has_acls):
         holders = [self.holders[place] for place in MOUNTS[has_acls]]
-        return self.maintenance.event(next(self.coming), self.record, holders)
+        if (kind := next(self.coming)) == "crash":  # it would take the last charges of earlier claims
+            wait_for("the meters have all charges", self.compare_usages)
+        return self.maintenance.event(kind, self.record, holders)
 
     def holder(self, both):
         return self.holders[MOUNTS[both.has_acls][both.machine]]
