@@ -23,8 +23,10 @@
 #include "fuse-session.h"
 
 #define RETRY_SECONDS 5
-/* The kernel looks the last name up again if its first answer was news. */
-#define LAST_LOOKUPS 2
+/* The kernel looks the last name up again if its first answer was news. With
+ * O_CREAT it first awaits the folder's lock, and checks what others have cached
+ * meanwhile. */
+#define LAST_LOOKUPS 4
 
 typedef struct {
     struct list_head list;
