@@ -153,10 +153,12 @@ def test_another_close_does_not_swallow_the_error_of_a_full_disk(pool, applicati
     assert two_syncs(application, opened(application)) == [0, 0]
 
 
-def test_a_read_ends_although_its_page_was_written_after_a_failed_write(pool, application):
+@pytest.mark.parametrize("overlaps", [0, 1])
+def test_a_read_ends_although_its_page_was_written_after_a_failed_write(pool, application, overlaps):
     writer = opened(application)
     with full_disks(pool):
-        application.pwrite(writer, "x" * 500_000, 0)
+        writes = [("pwrite", writer, "x" * 500_000, 0), *[("pwrite", writer, "header", 0)] * overlaps]
+        application.begin("each", writes).errno()
         application.begin("pwrite", writer, "later", 1 << 20).errno()
         assert application.begin("pread", writer, 5, 1 << 20).errno() in (0, errno.ENOSPC)
         assert errno_of(application, "close", writer) == errno.ENOSPC
