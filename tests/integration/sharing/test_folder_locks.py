@@ -57,7 +57,7 @@ def test_the_second_holder_opens_no_file_and_is_told_the_first(pool, start):
 def test_the_lock_moves_when_its_holder_ends(pool, start, end):
     first, second = start(0), start(1)
     fd = lock_folder(first)
-    assert can_write(first)
+    log = first.call("open", "log", os.O_WRONLY | os.O_CREAT | os.O_SYNC)
     match end:
         case "close":
             first.call("close", fd)
@@ -71,6 +71,7 @@ def test_the_lock_moves_when_its_holder_ends(pool, start, end):
     wait_for("the second holder writes", lambda: can_write(second))
     if end == "crash":
         assert pool.holders[0].replace() is None
+        assert first.begin("pwrite", log, "late").errno() == EIO
         assert not can_write(first)
 
 

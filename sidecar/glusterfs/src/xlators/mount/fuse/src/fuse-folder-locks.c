@@ -28,7 +28,9 @@
 /* For the holder's RELEASEDIR, which follows its close(). */
 #define PATIENCE ((uint64_t)GF_SEC_IN_NS)
 #define POLL (20 * MILLISECOND)
-/* A search that finds no lock takes at most this part of the time. */
+/* After the first few, searches that find no lock take at most this part of the
+ * time. A review makes up for those that are left out. */
+#define FREE_SEARCHES 4
 #define SEARCH_SHARE 32
 #define BUCKETS 256
 
@@ -39,6 +41,7 @@ typedef struct fuse_folder {
     int unlisted;    /* handles */
     int users;       /* threads */
     _Atomic uint64_t next_search;
+    _Atomic uint64_t searches;            /* since its last new handle */
     _Atomic gf_boolean_t has_lost_handle; /* since the last look */
     _Atomic gf_boolean_t needs_review;
     _Atomic gf_boolean_t is_broken;
@@ -89,7 +92,8 @@ fuse_put_folder(fuse_folder_t *folder)
 
 /* -- handles */
 
-/* A successor also looks for the locks that its predecessor has held. */
+/* A successor also looks for the locks that its predecessor has held. After a
+ * crash they are lost. */
 void
 fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited)
 {
@@ -110,8 +114,12 @@ fuse_folder_opened(fd_t *base, fuse_fd_ctx_t *fdctx, gf_boolean_t is_inherited)
     }
     if ((fdctx->folder = *link)) {
         fdctx->folder->unlisted++;
-        fdctx->folder->next_search = 0;
+        fdctx->folder->next_search = fdctx->folder->searches = 0;
         fdctx->folder->needs_review |= is_inherited;
+    }
+    if (fdctx->folder && is_inherited && !fuse_is_taking_over) {
+        fdctx->folder->type = F_WRLCK;
+        fdctx->folder->is_broken = _gf_true;
     }
     pthread_mutex_unlock(&mutex);
 }
@@ -261,7 +269,7 @@ fuse_find_locker(fuse_folder_t *folder, uint64_t number, uint32_t caller)
     }
     /* Unless a new handle has asked for the next one. A review may come between
      * a program's open of the folder and its lock, so it delays none. */
-    if (caller)
+    if (caller && ++folder->searches > FREE_SEARCHES)
         atomic_compare_exchange_strong(
             &folder->next_search, &began,
             began + (gf_now_ns() - began) * SEARCH_SHARE);
@@ -387,6 +395,7 @@ fuse_checks_folder_lock(fuse_state_t *state)
 {
     uint32_t opcode = state->finh->opcode;
     gf_boolean_t opens = opcode == FUSE_OPEN || opcode == FUSE_CREATE;
+    gf_boolean_t may_be_new = _gf_false; /* the kernel's lock */
     fuse_folder_t *folder = NULL;
     uint64_t nodeid = 0;
 
@@ -397,11 +406,13 @@ fuse_checks_folder_lock(fuse_state_t *state)
     pthread_mutex_lock(&mutex);
     folder = *__fuse_folder_link(nodeid);
     /* A shared lock may just have become an exclusive one. */
+    may_be_new = folder && opens && folder->unlisted &&
+                 (!folder->root || folder->type != F_WRLCK);
     if (folder && (fuse_folder_is_broken(folder) ||
-                   (opens && folder->unlisted &&
-                    (!folder->root || folder->type != F_WRLCK) &&
-                    gf_now_ns() >= folder->next_search)))
+                   (may_be_new && gf_now_ns() >= folder->next_search)))
         (state->locked_folder = folder)->users++;
+    else if (may_be_new)
+        folder->needs_review = _gf_true;
     pthread_mutex_unlock(&mutex);
     if (!state->locked_folder)
         return _gf_false;
