@@ -72,7 +72,8 @@ fuse_tell_name(fuse_state_t *state, inode_t *inode, inode_t *parent,
         return priv->entry_timeout;
     if (IA_ISDIR(inode->ia_type) && !fuse_is_uncached(state->this, IA_IFDIR))
         limit = fuse_folder_entry_expiry(state, parent, name);
-    expiry = min(expiry, limit);
+    /* A lock does not wait for news that a silent brick holds up. */
+    expiry = fuse_news().are_late ? now : min(expiry, limit);
     if (state->is_retry && IA_ISREG(inode->ia_type))
         fuse_watch_for_next_walk(state, inode);
 
@@ -168,7 +169,9 @@ fuse_is_forced_lookup(fuse_state_t *state)
 
     if (!loc->inode || !loc->parent)
         return _gf_false;
-    /* md-cache may still have a lost name, and only a watch would tell. */
+    /* md-cache may still have a lost name, and only the news would tell. */
+    if (fuse_news().are_late)
+        return _gf_true;
     if (IA_ISDIR(loc->inode->ia_type) &&
         !fuse_is_uncached(state->this, IA_IFDIR) &&
         fuse_news_watch(state->this, fuse_scope(state)) < state->began)
