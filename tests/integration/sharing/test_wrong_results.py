@@ -110,14 +110,17 @@ def test_an_unlock_after_a_failed_write_reports_it_and_frees_the_lock(claims, st
         wait_for("the bricks have room", lambda: set(successor.repeat(probe, 6)) == {"done"})
 
 
-def test_a_file_has_its_own_times_although_the_bricks_know_another_by_its_name(claims, claim):
-    """As after a lookup that a rename has overtaken. DHT puts rsync's temporary name on the same set."""
+@pytest.mark.parametrize("is_listed", [False, True])
+def test_a_file_has_its_own_times_although_the_bricks_know_another_by_its_name(claims, claim, is_listed):
+    """As after a request that a rename has overtaken. DHT puts rsync's temporary name on the same set."""
     for name, date in (("f", 1000), (".f.new", 2000)):
         (claims.path(claim) / name).touch()
         os.utime(claims.path(claim) / name, (date, date))
     for node in NODES:
         for copy in claims.pool.files(node).glob(f"data/brick/{directory(claim.id)}/.f.new"):
             copy.rename(copy.with_name("f"))
+    if is_listed:
+        assert os.listdir(claims.path(claim, B)) == ["f"]
     assert (claims.path(claim, B) / "f").stat().st_mtime == 2000
 
 
