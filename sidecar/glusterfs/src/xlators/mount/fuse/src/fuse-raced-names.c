@@ -67,19 +67,30 @@ fuse_look_again(fuse_state_t *state, loc_t *loc, struct iatt *attr)
 
 /* -- renames between two names of one file, which come by fuse-twins.c */
 
+/* Returns 0 if the loc's name is one of several links of the file. */
+static int
+fuse_verify_link(fuse_state_t *state, loc_t *loc, inode_t *file)
+{
+    struct iatt attr;
+
+    return fuse_look_again(state, loc, &attr)
+               ?: (loc->inode == file && attr.ia_nlink > 1 ? 0 : ESTALE);
+}
+
+/* The old name comes last, because the same rename may just be taking it. */
 static int
 fuse_verify_links(void *data)
 {
     fuse_state_t *state = data;
     inode_t *file = inode_ref(state->loc.inode);
-    struct iatt attr;
+    gf_boolean_t has_new_name = _gf_false;
     int error = 0;
 
     fuse_await_rename(state);
-    if (!(error = fuse_look_again(state, &state->loc, &attr)) &&
-        (fuse_look_again(state, &state->loc2, &attr) ||
-         state->loc.inode != file || state->loc2.inode != file))
-        error = ESTALE;
+    has_new_name = !fuse_verify_link(state, &state->loc2, file);
+    fuse_await_rename(state);
+    error = fuse_verify_link(state, &state->loc, file)
+                ?: (has_new_name ? 0 : ESTALE);
     if (!error && state->xdata &&
         dict_get_sizen(state->xdata, GF_RENAME_NOREPLACE))
         error = EEXIST;
