@@ -84,6 +84,8 @@ LOGIND: Final = Program("logind", "(a stand-in)", (".",), QUICK)
 
 LINEARIZABLE: Final = Program("linearizable", "(porcupine v1.3.1)", (".", "./overlap"), (NO_DEBUG,))
 
+BADGER: Final = Program("badger", "(a store of keys)", (".",), QUICK)
+
 
 def pause(say: Say) -> Path:
     """Returns the statically linked program that runs in a pod's sandbox."""
@@ -135,3 +137,8 @@ def linearizable(say: Say) -> Path:
     """Returns the linearizability checker for operations on shared names, for `make chaos` and tests."""
     made = cache.obtain(LINEARIZABLE.folder, lambda draft: go.build(LINEARIZABLE, draft, say))
     return made / LINEARIZABLE.name
+
+
+def badger(say: Say) -> Path:
+    """Returns a program that keeps a Badger store open. Only tests use it."""
+    return cache.obtain(BADGER.folder, lambda draft: go.build(BADGER, draft, say)) / BADGER.name

@@ -6,12 +6,15 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract.volume_options import COMMON, DURABILITY
+from gluster_sidecar.storage_node.daemon.checkpoint import NOTE
 
 from tests.integration.bare import await_bricks, bare, become_peers, power_on, start_volume
 from tests.integration.commands import wait_for
@@ -84,6 +87,19 @@ def await_heals(pool: Pool) -> None:
         return not left
 
     wait_for("all is healed", healed)
+
+
+@pytest.mark.thorough
+def test_the_next_sync_of_the_disks_makes_up_for_a_syncfs(pool: Pool) -> None:
+    """Linux hides that call from the client."""
+    pool.shell(CLIENT, "cd /m/synced && echo text > late && sync -f .")
+    called = time.clock_gettime(time.CLOCK_REALTIME)
+    notes = [pool.files(node) / "data" / NOTE for node in COPIES]
+    wait_for("all have synced", lambda: all(json.loads(note.read_text())["until"] > called for note in notes))
+    pool.cut_power(*COPIES)
+    back(pool, *COPIES)
+    assert [pool.shell(node, "cat /data/synced/late") for node in COPIES] == ["text\n"] * len(COPIES)
+    pool.shell(CLIENT, "rm /m/synced/late")
 
 
 def test_all_copies_lose_power(pool: Pool) -> None:

@@ -1,7 +1,9 @@
 """Programs get a file's bytes and numbers, whatever the kernel keeps of it."""
 
 import os
+import sqlite3
 import subprocess
+from contextlib import closing
 
 import pytest
 
@@ -40,7 +42,8 @@ def test_inode_numbers_fit_a_signed_integer(pool, start):  # noqa: F811
     start(0).write("f", "")
     numbers = "import os; print(next(os.scandir()).inode(), os.stat('f').st_ino)"
     listed, found = pool.shell(B, f'cd /m/{start.name}; python3 -c "{numbers}"').split()
-    assert int(listed) == int(found) < 1 << 63
+    with closing(sqlite3.connect(":memory:")) as index:  # where Jupyter keeps them
+        assert index.execute("select ?", [int(listed)]).fetchone() == (int(found),)
 
 
 def test_sendfile_gives_no_zeros_from_a_growing_log(start):  # noqa: F811
