@@ -25,6 +25,7 @@ class Mount:
     """Those of the file system, which all of its mounts share."""
     root: str = field(default="/", compare=False)
     """What it shows of the file system. The path ends in `//deleted` once the kernel has dropped the name."""
+    follows_links: bool = field(default=True, compare=False)
 
     def groups(self) -> set[int]:
         return {self.shared, self.follows} - {0}
@@ -51,6 +52,7 @@ def _parse_line(line: str) -> Mount:
         follows=int(groups.get("master", 0)),
         options=" ".join(options),
         root=_unescape(words[3]),
+        follows_links="nosymfollow" not in words[5].split(","),
     )
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import errno
 import os
 import stat
 from pathlib import Path
@@ -141,6 +142,8 @@ def bind(
     _mount(source, aside, None, _BIND, None)
     try:
         _mount("none", aside, None, _REMOUNT | _BIND | _HARMLESS | flags, None)
+        if no_symlinks and any(mount.follows_links for mount in at(aside)):
+            raise OSError(errno.EOPNOTSUPP, "this node's Linux ignores nosymfollow: upgrade it to 5.10")
         _mount(aside, target, None, _BIND, None)
     finally:
         detach(aside)
