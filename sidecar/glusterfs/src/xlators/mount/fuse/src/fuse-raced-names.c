@@ -67,14 +67,16 @@ fuse_look_again(fuse_state_t *state, loc_t *loc, struct iatt *attr)
 
 /* -- renames between two names of one file, which come by fuse-twins.c */
 
-/* Returns 0 if the loc's name is one of several links of the file. */
+/* Returns 0 if the loc leads to the file, and that has a link for each name. */
 static int
 fuse_verify_link(fuse_state_t *state, loc_t *loc, inode_t *file)
 {
+    uint32_t names = 1 + (state->loc.parent != state->loc2.parent ||
+                          strcmp(state->loc.name, state->loc2.name));
     struct iatt attr;
 
     return fuse_look_again(state, loc, &attr)
-               ?: (loc->inode == file && attr.ia_nlink > 1 ? 0 : ESTALE);
+               ?: (loc->inode == file && attr.ia_nlink >= names ? 0 : ESTALE);
 }
 
 /* The old name comes last, because the same rename may just be taking it. */
