@@ -49,6 +49,7 @@ ALLOWED = {
         ("EINVAL",),
         lambda step: step.name == "rename" and step.arguments[2] > RENAME_NOREPLACE,
     ),
+    "snapshot amid a write": Allowed("a `write` that is under way can be there in part", page="claims.md"),
     "O_TMPFILE": Allowed(
         "`O_TMPFILE`",
         ("ENOTSUP",),

@@ -70,6 +70,19 @@ def _kind_of_difference(name, wanted, actual):
     return f"{what} differs in its {name}"
 
 
+def is_amid_write(tree, before, after):
+    """Whether only the contents that the write changes are neither, and no length is out of its range."""
+
+    def fits(path):
+        ours, old, new = tree[path], before[path], after[path]
+        if old == new:
+            return ours == new
+        unjudged = {"contents": None, "size": None}
+        return ours | unjudged == new | unjudged and old["size"] <= ours["size"] <= new["size"]
+
+    return tree.keys() == before.keys() == after.keys() and all(map(fits, tree))
+
+
 def kept_by_snapshot(survey):
     """Leaves out what a snapshot does not preserve, and the times that come from a clock."""
     if _is_error(survey):
@@ -104,6 +117,8 @@ class Comparison:
         """What ext4 has, by path and by slot of this machine."""
         self.states, self._read_tree = [], None
         """All that the tree has gone through, for snapshots."""
+        self._writes = set()
+        """The indexes of those states that a write has led to."""
         self.has_differed, self.has_exact_usage = False, True
         self.follow = lambda *_: None
         """Gets each call that succeeds, with its result and the state before it."""
@@ -200,6 +215,8 @@ class Comparison:
             self.slots[self.machine].remove(arguments[0])
         before = self.state
         self.observe()
+        if name in ("write", "copy_range"):
+            self._writes.add(len(self.states) - 1)
         if succeeded:
             self.follow(name, arguments, result, before)
         return succeeded
@@ -275,7 +292,12 @@ class Comparison:
             ]
 
         self.counts["snapshots compared"] += 1
-        if nearest := min(map(mismatches, self.states[span]), key=len):
+        if not (nearest := min(map(mismatches, self.states[span]), key=len)):
+            return
+        writes = self._writes & {*range(len(self.states))[span]}
+        if any(is_amid_write(tree, *self.states[index - 1 : index + 1]) for index in writes):
+            self.allow("snapshot amid a write")
+        else:
             self.note("a snapshot equals no state", "\n".join(["beside the nearest,", *nearest]), self.trace)
 
     def _may_differ(self, target, attributes, name, actual):
