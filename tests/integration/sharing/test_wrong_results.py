@@ -124,23 +124,6 @@ def test_a_file_has_its_own_times_although_the_bricks_know_another_by_its_name(c
     assert (claims.path(claim, B) / "f").stat().st_mtime == 2000
 
 
-@pytest.mark.thorough
-def test_a_file_is_found_although_its_name_has_the_link_file_of_another(claims, claim):
-    """As after a rename by a layout from before a growth."""
-    folder, drafts = claims.path(claim), [f"draft-{number}" for number in range(20)]
-    for name in drafts:
-        (folder / name).write_text(name)
-    copies = [claims.pool.files(node) / "data/brick" / directory(claim.id) for node in NODES]
-    old, new = sorted(os.listdir(copies[0]))[:2]
-    name = min(os.listdir(copies[2]))
-    (folder / old).rename(folder / name)
-    for copy in copies[:2]:
-        (copy / new).rename(copy / name)
-    assert (claims.path(claim, B) / name).read_text() == new
-    (claims.path(claim, B) / name).unlink()
-    assert not any((copy / name).exists() for copy in copies)
-
-
 def split(claims, path, marks):
     """Makes the two copies of a file blame each other, and returns them."""
     copies = []

@@ -1,0 +1,84 @@
+"""A program in a folder whose layout changes: patches/dht-former-layouts.patch.
+
+Linux never looks up a working directory or an open folder again.
+"""
+
+import os
+from contextlib import ExitStack
+
+import pytest
+
+from tests.integration.bare import await_bricks, bare, become_peers, mount, start_volume
+from tests.integration.rebalance.moves import REBALANCE, run_to_end
+from tests.simulation.pool import host
+
+pytestmark = pytest.mark.lab
+NODES, CLIENTS = (1, 2), (3, 4)
+NAMES = [f"name-{number}" for number in range(40)]
+CALLS = {
+    "rename": lambda name, at: os.rename(f"old-{name}", name, src_dir_fd=at, dst_dir_fd=at),
+    "link": lambda name, at: os.link(f"old-{name}", name, src_dir_fd=at, dst_dir_fd=at),
+    "symlink": lambda name, at: os.symlink("holder", name, dir_fd=at),
+    "mkfifo": lambda name, at: os.mkfifo(name, dir_fd=at),
+}
+
+
+@pytest.fixture(scope="module")
+def grown(tmp_path_factory):
+    """Yields the pool, and a descriptor for each call's folder. It was opened before the new layout came."""
+    with bare(tmp_path_factory.mktemp("layouts"), *NODES, *CLIENTS) as pool, ExitStack() as stack:
+        become_peers(pool, *NODES)
+        start_volume(pool, *NODES)
+        for client in CLIENTS:
+            mount(pool, client, bricks=2)
+        for call in CALLS:
+            (seen(pool) / call).mkdir()
+            for name in NAMES:
+                (seen(pool) / call / f"old-{name}").touch()
+        pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/new" for n in NODES), "force")
+        for client in CLIENTS:
+            await_bricks(pool, client, 4)
+        opened = {call: os.open(seen(pool) / call, os.O_RDONLY) for call in CALLS}
+        for descriptor in opened.values():
+            stack.callback(os.close, descriptor)
+        run_to_end(pool, REBALANCE)
+        yield pool, opened
+
+
+def seen(pool, client=CLIENTS[0]):
+    return pool.files(client) / "m"
+
+
+def copies(pool, brick, folder):
+    return [pool.files(node) / "data" / brick / folder for node in NODES]
+
+
+@pytest.mark.parametrize("call", CALLS)
+def test_a_name_goes_to_the_set_on_which_other_nodes_would_make_it(grown, call):
+    """Or two nodes could both take one lock file, and two renames could destroy each other's file."""
+    pool, opened = grown
+    for name in NAMES:
+        CALLS[call](name, opened[call])
+    new = copies(pool, "new", call)[0]
+    before = set(os.listdir(new))
+    for name in NAMES:  # this lookup adds each missing link file
+        (seen(pool, CLIENTS[1]) / call / name).lstat()
+    assert before.intersection(NAMES)
+    assert set(os.listdir(new)) == before
+
+
+def test_a_file_is_found_although_its_name_has_the_link_file_of_another(grown):
+    """As after a rename by a client of 0.4.0 with a former layout."""
+    pool, _ = grown
+    (folder := seen(pool) / "linked").mkdir()
+    for name in NAMES:
+        (folder / name).write_text(name)
+    with_data, with_link = (copies(pool, brick, folder.name) for brick in ("brick", "new"))
+    (old, new), name = os.listdir(with_data[0])[:2], min(os.listdir(with_link[0]))
+    (folder / old).rename(folder / name)
+    for copy in with_data:
+        (copy / new).rename(copy / name)
+    path = seen(pool, CLIENTS[1]) / folder.name / name
+    assert path.read_text() == new
+    path.unlink()
+    assert not any((copy / name).exists() for copy in with_data + with_link)
