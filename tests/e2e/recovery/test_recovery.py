@@ -237,8 +237,9 @@ def test_one_set_of_two(stack, team):
     assert team.listed("orphans").keys().isdisjoint(identity for identity, _ in trash.values())
     set_aside = {entry["title"]: identity for identity, entry in team.listed("set-aside").items()}
     assert "shop/before" in set_aside
-    kept = f"grep -rl new /data/brick/.gluster-claims/{set_aside['shop/database']}/data | wc -l"
-    assert int(stack.brick(kept, 3)) == newer
+    # A rebalance may be moving these files from the third node's set to the first's.
+    kept = f"cd /data/brick*/.gluster-claims/{set_aside['shop/database']}/data && grep -rl new; true"
+    assert len({path for node in (3, 1) for path in stack.brick(kept, node).split()}) == newer
     stack.checked("claims", "restore", "shop/unwanted")
     assert (team.bound("unwanted"), mark(team, "unwanted").split()[0]) == (unwanted, "recovery")
     team.kubectl("delete", "pvc/half", "pvc/unwanted", "volumesnapshot/before", "--timeout=300s")
