@@ -5,16 +5,18 @@ from __future__ import annotations
 import tempfile
 import time
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from statistics import median
 from typing import Final
 
-from bench.comparison.systems.gluster import released_image
+from bench.comparison.delay import delayed
 from tests.integration.claims import loads
 from tests.integration.claims import provisioned as harness
 
 LOADS: Final = (("small writers", 64), ("small writers", 640), ("large writers", 16), ("large writers", 160))
 SECONDS: Final = 10
+JITTER_SECONDS: Final = 0.001
 GIB: Final = 1 << 30
 SETTLE_SECONDS: Final = 4
 """A claim counts as active for three seconds after its last request."""
@@ -26,17 +28,18 @@ HEAD: Final = (
 
 def report(say: Callable[[str], None]) -> None:
     """Raises LabError."""
-    for name, image in (("This checkout", None), ("The last release", released_image())):
+    for name, jitter in (("Without a delay", 0), ("With up to 1 ms of jitter each way", JITTER_SECONDS)):
         say(f"{name}, on three copies, for {SECONDS} s each:\n\n{HEAD}")
-        measure(image, LOADS, SECONDS, say)
+        measure(jitter, LOADS, SECONDS, say)
 
 
 def measure(
-    image: Path | None, chosen: Sequence[tuple[str, int]], seconds: float, say: Callable[[str], None]
+    jitter: float, chosen: Sequence[tuple[str, int]], seconds: float, say: Callable[[str], None]
 ) -> None:
     with (
         tempfile.TemporaryDirectory(prefix="gluster-bench-") as folder,
-        harness.claims_on(Path(folder), "1x3", rootfs=image, disk_size="8G") as claims,
+        harness.claims_on(Path(folder), "1x3", disk_size="8G") as claims,
+        delayed(claims.pool, 0, jitter) if jitter else nullcontext(),
     ):
         quiet, busy = claims.new(GIB // 16), claims.new(6 * GIB)
         for kind, count in chosen:

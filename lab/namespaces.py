@@ -46,6 +46,8 @@ class Namespaces:
     name: str = field(default_factory=lambda: f"it{secrets.token_hex(6)}")
     processes: dict[str, subprocess.Popen[bytes]] = field(default_factory=dict)
     """What `stop` ends. Machine N is `nN`."""
+    addresses: dict[int, str] = field(default_factory=dict)
+    """Of all machines, in one /24."""
 
     def network(self, machine: int | str) -> str:
         """Returns the name of the network namespace of a machine, or of `BRIDGE`."""
@@ -61,6 +63,7 @@ class Namespaces:
     def add(self, machine: int, address: str) -> None:
         """Creates a machine that is off, and has no disk."""
         self.home(machine).mkdir()
+        self.addresses[machine] = address
         netns = self.network(machine)
         run(["ip", "netns", "add", netns])
         self.ip(BRIDGE, f"link add v{machine} master br0 type veth peer name eth0 netns {netns}")

@@ -17,37 +17,37 @@ from bench.comparison import relay
 from bench.comparison.turns import PYTHON
 from bench.machines import CLIENT, Machines, address
 from lab.errors import LabError
-from lab.namespaces import BRIDGE
+from lab.namespaces import BRIDGE, Namespaces
 from tests.integration.commands import run
 
-ROUTER: Final = address(254)
-DETOUR: Final = f"{address(0)}/25 via {ROUTER}"
-"""A route to all machines that is more specific than their direct one."""
 FORWARDING: Final = ("ip_forward=1", "conf.all.rp_filter=0", "conf.delay.rp_filter=0")
 PINGS: Final = 200
 STREAM_MEBIBYTES: Final = 256
 
 
 @contextmanager
-def delayed(machines: Machines, seconds: float) -> Iterator[None]:
+def delayed(machines: Namespaces, seconds: float, jitter: float = 0) -> Iterator[None]:
     """Holds each packet between two machines that long, so a round trip takes twice that and a little more.
 
     The hub becomes a router that passes all packets through `relay`. Connections survive both changes.
-    Raises LabError.
+    `jitter` is the most seconds that the relay adds at random. Raises LabError.
     """
+    subnet = min(machines.addresses.values()).rpartition(".")[0]
+    router = f"{subnet}.254"
+    detour = f"{subnet}.0/25 via {router}"  # more specific than the direct route
     in_hub = ("nsenter", f"--net=/run/netns/{machines.network(BRIDGE)}")
-    command = [*in_hub, *PYTHON, relay.__file__, "delay", str(seconds)]
+    command = [*in_hub, *PYTHON, relay.__file__, "delay", str(seconds), str(jitter)]
     with ExitStack() as undo:
         process = undo.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         if not (process.stdout and process.stdout.readline()):
             raise LabError("the relay that delays packets did not start: it needs /dev/net/tun")
         run(*in_hub, "sysctl", "--write", *(f"net.ipv4.{setting}" for setting in FORWARDING))
         machines.ip(BRIDGE, "link set delay up txqueuelen 10000", "route add default dev delay table 1")
-        machines.ip(BRIDGE, f"addr add {ROUTER}/24 dev br0", "rule add iif br0 table 1")
-        undo.callback(machines.ip, BRIDGE, f"addr del {ROUTER}/24 dev br0", "rule del iif br0 table 1")
-        for number in machines.numbers:
-            machines.ip(number, f"route add {DETOUR}")
-            undo.callback(machines.ip, number, f"route del {DETOUR}")
+        machines.ip(BRIDGE, f"addr add {router}/24 dev br0", "rule add iif br0 table 1")
+        undo.callback(machines.ip, BRIDGE, f"addr del {router}/24 dev br0", "rule del iif br0 table 1")
+        for number in machines.addresses:
+            machines.ip(number, f"route add {detour}")
+            undo.callback(machines.ip, number, f"route del {detour}")
         yield
 
 
