@@ -4,11 +4,11 @@ Linux never looks up a working directory or an open folder again.
 """
 
 import os
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 
 import pytest
 
-from tests.integration.bare import await_bricks, bare, become_peers, mount, start_volume
+from tests.integration.bare import await_bricks, bare, become_peers, bricks_away, mount, start_volume
 from tests.integration.rebalance.moves import REBALANCE, run_to_end
 from tests.simulation.pool import host
 
@@ -21,24 +21,25 @@ CALLS = {
     "symlink": lambda name, at: os.symlink("holder", name, dir_fd=at),
     "mkfifo": lambda name, at: os.mkfifo(name, dir_fd=at),
 }
+FOLDERS = (*CALLS, "outage")
 
 
 @pytest.fixture(scope="module")
 def grown(tmp_path_factory):
-    """Yields the pool, and a descriptor for each call's folder. It was opened before the new layout came."""
+    """Yields the pool, and a descriptor for each of the `FOLDERS`. It was opened before the new layout came."""
     with bare(tmp_path_factory.mktemp("layouts"), *NODES, *CLIENTS) as pool, ExitStack() as stack:
         become_peers(pool, *NODES)
         start_volume(pool, *NODES)
         for client in CLIENTS:
             mount(pool, client, bricks=2)
-        for call in CALLS:
+        for call in FOLDERS:
             (seen(pool) / call).mkdir()
             for name in NAMES:
                 (seen(pool) / call / f"old-{name}").touch()
         pool.gluster(1, "volume", "add-brick", "data", *(f"{host(n)}:/data/new" for n in NODES), "force")
         for client in CLIENTS:
             await_bricks(pool, client, 4)
-        opened = {call: os.open(seen(pool) / call, os.O_RDONLY) for call in CALLS}
+        opened = {call: os.open(seen(pool) / call, os.O_RDONLY) for call in FOLDERS}
         for descriptor in opened.values():
             stack.callback(os.close, descriptor)
         run_to_end(pool, REBALANCE)
@@ -65,6 +66,19 @@ def test_a_name_goes_to_the_set_on_which_other_nodes_would_make_it(grown, call):
         (seen(pool, CLIENTS[1]) / call / name).lstat()
     assert before.intersection(NAMES)
     assert set(os.listdir(new)) == before
+
+
+def test_no_name_is_made_twice_while_the_new_set_is_down(grown):
+    pool, opened = grown
+    for name in NAMES:
+        (seen(pool, CLIENTS[1]) / "outage" / name).symlink_to("first")
+    with bricks_away(pool, CLIENTS[0], NODES, "new"):
+        for name in NAMES:
+            with suppress(OSError):
+                os.symlink("second", name, dir_fd=opened["outage"])
+    old, new = (set(os.listdir(copies(pool, brick, "outage")[0])) for brick in ("brick", "new"))
+    assert new.intersection(NAMES)
+    assert not old.intersection(new, NAMES)
 
 
 def test_a_file_is_found_although_its_name_has_the_link_file_of_another(grown):
