@@ -26,7 +26,7 @@ FOLDERS = (*CALLS, "outage")
 
 @pytest.fixture(scope="module")
 def grown(tmp_path_factory):
-    """Yields the pool, and a descriptor for each of the `FOLDERS`. It was opened before the new layout came."""
+    """Yields the pool, and a descriptor for each of the `FOLDERS`, opened before the new layout came."""
     with bare(tmp_path_factory.mktemp("layouts"), *NODES, *CLIENTS) as pool, ExitStack() as stack:
         become_peers(pool, *NODES)
         start_volume(pool, *NODES)
