@@ -59,7 +59,8 @@ def replace_brick(pool, node=NEW):
     pool.shell(node, "kill -9 $(pidof glusterfsd)")
     brick = f"{host(node)}:/data/brick"
     pool.gluster(1, "volume", "reset-brick", "data", brick, "start")
-    pool.shell(node, "rm -r /data/brick")
+    # The daemon may still add checksums under the former name.
+    pool.shell(node, "mv /data/brick /data/gone && rm -r /data/gone")
     pool.gluster(1, "volume", "reset-brick", "data", brick, brick, "commit", "force")
     await_bricks(pool, CLIENT, len(NODES))
 
