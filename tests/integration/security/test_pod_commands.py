@@ -97,6 +97,13 @@ def test_a_user_attribute_that_resembles_a_command_is_only_stored(claims, root):
     assert value not in claims.pool.shell(A, "ls /var/run/gluster")
 
 
+def test_only_root_is_told_of_trusted_attributes(root, user):
+    for name in ("user.a", "trusted.overlay.b"):
+        root.set_xattr(".", name)
+    assert sorted(root.call("listxattr", ".")) == ["trusted.overlay.b", "user.a"]
+    assert user.call("listxattr", ".") == ["user.a"]
+
+
 def test_harmless_queries_are_answered(root, user):
     root.write("File", "text")
     assert "REPLICATE" in user.get_xattr("File", "glusterfs.pathinfo")

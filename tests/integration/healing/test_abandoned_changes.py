@@ -1,0 +1,108 @@
+"""Readers and the heal agree on what a dead client has left on one copy (afr-abandoned-changes.patch)."""
+
+import os
+import secrets
+import stat
+
+import pytest
+from gluster_sidecar.common.gluster.gfid import gfid_at
+from gluster_sidecar.common.gluster.pending_index import DIRTY, DIRTY_INDEX
+from gluster_sidecar.storage_node.daemon.blame import COUNTERS
+
+from tests.integration.bare import await_bricks, bricks_away
+from tests.integration.commands import wait_for
+from tests.integration.sharing.pools import CLIENTS, shared_volume
+
+pytestmark = [pytest.mark.lab, pytest.mark.thorough]
+NODES, (WRITER, READER) = (1, 2, 3), CLIENTS
+HOLDER, OTHERS = 2, (1, 3)
+"""Only the holder gets the last change."""
+FILES = 12
+"""A file's GFID decides which copy is read."""
+OLD = b"same"
+TIMES = "trusted.glusterfs.mdata"
+
+
+@pytest.fixture(scope="module")
+def pool(tmp_path_factory):
+    """No heal begins by itself."""
+    options = {"cluster.self-heal-daemon": "off"}
+    with shared_volume(tmp_path_factory.mktemp("abandoned"), "1x3", options) as pool:
+        yield pool
+
+
+@pytest.fixture
+def names(pool):
+    names = [secrets.token_hex(4) for _ in range(FILES)]
+    await_bricks(pool, WRITER, len(NODES))
+    pool.shell(WRITER, f"cd /m; umask 022; printf {OLD.decode()} | tee {' '.join(names)}")
+    return names
+
+
+def on_brick(pool, node, names, read):
+    return [read(pool.files(node) / "data/brick" / name) for name in names]
+
+
+def on_mount(pool, names, read):
+    return [read(pool.files(READER) / "m" / name) for name in names]
+
+
+def contents(path):
+    return path.read_bytes()
+
+
+def mode(path):
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+def abandon_write(pool, names, offset):
+    """Makes by hand what a client leaves if it dies in a write: all copies are dirty, and one has it."""
+    for node in NODES:
+        brick = pool.files(node) / "data/brick"
+        for file in (brick / name for name in names):
+            wait_for("its last write is over", lambda file=file: not any(os.getxattr(file, DIRTY)))
+            os.setxattr(file, DIRTY, COUNTERS.pack(1, 0, 0))
+            (brick / DIRTY_INDEX / gfid_at(str(file))).touch()
+            if node == HOLDER:
+                file.write_bytes(OLD[:offset] + b"last")
+
+
+def healed(pool, names, read):
+    def are_equal():
+        pool.shell(1, "gluster --mode=script volume heal data || true")
+        first, *others = (on_brick(pool, node, names, read) for node in NODES)
+        return all(other == first for other in others)
+
+    pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "on")
+    try:
+        wait_for("the copies are equal", are_equal)
+    finally:
+        pool.gluster(1, "volume", "set", "data", "cluster.self-heal-daemon", "off")
+    return on_brick(pool, HOLDER, names, read)
+
+
+def test_the_heal_keeps_what_a_reader_got(pool, names):
+    abandon_write(pool, names, offset=0)
+    assert on_mount(pool, names, contents) == healed(pool, names, contents)
+
+
+def test_a_copy_that_returns_does_not_bring_the_write_that_a_reader_missed(pool, names):
+    abandon_write(pool, names, offset=len(OLD))
+    with bricks_away(pool, READER, (HOLDER,), "brick"):
+        assert on_mount(pool, names, contents) == FILES * [OLD]
+    assert on_mount(pool, names, contents) == healed(pool, names, contents) == FILES * [OLD]
+
+
+def test_a_mode_that_only_one_copy_got_reaches_all(pool, names):
+    """The test takes the change back on the other copies."""
+    copies = [pool.files(node) / "data/brick" / name for node in OTHERS for name in names]
+    times = [os.getxattr(copy, TIMES) for copy in copies]
+    pool.shell(WRITER, f"cd /m; chmod 600 {' '.join(names)}")
+    for copy, former in zip(copies, times, strict=True):
+        copy.chmod(0o644)
+        os.setxattr(copy, TIMES, former)
+    for node in OTHERS:  # a brick caches the times
+        with bricks_away(pool, READER, (node,), "brick"):
+            pass
+    assert on_mount(pool, names, mode) == FILES * [0o600]
+    assert healed(pool, names, mode) == FILES * [0o600]
