@@ -20,7 +20,8 @@ from gluster_stack import layout
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import own_claim
 from gluster_stack.resources import pod
-from gluster_stack.resources.rbac import Rules, allow_everywhere, grant, policy_rules
+from gluster_stack.resources.common import depending, own_metadata
+from gluster_stack.resources.rbac import Rules, grant, grant_everywhere
 from gluster_stack.resources.volume_pod import VolumePod
 from gluster_stack.values.outputs import when_known
 
@@ -46,26 +47,20 @@ def declare_backup(
     name: str, args: GlusterClusterArgs, cluster: ClusterReference, opts: pulumi.ResourceOptions
 ) -> tuple[batch.CronJob, ...]:
     """The Secret is the user's, so no credential reaches Pulumi through this."""
-    name, labels = f"{name}-backup", layout.cluster_labels(args.cluster_name)
+    name = f"{name}-backup"
     whole = GlusterClaimArgs(
         claim=BACKUP, namespace=args.namespace, cluster=cluster, mount_options=backup.MOUNT_OPTIONS
     )
     # An annotation, because most providers replace a ConfigMap whose data changes, and the report with it.
     settings = {contract.BACKUP_SETTINGS_ANNOTATION: _setting(args, lambda it: json.dumps(encode(it)))}
-    metadata = meta.ObjectMetaArgs(
-        name=BACKUP,
-        namespace=args.namespace,
-        labels={**labels, contract.KIND_LABEL: str(Kind.BACKUP)},
-        annotations=settings,
-    )
-    role, rules = layout.backup_role(args.namespace), policy_rules(CLUSTER_RULES)
+    metadata = own_metadata(args, BACKUP, {contract.KIND_LABEL: str(Kind.BACKUP)}, settings)
     needs = [
         own_claim(name, whole, opts),
         core.ConfigMap(name, metadata=metadata, opts=opts),
         *grant(name, BACKUP, RULES, args, opts, {"configmaps": BACKUP, "leases": contract.LEASE_NAME}),
-        *allow_everywhere(name, role, BACKUP, args.namespace, rules, labels, opts),
+        *grant_everywhere(name, "backup", BACKUP, CLUSTER_RULES, args, opts),
     ]
-    late = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
+    late = depending(opts, *needs)
     return (
         _cron_job(name, BACKUP, Verb.BACKUP, _setting(args, lambda it: it.schedule), args, late),
         _cron_job(
@@ -100,9 +95,7 @@ def _cron_job(
     job = batch.JobSpecArgs(backoff_limit=2, template=template)
     return batch.CronJob(
         name,
-        metadata=meta.ObjectMetaArgs(
-            name=object_name, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
-        ),
+        metadata=own_metadata(args, object_name),
         spec=batch.CronJobSpecArgs(
             schedule=schedule,
             time_zone="Etc/UTC",

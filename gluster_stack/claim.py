@@ -17,6 +17,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.admission.deletion import allow_volume_release
 from gluster_stack.args import GlusterClaimArgs
+from gluster_stack.resources.common import depending
 from gluster_stack.resources.membership import wait_for
 from gluster_stack.resources.rbac import allow_events
 from gluster_stack.values.outputs import when_known
@@ -72,9 +73,7 @@ class GlusterClaim(pulumi.ComponentResource):
             "read_only": args.read_only,
         }
         late = pulumi.ResourceOptions(parent=self, depends_on=[*cluster.after])
-        child = pulumi.ResourceOptions.merge(
-            late, pulumi.ResourceOptions(depends_on=[_unchanged(name, shows, late)])
-        )
+        child = depending(late, _unchanged(name, shows, late))
         self.persistent_volume = core.PersistentVolume(
             name,
             metadata=meta.ObjectMetaArgs(
@@ -117,9 +116,7 @@ class GlusterClaim(pulumi.ComponentResource):
                 volume_name=volume,
                 resources=core.VolumeResourceRequirementsArgs(requests={"storage": REQUEST}),
             ),
-            opts=pulumi.ResourceOptions.merge(
-                child, pulumi.ResourceOptions(depends_on=[self.persistent_volume, *rights])
-            ),
+            opts=depending(child, self.persistent_volume, *rights),
         )
         self.claim, self.namespace = pulumi.Output.from_input(claim), pulumi.Output.from_input(namespace)
         self.register_outputs({"claim": self.claim, "namespace": self.namespace})

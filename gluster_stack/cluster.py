@@ -27,6 +27,7 @@ from gluster_stack.maintenance import declare_maintenance
 from gluster_stack.monitoring.objects import declare_monitoring
 from gluster_stack.node import Common, GlusterNode
 from gluster_stack.provisioning import declare_claims_guard, declare_provisioning
+from gluster_stack.resources.common import depending
 from gluster_stack.resources.csi_driver import declare_driver
 from gluster_stack.resources.membership import declare_observed, declare_plan, declare_settled, declare_status
 from gluster_stack.resources.namespace import declare_namespace
@@ -99,11 +100,9 @@ class GlusterCluster(pulumi.ComponentResource):
         )
         self.kubernetes = provider
         root = pulumi.ResourceOptions(parent=self, provider=provider)
-        within = pulumi.ResourceOptions(depends_on=[*declare_namespace(name, args, root)])
-        foundation = declare_immutable_settings(
-            name, args, title, say, pulumi.ResourceOptions.merge(root, within)
-        )
-        child = pulumi.ResourceOptions.merge(root, pulumi.ResourceOptions(depends_on=[foundation]))
+        within = depending(root, *declare_namespace(name, args, root))
+        foundation = declare_immutable_settings(name, args, title, say, within)
+        child = depending(root, foundation)
         shared = (
             *declare_access(name, args, child),
             *declare_sidecar_limits(name, args, child),

@@ -88,12 +88,6 @@ def witnesses(nodes: Sequence[Node], zones: Sequence[str]) -> tuple[Node, ...]:
     )
 
 
-def replica_sets(count: int, replication: int) -> tuple[tuple[int, ...], ...]:
-    """Returns the node numbers of each replica set that a first `up` creates."""
-    numbers = tuple(range(1, count + 1))
-    return tuple(numbers[i : i + replication] for i in range(0, count, replication))
-
-
 def next_full(count: int, replication: int) -> int:
     """The smallest number of nodes that is at least `count` and fills whole sets."""
     return max(1, -(-count // replication)) * replication
@@ -107,89 +101,18 @@ def claim_class(namespace: str) -> str:
     return f"{namespace}-shared"
 
 
-def controller_role(namespace: str) -> str:
-    return f"{namespace}-gluster-controller"
+def cluster_wide(namespace: str, purpose: str) -> str:
+    """Names a cluster role, a policy or a class. These belong to no namespace, so it is in the name.
 
-
-def attachments_role(namespace: str) -> str:
-    """Names the cluster role that lets the CSI plugin read claims, and the policy for its Leases."""
-    return f"{namespace}-gluster-attachments"
-
-
-def kube_nodes_role(namespace: str) -> str:
-    """Cluster roles belong to no namespace, so the namespace is in the name."""
-    return f"{namespace}-gluster-machines"
-
-
-def zones_role(namespace: str) -> str:
-    """Names the cluster role that lets the holders see a Kubernetes node's zone."""
-    return f"{namespace}-gluster-zones"
-
-
-def users_role(namespace: str) -> str:
-    """Names the cluster role that lets the sidecars see the volume's claims."""
-    return f"{namespace}-gluster-users"
-
-
-def page_role(namespace: str) -> str:
-    """Names the cluster role that lets the status page see Kubernetes nodes and claims."""
-    return f"{namespace}-gluster-page"
-
-
-def backup_role(namespace: str) -> str:
-    """Names the cluster role that lets the backups see claims and take snapshots."""
-    return f"{namespace}-gluster-backup"
+    >>> cluster_wide("files", "backup"), cluster_wide("files", "")
+    ('files-gluster-backup', 'files-gluster')
+    """
+    return f"{namespace}-gluster-{purpose}" if purpose else f"{namespace}-gluster"
 
 
 def events_role(namespace: str) -> str:
     """Names the cluster role that allows creating Events wherever it is bound."""
-    return f"{namespace}-gluster-events"
-
-
-def guard_policy(namespace: str) -> str:
-    """Admission policies belong to no namespace, so the namespace is in the name."""
-    return f"{namespace}-gluster"
-
-
-def claims_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-claims"
-
-
-def reach_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-reach"
-
-
-def pods_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-pods"
-
-
-def internals_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-internals"
-
-
-def clients_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-clients"
-
-
-def preemption_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-preemption"
-
-
-def client_preemption_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-client-preemption"
-
-
-def non_preempting_class(namespace: str) -> str:
-    return f"{namespace}-gluster-non-preempting"
-
-
-def room_role(namespace: str) -> str:
-    """Names the cluster role that lets the sidecars see whether a Kubernetes node has room for a pod."""
-    return f"{namespace}-gluster-room"
-
-
-def scrub_policy(namespace: str) -> str:
-    return f"{namespace}-gluster-scrub"
+    return cluster_wide(namespace, "events")
 
 
 def region(zone: str) -> str:

@@ -6,12 +6,12 @@ import pulumi
 from gluster_sidecar.contract import backup
 from gluster_sidecar.contract.changes import COMMAND, MAINTENANCE
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import own_claim
 from gluster_stack.resources import pod
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.operation_rights import declare_rights
 from gluster_stack.resources.volume_pod import VolumePod
 
@@ -27,12 +27,10 @@ def declare_maintenance(
     needs = [own_claim(name, whole, opts), *rights]
     return core.PodTemplate(
         name,
-        metadata=meta.ObjectMetaArgs(
-            name=MAINTENANCE, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
-        ),
+        metadata=own_metadata(args, MAINTENANCE),
         template=pod.job_template(
             layout.workload_labels(args.cluster_name, MAINTENANCE),
             VolumePod(MAINTENANCE, COMMAND, MAINTENANCE).spec(args),
         ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs)),
+        opts=depending(opts, *needs),
     )

@@ -16,6 +16,7 @@ from gluster_stack import layout
 from gluster_stack.args import ClusterReference, GlusterClaimArgs, GlusterClusterArgs
 from gluster_stack.claim import own_claim
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.csi_controller import declare_controller
 
 
@@ -63,7 +64,6 @@ def declare_claims_guard(
 ) -> core.ConfigMap:
     """Declares the ConfigMap of the controller's report. It depends on all that claims need, and cannot be
     deleted while the controller lists any in it. So a destroy stops there."""
-    labels = layout.cluster_labels(args.cluster_name)
     listed = f"oldObject.metadata.?annotations[?'{contract.CLAIMS_ANNOTATION}'].orValue('')"
     ways = (
         ". Delete them first; `kubectl gluster claims` lists them. If they are gone and no controller runs:"
@@ -84,9 +84,9 @@ def declare_claims_guard(
             )
         ],
     )
-    policy = declare_policy(f"{name}-claims", layout.claims_policy(args.namespace), labels, spec, opts)
+    policy = declare_policy(f"{name}-claims", "claims", args, spec, opts)
     return core.ConfigMap(
         f"{name}-claims",
-        metadata=meta.ObjectMetaArgs(name=contract.CLAIMS_NAME, namespace=args.namespace, labels=labels),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *policy])),
+        metadata=own_metadata(args, contract.CLAIMS_NAME),
+        opts=depending(opts, *after, *policy),
     )

@@ -20,6 +20,7 @@ from pulumi_kubernetes.rbac import v1 as rbac
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
+from gluster_stack.resources.common import depending
 from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import allow_everywhere
 
@@ -41,7 +42,6 @@ def declare_guard(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """Declares the policy and its binding. The guarded objects must be deleted before them."""
-    labels = layout.cluster_labels(args.cluster_name)
     guarded = f"{HOLDS_DATA} && {NOT_LOST}" if args.storage_class else HOLDS_DATA
     spec = admission.ValidatingAdmissionPolicySpecArgs(
         failure_policy="Fail",
@@ -58,7 +58,7 @@ def declare_guard(
             )
         ],
     )
-    return declare_policy(f"{name}-guard", layout.guard_policy(args.namespace), labels, spec, opts)
+    return declare_policy(f"{name}-guard", "", args, spec, opts)
 
 
 def _message(args: GlusterClusterArgs) -> str:
@@ -96,7 +96,7 @@ def declare_node_rights(
         metadata=metadata,
         role_ref=rbac.RoleRefArgs(api_group=_RBAC, kind="Role", name=node.controller),
         subjects=[rbac.SubjectArgs(kind="ServiceAccount", name=SIDECARS, namespace=args.namespace)],
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[role])),
+        opts=depending(opts, role),
     )
     if volume is None:
         return role, bound

@@ -19,7 +19,6 @@ from gluster_sidecar.contract.replacements import PLUGIN
 from gluster_sidecar.contract.scrub import SCRUB
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import rbac
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
@@ -61,11 +60,9 @@ def declare_internals_guard(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """Declares the policy for pods, and one against clones, which a pod's ephemeral volume can ask for."""
-    labels = layout.cluster_labels(args.cluster_name)
-    policy = layout.internals_policy(args.namespace)
     return (
-        *declare_policy(f"{name}-internals", policy, labels, _of_pods(args), opts),
-        *declare_policy(f"{name}-clones", f"{policy}-clones", labels, _of_clones(args), opts),
+        *declare_policy(f"{name}-internals", "internals", args, _of_pods(args), opts),
+        *declare_policy(f"{name}-clones", "internals-clones", args, _of_clones(args), opts),
     )
 
 

@@ -12,7 +12,6 @@ import pulumi
 from gluster_sidecar.contract import CLIENT
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, require, rule
 
@@ -37,5 +36,4 @@ def declare_client_guard(
         ],
         validations=[require(["pods"], f"!({_IS_ONLY_MARKED})", KEPT)],
     )
-    labels = layout.cluster_labels(args.cluster_name)
-    return declare_policy(f"{name}-client-guard", layout.clients_policy(args.namespace), labels, spec, opts)
+    return declare_policy(f"{name}-client-guard", "clients", args, spec, opts)

@@ -23,7 +23,6 @@ from gluster_sidecar.contract.jobs import WORKLOADS
 from gluster_sidecar.contract.replacements import PLUGIN
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
-from gluster_stack import layout
 from gluster_stack.admission import identity
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import rbac
@@ -60,14 +59,9 @@ def declare_sidecar_limits(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """Declares both policies and their bindings."""
-    labels = layout.cluster_labels(args.cluster_name)
     return (
-        *declare_policy(
-            f"{name}-reach", layout.reach_policy(args.namespace), labels, _of_sidecars(args), opts
-        ),
-        *declare_policy(
-            f"{name}-pods", layout.pods_policy(args.namespace), labels, _of_node_pods(args), opts
-        ),
+        *declare_policy(f"{name}-reach", "reach", args, _of_sidecars(args), opts),
+        *declare_policy(f"{name}-pods", "pods", args, _of_node_pods(args), opts),
     )
 
 

@@ -16,10 +16,9 @@ from typing import Any, Final
 import pulumi
 from gluster_sidecar.contract import CLUSTER_DOMAIN
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 
-from gluster_stack import layout
 from gluster_stack.args import OWN_NAMESPACE, GlusterClusterArgs
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.values.problems import Problem, Say, refuse
 
 NAME: Final = "gluster-foundation"
@@ -94,9 +93,7 @@ def declare_immutable_settings(
     """Returns a dependency that fails if an immutable setting has changed."""
     first = core.ConfigMap(
         f"{name}-foundation",
-        metadata=meta.ObjectMetaArgs(
-            name=NAME, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
-        ),
+        metadata=own_metadata(args, NAME),
         data=kept(args),
         opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["data", "metadata"])),
     )

@@ -135,7 +135,6 @@ class GoogleDisks:
         child = pulumi.ResourceOptions(parent=parent)
         return Disk(
             name=disk.name,
-            resource=disk,
             storage_class=layout.storage_class(self.args.namespace),
             volume=node.persistent_volume,
             before=[volume, self.storage_class],

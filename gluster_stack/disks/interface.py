@@ -29,8 +29,6 @@ class Disk:
     """Resources that the claim depends on. They are deleted after it."""
     during: Sequence[pulumi.Resource] = ()
     """Resources that must exist while the node is a member."""
-    resource: pulumi.CustomResource | None = None
-    """The disk at its cloud, or None if a StorageClass provides it."""
 
 
 class Disks(Protocol):

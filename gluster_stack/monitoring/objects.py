@@ -13,6 +13,7 @@ from pulumi_kubernetes.meta import v1 as meta
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.monitoring import rules
+from gluster_stack.resources.common import depending
 from gluster_stack.resources.pod import HEALTH
 
 NAME: Final = "gluster"
@@ -23,7 +24,7 @@ def declare_monitoring(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """`after`: the resources that mark the cluster as complete. No alert should fire before that."""
-    own = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after]))
+    own = depending(opts, *after)
     return tuple(
         CustomResource(
             f"{name}-{kind.lower()}{suffix}",

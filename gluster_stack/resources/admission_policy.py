@@ -8,18 +8,23 @@ import pulumi
 from pulumi_kubernetes.admissionregistration import v1 as admission
 from pulumi_kubernetes.meta import v1 as meta
 
+from gluster_stack import layout
+from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import depending
+
 METADATA: Final = ("metadata.?labels", "metadata.?ownerReferences", "metadata.?finalizers")
 
 
 def declare_policy(
     resource: str,
-    name: str,
-    labels: dict[str, str],
+    purpose: str,
+    args: GlusterClusterArgs,
     spec: admission.ValidatingAdmissionPolicySpecArgs,
     opts: pulumi.ResourceOptions,
 ) -> tuple[pulumi.Resource, ...]:
-    """Declares a policy and its binding. `name` must be unique in the Kubernetes cluster."""
-    metadata = meta.ObjectMetaArgs(name=name, labels=labels)
+    """Declares a policy and its binding, which are named after their `purpose`."""
+    name = layout.cluster_wide(args.namespace, purpose)
+    metadata = meta.ObjectMetaArgs(name=name, labels=layout.cluster_labels(args.cluster_name))
     policy = admission.ValidatingAdmissionPolicy(resource, metadata=metadata, spec=spec, opts=opts)
     binding = admission.ValidatingAdmissionPolicyBinding(
         resource,
@@ -27,7 +32,7 @@ def declare_policy(
         spec=admission.ValidatingAdmissionPolicyBindingSpecArgs(
             policy_name=name, validation_actions=["Deny"]
         ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[policy])),
+        opts=depending(opts, policy),
     )
     return policy, binding
 

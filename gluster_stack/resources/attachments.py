@@ -9,10 +9,9 @@ from gluster_sidecar.contract import CONTROLLER
 from gluster_sidecar.contract.attachments import LEASE_PREFIX
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, require, rule
-from gluster_stack.resources.rbac import Rules, allow_cluster_reads, grant
+from gluster_stack.resources.rbac import Rules, grant, grant_everywhere
 
 _LEASES: Final = "coordination.k8s.io"
 RULES: Final[Rules] = ((_LEASES, "leases", ("get", "list", "create", "update", "delete")),)
@@ -24,7 +23,7 @@ def declare_attachment_rights(
     name: str, plugin: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """Declares the account `plugin`. A Role cannot match a prefix, so a policy guards the other Leases."""
-    own, cluster_wide = f"{name}-attachments", layout.attachments_role(args.namespace)
+    own = f"{name}-attachments"
     users = [f"system:serviceaccount:{args.namespace}:{account}" for account in (plugin, CONTROLLER)]
     elects = f"request.name == '{CONTROLLER}' && request.userInfo.username == '{users[1]}'"
     spec = admission.ValidatingAdmissionPolicySpecArgs(
@@ -41,9 +40,9 @@ def declare_attachment_rights(
             require(["leases"], f"request.name.startsWith('{LEASE_PREFIX}') || ({elects})", ONLY_ATTACHMENTS)
         ],
     )
-    reads = {"persistentvolumes": ("get",), "persistentvolumeclaims": ("get",)}
+    reads = (("", "persistentvolumes", ("get",)), ("", "persistentvolumeclaims", ("get",)))
     return (
-        *declare_policy(own, cluster_wide, layout.cluster_labels(args.cluster_name), spec, opts),
+        *declare_policy(own, "attachments", args, spec, opts),
         *grant(own, plugin, RULES, args, opts),
-        *allow_cluster_reads(own, reads, cluster_wide, plugin, args, opts),
+        *grant_everywhere(own, "attachments", plugin, reads, args, opts),
     )

@@ -15,8 +15,15 @@ from pulumi_kubernetes.rbac import v1 as rbac
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import pod
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.rbac import NAME as SIDECARS
-from gluster_stack.resources.rbac import Rules, allow, allow_everywhere, declare_lease, grant, policy_rules
+from gluster_stack.resources.rbac import (
+    Rules,
+    allow,
+    declare_lease,
+    grant,
+    grant_everywhere,
+)
 from gluster_stack.resources.scheduling import mounting, non_preempting_class
 from gluster_stack.resources.traffic_report import declare_traffic_report
 from gluster_stack.values.outputs import when_known
@@ -92,26 +99,13 @@ def declare_controller(
     name: str, args: GlusterClusterArgs, claim: pulumi.Resource, opts: pulumi.ResourceOptions
 ) -> apps.Deployment:
     """`claim` shows the folder of the claims, and is named like the controller."""
-    labels = layout.cluster_labels(args.cluster_name)
-    own = layout.workload_labels(args.cluster_name, CONTROLLER)
     needs = [claim, *_declare_rights(name, args, opts)]
     return apps.Deployment(
         f"{name}-controller",
-        metadata=meta.ObjectMetaArgs(
-            name=CONTROLLER,
-            namespace=args.namespace,
-            labels=labels,
-            # A cluster that cannot pull the sidecars must still be able to upgrade. `status` tells.
-            annotations={"pulumi.com/skipAwait": "true"},
-        ),
-        spec=apps.DeploymentSpecArgs(
-            replicas=1,
-            selector=meta.LabelSelectorArgs(
-                match_labels=layout.workload_selector(args.cluster_name, CONTROLLER)
-            ),
-            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=_pod(args)),
-        ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs)),
+        # A cluster that cannot pull the sidecars must still be able to upgrade. `status` tells.
+        metadata=own_metadata(args, CONTROLLER, annotations={"pulumi.com/skipAwait": "true"}),
+        spec=pod.single_replica(args, CONTROLLER, _pod(args)),
+        opts=depending(opts, *needs),
     )
 
 
@@ -119,7 +113,7 @@ def _declare_rights(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     labels, own = layout.cluster_labels(args.cluster_name), f"{name}-controller"
-    rules = policy_rules((*CLUSTER_RULES, *(EVICTION_RULES if args.evict_broken_pods else ())))
+    rules = (*CLUSTER_RULES, *(EVICTION_RULES if args.evict_broken_pods else ()))
     events = layout.events_role(args.namespace)
     backups = rbac.PolicyRuleArgs(
         api_groups=[""], resources=["configmaps"], verbs=["get"], resource_names=[BACKUP]
@@ -129,9 +123,7 @@ def _declare_rights(
         *grant(own, CONTROLLER, RULES, args, opts, {"configmaps": CLAIMS_NAME}),
         *declare_traffic_report(name, args, opts),
         *allow(f"{name}-last-backups", "gluster-last-backups", CONTROLLER, [backups], args, opts),
-        *allow_everywhere(
-            own, layout.controller_role(args.namespace), CONTROLLER, args.namespace, rules, labels, opts
-        ),
+        *grant_everywhere(own, "controller", CONTROLLER, rules, args, opts),
         # Claims may be in any namespace now, and so may the Events on them and their pods.
         rbac.ClusterRoleBinding(
             f"{name}-events",

@@ -23,6 +23,7 @@ from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources import tls_secrets
 from gluster_stack.resources.attachments import declare_attachment_rights
+from gluster_stack.resources.common import depending
 from gluster_stack.resources.pod import (
     WRITTEN,
     confined,
@@ -35,7 +36,7 @@ from gluster_stack.resources.pod import (
     pull_secrets,
     unconfined,
 )
-from gluster_stack.resources.rbac import allow_cluster_reads, grant
+from gluster_stack.resources.rbac import Rules, grant, grant_everywhere
 from gluster_stack.resources.scheduling import STAYS_TO_THE_END, mounting, priority_class
 from gluster_stack.resources.successors import after_predecessor, alone_on_node, declare_turns
 
@@ -55,7 +56,7 @@ _FILTER_RULES: Final = (
 )
 _HOLDER_WRITES: Final = (contract.RUN_DIRECTORY, *WRITTEN)
 
-RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+RULES: Final[Rules] = (
     ("", "pods", ("list", "watch")),  # the members' addresses, to resolve names without cluster DNS
     ("discovery.k8s.io", "endpointslices", ("list", "watch")),  # ... and which of them serve the volume
     ("", "events", ("create",)),  # why a Kubernetes node is not upgraded, or not filtered
@@ -95,15 +96,14 @@ def declare_driver(
     )
     needs = [driver, *after, *grant(f"{name}-client", HOLDER, RULES, args, opts)]
     if _may_span_zones(args):
-        role = layout.zones_role(args.namespace)
-        needs += allow_cluster_reads(f"{name}-zones", {"nodes": ("get",)}, role, HOLDER, args, opts)
-    pods = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=needs))
+        needs += grant_everywhere(f"{name}-zones", "zones", HOLDER, (("", "nodes", ("get",)),), args, opts)
+    pods = depending(opts, *needs)
     # The same for both, so that a destroy ends them together. Only then do they clean their Kubernetes node.
     rights = (*declare_turns(name, args, opts), *declare_attachment_rights(name, PLUGIN, args, opts))
-    later = pulumi.ResourceOptions.merge(pods, pulumi.ResourceOptions(depends_on=[*rolled, *rights]))
+    later = depending(pods, *rolled, *rights)
     declared = (driver, _declare_holder(name, args, later), _declare_plugin(name, args, later))
     if args.needs_filter():
-        planned = pulumi.ResourceOptions.merge(pods, pulumi.ResourceOptions(depends_on=[plan]))
+        planned = depending(pods, plan)
         return (*declared, _declare_filter(name, args, planned))
     return declared
 
@@ -234,7 +234,7 @@ def _declare_filter(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOp
     )
     # The holder's account would let these Kubernetes nodes read the clients' key.
     rights = grant(f"{name}-filter", FILTER, (*RULES, *_FILTER_RULES), args, opts, {"daemonsets": FILTER})
-    after = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*rights]))
+    after = depending(opts, *rights)
     return _daemon_set(f"{name}-filter", FILTER, args, spec, after)
 
 

@@ -20,6 +20,7 @@ from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.values.outputs import when_known
 
 JOIN_MINUTES: Final = 20
@@ -45,23 +46,16 @@ def wait_for(jsonpath: str, value: pulumi.Input[str] | None = None) -> dict[str,
 
 def declare_status(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> core.ConfigMap:
     """Declares the status of the whole cluster. It has no data here, because the sidecars write all of it."""
-    labels = {**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.STATUS)}
     marks = {contract.ENCRYPTION_ANNOTATION: contract.ENCRYPTED} if args.is_encrypted() else None
-    return core.ConfigMap(
-        f"{name}-status",
-        metadata=meta.ObjectMetaArgs(
-            name=contract.STATUS_NAME, namespace=args.namespace, labels=labels, annotations=marks
-        ),
-        opts=opts,
-    )
+    metadata = own_metadata(args, contract.STATUS_NAME, {contract.KIND_LABEL: str(Kind.STATUS)}, marks)
+    return core.ConfigMap(f"{name}-status", metadata=metadata, opts=opts)
 
 
 def declare_observed(name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions) -> core.ConfigMap:
     """Declares the ConfigMap for the leader's last observations, so that a destroy deletes it."""
-    labels = layout.cluster_labels(args.cluster_name)
     return core.ConfigMap(
         f"{name}-observed",
-        metadata=meta.ObjectMetaArgs(name=contract.OBSERVED_NAME, namespace=args.namespace, labels=labels),
+        metadata=own_metadata(args, contract.OBSERVED_NAME),
         opts=opts,
     )
 
@@ -126,15 +120,15 @@ def declare_plan(
     Pulumi's state, which then differs from the API server's."""
     return core.ConfigMap(
         f"{name}-plan",
-        metadata=meta.ObjectMetaArgs(
-            name=contract.PLAN_NAME,
-            namespace=args.namespace,
-            labels={**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.PLAN)},
+        metadata=own_metadata(
+            args,
+            contract.PLAN_NAME,
+            {contract.KIND_LABEL: str(Kind.PLAN)},
             # An existing plan that is missing from Pulumi's state may have conflicting values.
             annotations={"pulumi.com/patchForce": "true"},
         ),
         data={**plan_data(args, template_mark), **(more or {})},
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*members])),
+        opts=depending(opts, *members),
     )
 
 
@@ -156,10 +150,10 @@ def declare_settled(
     create, update = settle_minutes(args)
     return core.ConfigMap(
         f"{name}-settled",
-        metadata=meta.ObjectMetaArgs(
-            name=contract.SETTLED_NAME,
-            namespace=args.namespace,
-            labels={**layout.cluster_labels(args.cluster_name), contract.KIND_LABEL: str(Kind.SETTLED)},
+        metadata=own_metadata(
+            args,
+            contract.SETTLED_NAME,
+            {contract.KIND_LABEL: str(Kind.SETTLED)},
             annotations={
                 **wait_for(f".data.{SettledKey.SETTLED}", mark),
                 # The leader changes our field as well (`SettledKey.PLAN`).

@@ -15,7 +15,6 @@ from gluster_sidecar.contract.changes import LOCK_LABEL, MAINTENANCE, RECOVERY
 from gluster_sidecar.contract.tools import RECOVER, module_command
 from pulumi_kubernetes.admissionregistration import v1 as admission
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
     METADATA,
@@ -27,7 +26,8 @@ from gluster_stack.resources.admission_policy import (
     rule,
     unchanged,
 )
-from gluster_stack.resources.rbac import Rules, allow_everywhere, grant, policy_rules
+from gluster_stack.resources.common import depending
+from gluster_stack.resources.rbac import Rules, grant, grant_everywhere
 from gluster_stack.resources.tool_policy import Tool, brick_pattern
 
 MARKS: Final = "an operation changes only its own annotations of a PVC"
@@ -63,20 +63,17 @@ ACCOUNTS: Final = {MAINTENANCE: (RULES, CLUSTER_RULES), RECOVERY: (RECOVERY_RULE
 def declare_rights(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> Iterator[pulumi.Resource]:
-    labels, space = layout.cluster_labels(args.cluster_name), args.namespace
     arguments = ("[a-z]+", re.escape(args.settings().volume_name), brick_pattern(args), "-")
     tool = Tool(module_command(RECOVER), arguments, REBUILDS, [contract.RECOVERY_ANNOTATION], RECORDS, True)
     policies = [
-        *declare_policy(f"{name}-maintenance", f"{space}-{MAINTENANCE}", labels, _limits(args), opts),
-        *declare_policy(f"{name}-recovery", f"{space}-{RECOVERY}", labels, tool.limits(args, RECOVERY), opts),
+        *declare_policy(f"{name}-maintenance", "maintenance", args, _limits(args), opts),
+        *declare_policy(f"{name}-recovery", "recovery", args, tool.limits(args, RECOVERY), opts),
     ]
-    opts = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=policies))
-    for own, account in ((f"{name}-maintenance", MAINTENANCE), (f"{name}-recovery", RECOVERY)):
-        rules, everywhere = ACCOUNTS[account]
+    opts = depending(opts, *policies)
+    for purpose, account in (("maintenance", MAINTENANCE), ("recovery", RECOVERY)):
+        own, (rules, everywhere) = f"{name}-{purpose}", ACCOUNTS[account]
         yield from grant(own, account, rules, args, opts, {"leases": contract.LEASE_NAME})
-        yield from allow_everywhere(
-            own, f"{space}-{account}", account, space, policy_rules(everywhere), labels, opts
-        )
+        yield from grant_everywhere(own, purpose, account, everywhere, args, opts)
 
 
 def _limits(args: GlusterClusterArgs) -> admission.ValidatingAdmissionPolicySpecArgs:

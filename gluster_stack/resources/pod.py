@@ -15,6 +15,7 @@ from gluster_sidecar import contract
 from gluster_sidecar.contract import jobs
 from gluster_sidecar.contract.settings import Identity, Settings
 from gluster_sidecar.contract.witnesses import pair_of
+from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.meta import v1 as meta
 
@@ -120,6 +121,21 @@ def impatient_dns() -> core.PodDNSConfigArgs:
     """GlusterFS stalls while it resolves a name, and some DNS caches never answer the host network."""
     options = [core.PodDNSConfigOptionArgs(name=name, value="1") for name in ("timeout", "attempts")]
     return core.PodDNSConfigArgs(options=options)
+
+
+def single_replica(
+    args: GlusterClusterArgs,
+    name: str,
+    spec: core.PodSpecArgs,
+    strategy: apps.DeploymentStrategyArgs | None = None,
+) -> apps.DeploymentSpecArgs:
+    metadata = meta.ObjectMetaArgs(labels=layout.workload_labels(args.cluster_name, name))
+    return apps.DeploymentSpecArgs(
+        replicas=1,
+        strategy=strategy,
+        selector=meta.LabelSelectorArgs(match_labels=layout.workload_selector(args.cluster_name, name)),
+        template=core.PodTemplateSpecArgs(metadata=metadata, spec=spec),
+    )
 
 
 def job_template(labels: Mapping[str, str], spec: core.PodSpecArgs) -> core.PodTemplateSpecArgs:
@@ -272,7 +288,7 @@ def gluster_pods() -> core.PodAffinityTermArgs:
     """Kubernetes nodes that run a node of any storage cluster in this namespace."""
     return core.PodAffinityTermArgs(
         label_selector=meta.LabelSelectorArgs(match_labels={"role": "gluster"}),
-        topology_key="kubernetes.io/hostname",
+        topology_key=layout.HOSTNAME_KEY,
     )
 
 
@@ -321,29 +337,10 @@ def _sidecar(args: GlusterClusterArgs, node: layout.Node) -> core.ContainerArgs:
             *_mounts(args, read_only=True),  # invariant `hands-off-disks`: it never edits a disk
             *(core.VolumeMountArgs(name=_SCRATCH, mount_path=p, sub_path=s) for p, s in WRITTEN.items()),
         ],
-        security_context=core.SecurityContextArgs(
-            # Runs as root, which owns glusterd's socket and the hosts file, but with almost no capabilities.
-            allow_privilege_escalation=False,
-            read_only_root_filesystem=True,
-            se_linux_options=unconfined(),
-            seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
-            capabilities=core.CapabilitiesArgs(
-                drop=["ALL"],
-                # Needed to read the pending heals: folders in a brick's .glusterfs have mode 0600, so not
-                # even their owner may enter them. On glusterd 10.3 no other capability was needed.
-                add=["DAC_READ_SEARCH"],
-            ),
-        ),
-        readiness_probe=_probe("/readyz", period=2, failures=6),
-        liveness_probe=_probe("/healthz", period=20, failures=3),
+        # Runs as root, which owns glusterd's socket and the hosts file. The capability is for reading the
+        # pending heals: folders in a brick's .glusterfs have mode 0600, so not even their owner may enter.
+        security_context=confined("DAC_READ_SEARCH", se_linux=unconfined()),
+        readiness_probe=http_probe("/readyz", contract.HEALTH_PORT, period=2, failures=6),
+        liveness_probe=http_probe("/healthz", contract.HEALTH_PORT, period=20, failures=3),
         resources=_resources(args.sidecar_requests, args.sidecar_limits),
-    )
-
-
-def _probe(path: str, *, period: int, failures: int) -> core.ProbeArgs:
-    return core.ProbeArgs(
-        http_get=core.HTTPGetActionArgs(path=path, port=contract.HEALTH_PORT),
-        period_seconds=period,
-        timeout_seconds=5,
-        failure_threshold=failures,
     )

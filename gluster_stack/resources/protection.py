@@ -9,10 +9,10 @@ import pulumi
 from gluster_sidecar.contract.quantity import quantity
 from gluster_sidecar.contract.witnesses import is_witness
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.values.problems import Problem, Say, refuse
 
 NAME: Final = "gluster-protection"
@@ -28,9 +28,7 @@ def declare_protection(
     """
     return core.ConfigMap(
         f"{name}-protection",
-        metadata=meta.ObjectMetaArgs(
-            name=NAME, namespace=args.namespace, labels=layout.cluster_labels(args.cluster_name)
-        ),
+        metadata=own_metadata(args, NAME),
         opts=pulumi.ResourceOptions.merge(
             opts,
             # Earlier releases wrote data here. Most providers would replace the ConfigMap to remove it.

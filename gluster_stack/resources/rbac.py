@@ -1,4 +1,4 @@
-"""The sidecars' RBAC permissions. Each verb has a reason, and almost none applies outside their namespace."""
+"""The sidecars' RBAC permissions. Each has a reason, and almost none applies outside their namespace."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from pulumi_kubernetes.rbac import v1 as rbac
 
 from gluster_stack import layout
 from gluster_stack.args import ClusterReference, GlusterClusterArgs
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.values.outputs import when_known
 
 NAME: Final = "gluster-sidecar"
@@ -24,110 +25,30 @@ NAME: Final = "gluster-sidecar"
 Rules = tuple[tuple[str, str, tuple[str, ...]], ...]
 
 RULES: Final[Rules] = (
-    (
-        "",
-        "pods",
-        (
-            "list",  # ages and addresses, for the order of seniority and the hosts file
-            "watch",  # ... without polling
-            "delete",  # so that the controller replaces a pod with an outdated template, and ended pods
-        ),
-    ),
-    (
-        "",
-        "pods/eviction",
-        (
-            "create",  # to move a witness away from its copies, within its set's disruption budget
-        ),
-    ),
-    (
-        "",
-        "pods/binding",
-        (
-            "create",  # to start a new client beside the old one, without preemption
-        ),
-    ),
-    (
-        "",
-        "replicationcontrollers",
-        (
-            "list",  # which template a node's pod should have, and what its disk may hold
-            "watch",  # ... without polling
-        ),
-    ),
-    (
-        "",
-        "persistentvolumeclaims",
-        (
-            "list",  # what a node's disk may hold
-            "watch",  # ... without polling
-        ),
-    ),
-    (
-        "",
-        "configmaps",
-        (
-            "list",  # members, plan and status
-            "watch",  # ... without polling
-            "get",  # the plan before a finalizer is removed, and the notes before one is written
-            "patch",  # a node's report, `settled`, the finalizer
-            "create",  # a missing member, deleted by hand or by an interrupted destroy
-            "delete",  # ... if it is not wanted, so that it disappears once its node is drained
-        ),
-    ),
-    (
-        "policy",
-        "poddisruptionbudgets",
-        (
-            "list",  # whether each replica set has its budget
-            "create",  # for a new set
-            "patch",  # for a set whose storage nodes have changed
-            "delete",  # for a set that has left
-        ),
-    ),
-    (
-        "batch",
-        "jobs",
-        (
-            "list",  # whether a backup, a rehearsal or a scrub waits for its pod, or has failed
-            "patch",  # to end one that cannot start, so that its schedule goes on
-        ),
-    ),
-    (
-        "coordination.k8s.io",
-        "leases",
-        (
-            "get",  # which sidecar is the leader
-            "update",  # to take, renew and release it as a compare-and-swap
-            "create",  # in case it was deleted
-            "list",  # which Kubernetes nodes are fenced
-            "watch",  # ... without polling
-        ),
-    ),
-    (
-        "discovery.k8s.io",
-        "endpointslices",
-        (
-            "get",  # whether the clients' addresses are right
-            "patch",  # to correct them
-        ),
-    ),
-    (
-        "",
-        "endpoints",
-        (
-            "get",  # the same for kube-dns
-            "patch",
-        ),
-    ),
-    (
-        "",
-        "events",
-        (
-            "create",  # to report actions, refusals and waits where operators look (invariant `say-why`)
-            "list",  # which Kubernetes nodes report that their clocks are off
-        ),
-    ),
+    # Ages and addresses, for the order of seniority and the hosts file. It deletes ended pods, and those with
+    # an outdated template, which their controller replaces.
+    ("", "pods", ("list", "watch", "delete")),
+    ("", "pods/eviction", ("create",)),  # to move a witness from its copies, within its set's budget
+    ("", "pods/binding", ("create",)),  # to start a new client beside the old one, without preemption
+    ("", "replicationcontrollers", ("list", "watch")),  # a node's template, and what its disk may hold
+    ("", "persistentvolumeclaims", ("list", "watch")),  # what a node's disk may hold
+    # Members, plan and status. It gets the plan before it removes a finalizer, and the notes before it writes
+    # one. It patches a node's report, `settled` and the finalizer. It creates a member that was deleted by
+    # hand or by an interrupted destroy, and deletes that if it is not wanted, so that it goes once drained.
+    ("", "configmaps", ("list", "watch", "get", "patch", "create", "delete")),
+    # One for each replica set, as sets come, change their storage nodes and leave.
+    ("policy", "poddisruptionbudgets", ("list", "create", "patch", "delete")),
+    # Whether a backup, a rehearsal or a scrub waits for its pod, or has failed. It ends one that cannot
+    # start, so that its schedule goes on.
+    ("batch", "jobs", ("list", "patch")),
+    # The leader's, which it takes, renews and releases as a compare-and-swap, and creates if it was deleted.
+    # The others say which Kubernetes nodes are fenced.
+    ("coordination.k8s.io", "leases", ("get", "update", "create", "list", "watch")),
+    ("discovery.k8s.io", "endpointslices", ("get", "patch")),  # to keep the clients' addresses right
+    ("", "endpoints", ("get", "patch")),  # the same for kube-dns
+    # To report actions, refusals and waits where operators look (invariant `say-why`), and to learn which
+    # Kubernetes nodes report that their clocks are off.
+    ("", "events", ("create", "list")),
 )
 """API group, resource, verbs."""
 
@@ -144,9 +65,7 @@ def only(cluster_name: str) -> dict[str, str]:
     }
 
 
-def named(
-    rules: Sequence[tuple[str, str, tuple[str, ...]]], names: Mapping[str, str]
-) -> Iterator[tuple[str, str, tuple[str, ...], str]]:
+def named(rules: Rules, names: Mapping[str, str]) -> Iterator[tuple[str, str, tuple[str, ...], str]]:
     """API group, resource, verbs, and the name of the object that they are limited to, if any."""
     for group, resource, verbs in rules:
         free = tuple(verb for verb in verbs if resource not in names or verb in _UNNAMED)
@@ -161,37 +80,32 @@ def declare_access(
 ) -> tuple[pulumi.Resource, ...]:
     """Declares what must exist before the first sidecar starts and until the last one stops."""
     granted = grant(f"{name}-sidecar", NAME, RULES, args, opts, only(args.cluster_name))
-    # Kubernetes nodes decide who may connect to glusterd and the bricks; volumes, which claims get Events.
-    users, node_names = layout.users_role(args.namespace), layout.kube_nodes_role(args.namespace)
-    reads = [*allow_cluster_reads(f"{name}-users", {"persistentvolumes": ("list",)}, users, NAME, args, opts)]
+    reads: dict[str, Rules] = {
+        "users": (("", "persistentvolumes", ("list",)),),  # which claims get Events
+        "room": (("", "nodes", ("get",)), ("", "pods", ("list",))),  # whether a new pod fits
+    }
     if args.access == KUBE_NODES:
-        reads += allow_cluster_reads(
-            f"{name}-machines", {"nodes": ("list", "watch")}, node_names, NAME, args, opts
-        )
-    room = {"nodes": ("get",), "pods": ("list",)}
-    reads += allow_cluster_reads(f"{name}-room", room, layout.room_role(args.namespace), NAME, args, opts)
+        reads["machines"] = (("", "nodes", ("list", "watch")),)  # who may connect to glusterd and the bricks
+    for purpose, rules in reads.items():
+        granted += grant_everywhere(f"{name}-{purpose}", purpose, NAME, rules, args, opts)
     return (
         *granted,
-        *reads,
         _declare_events_role(name, args, opts),
         declare_lease(f"{name}-actor", LEASE_NAME, args, opts),
     )
 
 
-def allow_cluster_reads(
+def grant_everywhere(
     name: str,
-    verbs: Mapping[str, Sequence[str]],
-    role_name: str,
+    purpose: str,
     account_name: str,
+    rules: Rules,
     args: GlusterClusterArgs,
     opts: pulumi.ResourceOptions,
 ) -> tuple[pulumi.Resource, ...]:
-    """Lets an account read cluster-scoped resources. `verbs` maps each resource to its verbs."""
-    rules = [
-        rbac.PolicyRuleArgs(api_groups=[""], resources=[what], verbs=[*may]) for what, may in verbs.items()
-    ]
-    labels = layout.cluster_labels(args.cluster_name)
-    return allow_everywhere(name, role_name, account_name, args.namespace, rules, labels, opts)
+    """Gives an account of the storage these permissions in all namespaces."""
+    role, labels = layout.cluster_wide(args.namespace, purpose), layout.cluster_labels(args.cluster_name)
+    return allow_everywhere(name, role, account_name, args.namespace, policy_rules(rules), labels, opts)
 
 
 def policy_rules(rules: Rules) -> list[rbac.PolicyRuleArgs]:
@@ -218,7 +132,7 @@ def allow_everywhere(
         metadata=metadata,
         role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="ClusterRole", name=role_name),
         subjects=[rbac.SubjectArgs(kind="ServiceAccount", name=account_name, namespace=namespace)],
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[role])),
+        opts=depending(opts, role),
     )
     return role, binding
 
@@ -265,7 +179,7 @@ def allow_events(
 def grant(
     name: str,
     account_name: str,
-    rules: Sequence[tuple[str, str, tuple[str, ...]]],
+    rules: Rules,
     args: GlusterClusterArgs,
     opts: pulumi.ResourceOptions,
     names: Mapping[str, str] = MappingProxyType({}),
@@ -274,8 +188,7 @@ def grant(
 
     All three objects are called `name` in Pulumi and `account_name` in Kubernetes. For `names`, see `named`.
     """
-    labels = layout.cluster_labels(args.cluster_name)
-    metadata = meta.ObjectMetaArgs(name=account_name, namespace=args.namespace, labels=labels)
+    metadata = own_metadata(args, account_name)
     account = core.ServiceAccount(name, metadata=metadata, opts=opts)
     allowed = [
         rbac.PolicyRuleArgs(
@@ -299,15 +212,14 @@ def allow(
     after: Sequence[pulumi.Resource] = (),
 ) -> tuple[pulumi.Resource, ...]:
     """Declares a Role and binds it to an account. The binding depends on `after`."""
-    labels = layout.cluster_labels(args.cluster_name)
-    metadata = meta.ObjectMetaArgs(name=role_name, namespace=args.namespace, labels=labels)
+    metadata = own_metadata(args, role_name)
     role = rbac.Role(name, metadata=metadata, rules=rules, opts=opts)
     binding = rbac.RoleBinding(
         name,
         metadata=metadata,
         role_ref=rbac.RoleRefArgs(api_group="rbac.authorization.k8s.io", kind="Role", name=role_name),
         subjects=[rbac.SubjectArgs(kind="ServiceAccount", name=account_name, namespace=args.namespace)],
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, role])),
+        opts=depending(opts, *after, role),
     )
     return role, binding
 

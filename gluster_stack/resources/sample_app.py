@@ -9,11 +9,10 @@ import pulumi
 from gluster_sidecar.contract import SAMPLE_APP
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.pod import gluster_pods, pull_secrets
+from gluster_stack.resources.common import depending, own_metadata
+from gluster_stack.resources.pod import confined, gluster_pods, pull_secrets, single_replica
 from gluster_stack.resources.scheduling import fitting
 
 NAME: Final = SAMPLE_APP
@@ -35,13 +34,7 @@ def declare_sample_app(
         image=args.image,
         image_pull_policy=args.image_pull_policy,
         args=list(COMMAND),
-        security_context=core.SecurityContextArgs(
-            allow_privilege_escalation=False,
-            read_only_root_filesystem=True,
-            seccomp_profile=core.SeccompProfileArgs(type="RuntimeDefault"),
-            # The volume's top folder may belong to another user.
-            capabilities=core.CapabilitiesArgs(drop=["ALL"], add=["DAC_OVERRIDE"]),
-        ),
+        security_context=confined("DAC_OVERRIDE"),  # the volume's top folder may belong to another user
         volume_mounts=[
             core.VolumeMountArgs(
                 name=_VOLUME,
@@ -70,17 +63,11 @@ def declare_sample_app(
         affinity=_affinity(args),
         image_pull_secrets=pull_secrets(args),
     )
-    labels = layout.cluster_labels(args.cluster_name)
-    own = layout.workload_labels(args.cluster_name, NAME)
     return apps.Deployment(
         f"{name}-sample-app",
-        metadata=meta.ObjectMetaArgs(name=NAME, namespace=args.namespace, labels=labels),
-        spec=apps.DeploymentSpecArgs(
-            replicas=1,
-            selector=meta.LabelSelectorArgs(match_labels=layout.workload_selector(args.cluster_name, NAME)),
-            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=spec),
-        ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after])),
+        metadata=own_metadata(args, NAME),
+        spec=single_replica(args, NAME, spec),
+        opts=depending(opts, *after),
     )
 
 

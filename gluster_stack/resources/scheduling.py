@@ -16,6 +16,7 @@ from pulumi_kubernetes.scheduling import v1 as scheduling
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import declare_policy, matching, rule
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.values.outputs import when_known
 
 QUOTA_NAME: Final = "gluster-critical-pods"
@@ -49,7 +50,7 @@ def priority_class(args: GlusterClusterArgs) -> pulumi.Input[str]:
 
 def non_preempting_class(args: GlusterClusterArgs) -> str:
     """Returns the class of the controller and the page. No mount needs them, so they evict nobody."""
-    return layout.non_preempting_class(args.namespace)
+    return layout.cluster_wide(args.namespace, "non-preempting")
 
 
 def fitting(args: GlusterClusterArgs, zone: str = "") -> core.NodeAffinityArgs | None:
@@ -114,12 +115,9 @@ def declare_scheduling(
         args, layout.storage_selector(args.cluster_name, args.environment), NOT_PREEMPTED
     )
     of_clients = _no_preemption(args, {"name": CLIENT}, CLIENT_NOT_PREEMPTED)
-    clients_policy = layout.client_preemption_policy(args.namespace)
     guards = (
-        *declare_policy(
-            f"{name}-preemption", layout.preemption_policy(args.namespace), labels, of_nodes, opts
-        ),
-        *declare_policy(f"{name}-client-preemption", clients_policy, labels, of_clients, opts),
+        *declare_policy(f"{name}-preemption", "preemption", args, of_nodes, opts),
+        *declare_policy(f"{name}-client-preemption", "client-preemption", args, of_clients, opts),
         scheduling.PriorityClass(
             f"{name}-non-preempting",
             metadata=meta.ObjectMetaArgs(name=non_preempting_class(args), labels=labels),
@@ -136,7 +134,7 @@ def declare_scheduling(
     )
     quota = core.ResourceQuota(
         f"{name}-quota",
-        metadata=meta.ObjectMetaArgs(name=QUOTA_NAME, namespace=args.namespace, labels=labels),
+        metadata=own_metadata(args, QUOTA_NAME),
         spec=core.ResourceQuotaSpecArgs(
             hard={"pods": MOST_CRITICAL_PODS},
             scope_selector=core.ScopeSelectorArgs(match_expressions=[critical]),

@@ -19,8 +19,9 @@ from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.resources.admission_policy import (
     declare_policy,
 )
+from gluster_stack.resources.common import depending, own_metadata
 from gluster_stack.resources.pod import environment, job_template, pull_secrets, toleration, unprivileged
-from gluster_stack.resources.rbac import grant
+from gluster_stack.resources.rbac import Rules, grant
 from gluster_stack.resources.scheduling import fitting
 from gluster_stack.resources.tool_policy import Tool, brick_pattern
 
@@ -30,7 +31,7 @@ LATE_SECONDS: Final = 3600
 LISTS: Final = "the scrub only lists the bricks of storage nodes"
 RECORDS: Final = "the scrub only records its result"
 
-RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+RULES: Final[Rules] = (
     ("", "configmaps", ("list", "patch")),  # the sets and their copies; the result
     ("", "pods", ("list",)),  # the pod of each copy
     ("", "pods/exec", ("get", "create")),  # a WebSocket needs `get`, and newer API servers check both
@@ -43,18 +44,18 @@ def declare_scrub(
     name: str, args: GlusterClusterArgs, after: Sequence[pulumi.Resource], opts: pulumi.ResourceOptions
 ) -> batch.CronJob:
     """Declares the CronJob, its permissions, and the policy that limits them."""
-    name, labels = f"{name}-scrub", layout.cluster_labels(args.cluster_name)
+    name = f"{name}-scrub"
     results = [contract.SCRUBBED_ANNOTATION, contract.DIFFERENCES_ANNOTATION]
     tool = Tool(module_command(INVENTORY, *IDLE), (brick_pattern(args), ""), LISTS, results, RECORDS)
-    policy = declare_policy(name, layout.scrub_policy(args.namespace), labels, tool.limits(args, SCRUB), opts)
-    limited = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *policy]))
+    policy = declare_policy(name, "scrub", args, tool.limits(args, SCRUB), opts)
+    limited = depending(opts, *after, *policy)
     granted = grant(name, SCRUB, RULES, args, limited, {"configmaps": contract.STATUS_NAME})
     own = layout.workload_labels(args.cluster_name, SCRUB)
     # A retry would read the whole volume again.
     job = batch.JobSpecArgs(backoff_limit=0, template=job_template(own, _pod(args)))
     return batch.CronJob(
         name,
-        metadata=meta.ObjectMetaArgs(name=SCRUB, namespace=args.namespace, labels=labels),
+        metadata=own_metadata(args, SCRUB),
         spec=batch.CronJobSpecArgs(
             schedule=schedule.parse(args.scrub_schedule),
             time_zone="Etc/UTC",
@@ -64,7 +65,7 @@ def declare_scrub(
             failed_jobs_history_limit=3,
             job_template=batch.JobTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=job),
         ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*granted])),
+        opts=depending(opts, *granted),
     )
 
 

@@ -11,10 +11,10 @@ from gluster_sidecar.contract import (
 )
 from pulumi_kubernetes.core import v1 as core
 from pulumi_kubernetes.discovery import v1 as discovery
-from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import depending, own_metadata
 
 _PORT_NAME = "glusterfs"
 
@@ -25,10 +25,9 @@ def declare_client_entry(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[core.Service, discovery.EndpointSlice, core.Endpoints]:
     """The Service, its EndpointSlice, and the same addresses as Endpoints."""
-    labels = layout.cluster_labels(args.cluster_name)
     service = core.Service(
         f"{name}-clients",
-        metadata=meta.ObjectMetaArgs(name=args.cluster_name, namespace=args.namespace, labels=labels),
+        metadata=own_metadata(args, args.cluster_name),
         # No selector: a Ready pod may not serve the volume yet, so the sidecars set the endpoints.
         spec=core.ServiceSpecArgs(
             cluster_ip="None",
@@ -37,17 +36,16 @@ def declare_client_entry(
         opts=opts,
     )
     slice_labels = {
-        **labels,
         "kubernetes.io/service-name": args.cluster_name,
         # Keeps Kubernetes' own controllers away from it.
         "endpointslice.kubernetes.io/managed-by": DOMAIN,
     }
     members = discovery.EndpointSlice(
         f"{name}-clients",
-        metadata=meta.ObjectMetaArgs(
-            name=endpoint_slice_name(args.cluster_name),
-            namespace=args.namespace,
-            labels=slice_labels,
+        metadata=own_metadata(
+            args,
+            endpoint_slice_name(args.cluster_name),
+            slice_labels,
             # Another field manager always owns the endpoints. Without this, Pulumi could not adopt a slice
             # that is missing from its state.
             annotations={"pulumi.com/patchForce": "true"},
@@ -65,13 +63,13 @@ def declare_client_entry(
     # kube-dns, the default of GKE Standard, reads no EndpointSlices.
     for_kube_dns = core.Endpoints(
         f"{name}-endpoints",
-        metadata=meta.ObjectMetaArgs(
-            name=args.cluster_name,
-            namespace=args.namespace,
+        metadata=own_metadata(
+            args,
+            args.cluster_name,
             # Kubernetes would mirror them into a second slice, which lacks the annotations for the clients.
-            labels={**labels, "endpointslice.kubernetes.io/skip-mirror": "true"},
+            labels={"endpointslice.kubernetes.io/skip-mirror": "true"},
         ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[service])),
+        opts=depending(opts, service),
     )
     return service, members, for_kube_dns
 

@@ -13,23 +13,24 @@ import pulumi
 from gluster_sidecar import contract
 from pulumi_kubernetes.apps import v1 as apps
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
-from gluster_stack.resources.pod import environment, http_probe, pull_secrets, unprivileged
-from gluster_stack.resources.rbac import allow_cluster_reads, grant
+from gluster_stack.resources.common import depending, own_metadata
+from gluster_stack.resources.pod import environment, http_probe, pull_secrets, single_replica, unprivileged
+from gluster_stack.resources.rbac import Rules, grant, grant_everywhere
 from gluster_stack.resources.scheduling import fitting, non_preempting_class
 
 COMMAND: Final = ("python3", "-m", "gluster_sidecar.page")
 
-RULES: Final[tuple[tuple[str, str, tuple[str, ...]], ...]] = (
+RULES: Final[Rules] = (
     ("", "configmaps", ("get", "list", "watch")),  # what the sidecars report
     ("", "pods", ("list", "watch")),  # where they run, and which pods use claims of this namespace
     ("", "events", ("list",)),  # what happened
     ("coordination.k8s.io", "leases", ("get",)),  # which sidecar is the leader
 )
 """API group, resource, verbs. The page only reads."""
+CLUSTER_RULES: Final[Rules] = (("", "nodes", ("list",)), ("", "persistentvolumes", ("list",)))
 
 
 def declare_page(
@@ -37,14 +38,7 @@ def declare_page(
 ) -> core.Service:
     """Declares one pod that reads the cluster's state and keeps the graphs of the last hours."""
     granted = grant(f"{name}-page", contract.PAGE, RULES, args, opts)
-    seen = allow_cluster_reads(
-        f"{name}-page",
-        {"nodes": ("list",), "persistentvolumes": ("list",)},
-        role_name=layout.page_role(args.namespace),
-        account_name=contract.PAGE,
-        args=args,
-        opts=opts,
-    )
+    seen = grant_everywhere(f"{name}-page", "page", contract.PAGE, CLUSTER_RULES, args, opts)
     container = core.ContainerArgs(
         name="page",
         image=args.image,
@@ -64,29 +58,22 @@ def declare_page(
         image_pull_secrets=pull_secrets(args),
         containers=[container],
     )
-    labels = layout.cluster_labels(args.cluster_name)
-    own = layout.workload_labels(args.cluster_name, contract.PAGE)
     selector = layout.workload_selector(args.cluster_name, contract.PAGE)
-    metadata = meta.ObjectMetaArgs(name=contract.PAGE, namespace=args.namespace, labels=labels)
+    metadata = own_metadata(args, contract.PAGE)
+    # `up` waits for the new pod, which in a full cluster needs the room of the old one.
+    strategy = apps.DeploymentStrategyArgs(
+        type="RollingUpdate", rolling_update=apps.RollingUpdateDeploymentArgs(max_surge=0, max_unavailable=1)
+    )
     deployment = apps.Deployment(
         f"{name}-page",
         metadata=metadata,
-        spec=apps.DeploymentSpecArgs(
-            replicas=1,
-            # `up` waits for the new pod, which in a full cluster needs the room of the old one.
-            strategy=apps.DeploymentStrategyArgs(
-                type="RollingUpdate",
-                rolling_update=apps.RollingUpdateDeploymentArgs(max_surge=0, max_unavailable=1),
-            ),
-            selector=meta.LabelSelectorArgs(match_labels=selector),
-            template=core.PodTemplateSpecArgs(metadata=meta.ObjectMetaArgs(labels=own), spec=spec),
-        ),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[*after, *granted, *seen])),
+        spec=single_replica(args, contract.PAGE, spec, strategy),
+        opts=depending(opts, *after, *granted, *seen),
     )
     port = core.ServicePortArgs(name="http", port=contract.PAGE_PORT, target_port=contract.PAGE_PORT)
     return core.Service(
         f"{name}-page",
         metadata=metadata,
         spec=core.ServiceSpecArgs(type="ClusterIP", selector=selector, ports=[port]),
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(depends_on=[deployment])),
+        opts=depending(opts, deployment),
     )

@@ -8,11 +8,11 @@ from typing import Final
 import pulumi
 from gluster_sidecar.contract import AUTHORITY, CLIENT, CLIENT_CERTIFICATE, ENCRYPTION_FOLDER, FILTER
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.rbac import v1 as rbac
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.resources.rbac import NAME as SIDECARS
 from gluster_stack.resources.rbac import allow
 
@@ -29,11 +29,10 @@ def declare_keys(
     if not args.is_encrypted():
         return ()
     own = [CLIENT_CERTIFICATE, *([] if args.certificate_authority else [AUTHORITY])]
-    labels = layout.cluster_labels(args.cluster_name)
     declared = [
         core.Secret(
             f"{name}-{secret.removeprefix('gluster-')}",
-            metadata=meta.ObjectMetaArgs(name=secret, namespace=args.namespace, labels=labels),
+            metadata=own_metadata(args, secret),
             opts=pulumi.ResourceOptions.merge(
                 opts, pulumi.ResourceOptions(ignore_changes=["data", *layout.app_label_paths()])
             ),

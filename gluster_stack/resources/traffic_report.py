@@ -5,11 +5,10 @@ from __future__ import annotations
 import pulumi
 from gluster_sidecar.contract import CONTROLLER, TRAFFIC_NAME
 from pulumi_kubernetes.core import v1 as core
-from pulumi_kubernetes.meta import v1 as meta
 from pulumi_kubernetes.rbac import v1 as rbac
 
-from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.resources.rbac import allow
 
 
@@ -17,8 +16,8 @@ def declare_traffic_report(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> tuple[pulumi.Resource, ...]:
     """It changes every few seconds, so it lacks the label by which the sidecars and `status` watch."""
-    own, labels = f"{name}-traffic", layout.cluster_labels(args.cluster_name)
-    metadata = meta.ObjectMetaArgs(name=TRAFFIC_NAME, namespace=args.namespace, labels=labels)
+    own = f"{name}-traffic"
+    metadata = own_metadata(args, TRAFFIC_NAME)
     write = rbac.PolicyRuleArgs(
         api_groups=[""], resources=["configmaps"], verbs=["patch"], resource_names=[TRAFFIC_NAME]
     )

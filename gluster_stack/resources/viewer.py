@@ -10,6 +10,7 @@ from pulumi_kubernetes.rbac import v1 as rbac
 
 from gluster_stack import layout
 from gluster_stack.args import GlusterClusterArgs
+from gluster_stack.resources.common import own_metadata
 from gluster_stack.resources.rbac import Rules, policy_rules
 
 NAME: Final = "gluster-viewer"
@@ -32,7 +33,7 @@ def declare_viewer(
     name: str, args: GlusterClusterArgs, opts: pulumi.ResourceOptions
 ) -> list[pulumi.Resource]:
     own, labels = f"{name}-viewer", layout.cluster_labels(args.cluster_name)
-    here = meta.ObjectMetaArgs(name=NAME, namespace=args.namespace, labels=labels)
+    here = own_metadata(args, NAME)
     everywhere = meta.ObjectMetaArgs(name=f"{args.namespace}-{NAME}", labels=labels)
     return [
         rbac.Role(own, metadata=here, rules=policy_rules(RULES), opts=opts),

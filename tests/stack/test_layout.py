@@ -60,18 +60,9 @@ def test_copies_are_spread_over_the_zones_as_evenly_as_can_be(
 ) -> None:
     zones = [f"z{number}" for number in range(zone_count)]
     nodes = layout.nodes(sets * copies, "ns", zones=zones)
-    for numbers in layout.replica_sets(sets * copies, copies):
-        held = Counter(nodes[number - 1].zone for number in numbers)
+    for first in range(0, len(nodes), copies):
+        held = Counter(node.zone for node in nodes[first : first + copies])
         assert max(held.values()) <= -(-copies // zone_count)
-
-
-@given(st.integers(1, 40), st.integers(2, 5))
-def test_sets_are_full_and_growth_keeps_them(sets: int, replication: int) -> None:
-    count = sets * replication
-    found = layout.replica_sets(count, replication)
-    assert all(len(one) == replication for one in found)
-    assert [n for one in found for n in one] == list(range(1, count + 1))
-    assert layout.replica_sets(count + replication, replication)[:sets] == found
 
 
 @given(st.integers(-5, 1000), st.integers(2, 16))

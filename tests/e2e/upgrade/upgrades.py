@@ -14,7 +14,6 @@ from typing import Any
 
 from gluster_sidecar.contract import NODE_LABEL
 
-from gluster_stack.layout import replica_sets
 from lab.settings import NAMESPACE
 from tests.e2e.harness import ROOT, Stack, wait_for
 
@@ -62,7 +61,8 @@ class History:
             if _is_up(pod):
                 up[pod["metadata"]["uid"]] = _node(pod)
             if number >= nodes:  # the watch begins with one line for each pod
-                down = (tuple(sorted({*one} - {*up.values()})) for one in replica_sets(nodes, replication))
+                sets = (range(first, first + replication) for first in range(1, nodes + 1, replication))
+                down = (tuple(sorted({*one} - {*up.values()})) for one in sets)
                 found |= {some for some in down if len(some) > 1}
         return found
 
