@@ -93,7 +93,7 @@ class Change:
         with ExitStack() as stack:
             scratch = stack.enter_context(self._site.scratch())
             aside = None if mode is Mode.ADD else stack.enter_context(self._site.aside(is_needed=sets_aside))
-            mover = Merge(mode is not Mode.ADD, len(self._scope.below), aside=aside, renamed=self.renamed)
+            mover = Merge(len(self._scope.below), aside=aside, renamed=self.renamed)
             mover.replaces_folders, mover.is_expendable = mode is Mode.MIRROR, self.is_expendable
             limit = min(plan.portion_bytes, plan.portion_bytes if most_bytes is None else most_bytes)
             for portion in self._source.portions(self.comparison, limit):

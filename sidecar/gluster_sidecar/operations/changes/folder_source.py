@@ -46,10 +46,7 @@ class Pass:
     """What one run of rsync has said."""
 
     changed: int = 0
-    deleted: int = 0
     bytes: int = 0
-    first: str = ""
-    """The first name that differed."""
     errors: int = 0
     error: str = ""
     """The one that tells the most."""
@@ -61,8 +58,6 @@ class Pass:
             self.bytes = int(progress[1])
         elif line.startswith("changed "):
             how, _, name = line.removeprefix("changed ").partition(" ")
-            self.first = self.first or name.lstrip() or name
-            self.deleted += how == "*deleting"
             self.changed += how != "*deleting" and name != "./"
         elif _REPLACED_FOLDER.fullmatch(line):
             self.vanished += 1

@@ -5,9 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
 
 from gluster_sidecar.common.system.nofollow import open_directory
 from gluster_sidecar.csi.claims import tree
@@ -18,24 +17,15 @@ from .aside import Aside, rename_unless_there
 from .entries import Entry
 from .index import Index
 
-MOST_NAMED: Final = 5
-
 
 @dataclass(slots=True)
 class Merge:
     """Methods raise OSError."""
 
-    overwrite: bool
     depth: float = 0
     """That of the path that is restored. The folders above it keep their attributes."""
-    kept: int = 0
-    """The files that were there, and have stayed."""
-    differing: int = 0
-    """Those of them whose kind, size, time, owner or mode is not the source's."""
-    named: list[str] = field(default_factory=list)
-    """The paths of the first few of these."""
     aside: Aside | None = None
-    """Takes what is replaced. Every command that overwrites has one."""
+    """Takes what is replaced. Without it, files are only added."""
     replaces_folders: bool = False
     is_expendable: Callable[[Entry], bool] = lambda _: False
     """Whether a file need not be kept when it is replaced."""
@@ -45,7 +35,7 @@ class Merge:
     def adopts(self, target: int, depth: int) -> bool:
         """Whether a folder that exists gets the attributes of the loaded one."""
         with os.scandir(target) as entries:
-            return (self.overwrite and depth >= self.depth) or next(entries, None) is None
+            return (self.aside is not None and depth >= self.depth) or next(entries, None) is None
 
     def fill(self, source: int, target: int, names: Names = ()) -> None:
         """Like `move`, with the folder's own attributes. They come first: a repetition would not find the
@@ -86,25 +76,13 @@ class Merge:
         if ours.is_folder and theirs.is_folder:
             with opened(name, source) as loaded, opened(name, target) as present:
                 self.fill(loaded, present, names)
-        elif not self.overwrite or (theirs.is_folder and not self.replaces_folders):
-            self._keep(ours, theirs)
-        elif self.aside and (ours.is_folder or not self.is_expendable(theirs)):
-            self.aside.take(names[:-1], target, [name])
-            return False
-        elif self.aside:
+        elif self.aside and (self.replaces_folders or not theirs.is_folder):
+            if ours.is_folder or not self.is_expendable(theirs):
+                self.aside.take(names[:-1], target, [name])
+                return False
             with self.aside.dropping(theirs, target):
                 return self._place(source, target, names)
-        else:
-            if ours.is_folder:
-                os.unlink(name, dir_fd=target)
-            os.rename(name, name, src_dir_fd=source, dst_dir_fd=target)
         return True
-
-    def _keep(self, ours: Entry, theirs: Entry) -> None:
-        self.kept += 1
-        if ours.outline != theirs.outline:
-            self.differing += 1
-            self.named += [f"/{theirs.path}"][: MOST_NAMED - len(self.named)]
 
 
 def opened(name: str | os.PathLike[str], above: int | None = None) -> AbstractContextManager[int]:

@@ -76,7 +76,7 @@ class Undo:
             with merge.opened(former.data) as ours, merge.opened(target) as theirs:
                 if look(former.data, (LATER,)):
                     aside.take((), ours, [LATER])
-                Merge(True, math.inf, aside=aside, replaces_folders=True).move(ours, theirs)
+                Merge(math.inf, aside=aside, replaces_folders=True).move(ours, theirs)
             self._reset_folders(aside)
             self._site.recount()
             if any(not entry.is_folder for entry in scan(former.data)):

@@ -51,7 +51,7 @@ def test_a_restore_moves_a_file_that_one_listing_omits(tmp_path, monkeypatch):
     first, listdir = iter([["a", "a"]]), os.listdir
     monkeypatch.setattr(os, "listdir", lambda folder: next(first, None) or listdir(folder))
     with merge.opened(tmp_path / "loaded") as source, merge.opened(tmp_path / "claim") as target:
-        merge.Merge(overwrite=False).move(source, target)
+        merge.Merge().move(source, target)
     assert sorted(listdir(tmp_path / "claim")) == ["a", "b"]
 
 
