@@ -179,7 +179,7 @@ class GlusterClusterArgs:
     sidecar_requests: Mapping[str, Any] = _texts(cpu="20m", memory="64Mi")
     sidecar_limits: Mapping[str, Any] = _texts()
     monitoring: str = "none"
-    """System that scrapes the metrics and raises the alerts, one of `config.validation.MONITORING`."""
+    """System that scrapes the metrics and raises the alerts, one of `spelling.CHOICES`."""
     monitoring_labels: Mapping[str, pulumi.Input[str]] = _texts()
     """Labels by which a Prometheus selects the objects that `monitoring` creates."""
     measure_latency: bool = False

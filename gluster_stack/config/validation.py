@@ -25,7 +25,6 @@ from gluster_stack.values.validators import Check, between, each, like
 
 LONGEST_SOCKET: Final = 107
 """The maximum length of a Unix socket's path on Linux."""
-MONITORING: Final = spelling.CHOICES["monitoring"]
 _EVERYWHERE = re.compile("default|kube-.*")
 """Namespaces that Kubernetes creates or reserves."""
 LATE: Final = frozenset(item.name for item in fields(GlusterClusterArgs) if "Input[" in str(item.type))

@@ -33,7 +33,11 @@ _ANY: Final = r"[*?](?:-[^/]*)?"
 
 
 def parse(text: str) -> str:
-    """Returns the schedule as a CronJob takes it. Raises ValueError with the cause."""
+    """Returns the schedule as a CronJob takes it. Raises ValueError with the cause.
+
+    >>> parse(" 0  2 * * Mon-Fri"), parse("Daily")
+    ('0 2 * * mon-fri', '0 0 * * *')
+    """
     text = " ".join(text.lower().split())
     if text.startswith(("tz=", "cron_tz=")):
         raise ValueError("Kubernetes takes no time zone in it")
@@ -41,18 +45,6 @@ def parse(text: str) -> str:
     text = re.sub(" 7$", " 0", _NAMED.get(text.removeprefix("@"), text))
     next_run(text, datetime.fromtimestamp(0, UTC))
     return text
-
-
-def normal(text: str) -> str | None:
-    """Like `parse`, but returns None if Kubernetes would refuse it.
-
-    >>> normal(" 0  2 * * Mon-Fri"), normal("Daily"), normal("0 24 * * *"), normal("0 2 * *")
-    ('0 2 * * mon-fri', '0 0 * * *', None, None)
-    """
-    try:
-        return parse(text)
-    except ValueError:
-        return None
 
 
 def next_run(schedule: str, after: datetime) -> datetime | None:

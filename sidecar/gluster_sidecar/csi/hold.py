@@ -36,7 +36,7 @@ from gluster_sidecar.contract.settings import Settings
 from gluster_sidecar.errors import ApiError, SettingsError
 
 from . import leftovers
-from .holder import mounts, pod_filter, succession
+from .holder import mounts, pod_filter
 from .holder.hosts_file import Names, watch_members
 from .holder.pod_events import PodEventRecorder
 from .holder.service import Holder
@@ -51,8 +51,6 @@ log = logging.getLogger("gluster_sidecar.csi.hold")
 PLACE: Final = Path(CLIENT_FOLDER)
 """Private to this container: no pod and no other holder ever sees the clients' own mounts."""
 LOGS: Final = Path("/var/log/glusterfs/clients")
-TEND_SECONDS: Final = succession.TEND_SECONDS
-LEAVE_SECONDS: Final = succession.LEAVE_SECONDS
 FIRST_NAMES_SECONDS: Final = 5
 """How long the holder waits for the API at startup before it falls back on cluster DNS."""
 

@@ -9,7 +9,6 @@ from dataclasses import replace
 import pytest
 from gluster_sidecar.cli.commands.backup import select_all_backups
 from gluster_sidecar.contract.claims import DATA, directory
-from gluster_sidecar.csi.claims import housekeeping
 from gluster_sidecar.csi.claims.copy_engine.manifest import Manifest
 from gluster_sidecar.operations.backup import catalog, restic
 from gluster_sidecar.operations.backup.repository import Repository
@@ -17,6 +16,7 @@ from gluster_sidecar.operations.backup.repository import Repository
 from tests.files import fill
 from tests.integration.backup.backups import site_on
 from tests.integration.commands import wait_for
+from tests.sidecar.csi.claims.expiry import remove_expired
 
 pytestmark = pytest.mark.lab
 FILES = int(os.environ.get("SNAPSHOT_FILES", "250"))
@@ -76,7 +76,7 @@ def failure_of_run(backups):
 def test_a_snapshot_that_is_deleted_while_restic_reads(site, backups, monkeypatch):
     def delete():
         site.claims.provisioner.delete(backups.snapshot.id, is_snapshot=True)
-        housekeeping.remove_expired(site.claims.provisioner, trash_days=1)
+        remove_expired(site.claims.provisioner, trash_days=1)
 
     interrupt_restic(monkeypatch, delete)
     assert "its snapshot was deleted" in failure_of_run(backups)
@@ -128,7 +128,7 @@ def test_a_second_run_neither_copies_nor_reads_unchanged_files(site, monkeypatch
         )
         yield directory(snapshot.id)
         provisioner.delete(snapshot.id, is_snapshot=True)
-        housekeeping.remove_expired(provisioner, trash_days=0)
+        remove_expired(provisioner, trash_days=0)
 
     backups.cluster.of, note = snapshot_of, Repository._note
     backups.run()

@@ -3,7 +3,6 @@
 import os
 
 import pytest
-from gluster_sidecar.csi.claims import housekeeping
 
 from tests.integration.claims.provisioned import A, B, claims_on
 from tests.postgres import (
@@ -16,6 +15,7 @@ from tests.postgres import (
     image_with_programs,
     postgres,
 )
+from tests.sidecar.csi.claims.expiry import remove_expired
 
 pytestmark = [pytest.mark.lab, pytest.mark.thorough]
 SCALE, SIZE = int(os.environ.get("PGBENCH_SCALE", 7)), 4 << 30
@@ -46,5 +46,5 @@ def test_five_snapshots_are_restored_started_and_clean(tmp_path):
             print(f"{snapshot.copied >> 20} MiB after {committed} transactions")
             for copy in (snapshot, restored):
                 claims.provisioner.delete(copy.id, is_snapshot=copy.is_snapshot)
-            housekeeping.remove_expired(claims.provisioner, trash_days=0)
+            remove_expired(claims.provisioner, trash_days=0)
         assert run(B, "grep -iE 'error|fatal|panic' /tmp/log /tmp/bench || true") == ""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from gluster_sidecar.contract.claims import State
-from gluster_sidecar.csi.claims import housekeeping, room, space
+from gluster_sidecar.csi.claims import room, space
 from gluster_sidecar.csi.claims.bricks import Bricks
 from gluster_sidecar.csi.claims.records import BACKUP_PREFIX
 from gluster_sidecar.csi.claims.recount import Recount
@@ -16,6 +16,7 @@ from gluster_sidecar.csi.claims.volume import Volume
 
 from tests.integration.claims.provisioned import MIB, B, claims_on, fill_set
 from tests.integration.commands import wait_for
+from tests.sidecar.csi.claims.expiry import remove_expired
 
 pytestmark = pytest.mark.lab
 
@@ -39,7 +40,7 @@ class Leader:
     def round(self):
         self.recount.round()
         self.space.round()
-        housekeeping.remove_expired(self.provisioner, 7)
+        remove_expired(self.provisioner, 7)
 
     def beside(self, *work):
         with ThreadPoolExecutor() as thread:

@@ -15,7 +15,6 @@ from gluster_sidecar.contract import BACKUP_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE, READ_ONLY_ATTRIBUTE, directory
 from gluster_sidecar.contract.refusal import Refusal
 from gluster_sidecar.csi.claims import folder_notes, records
-from gluster_sidecar.csi.claims.housekeeping import remove_expired
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.recount import Recount
 from gluster_sidecar.csi.claims.set_aside_watcher import LIST_ROUNDS, REREAD, SetAsideWatcher
@@ -28,6 +27,7 @@ from gluster_sidecar.storage_node.status.reader import Reader
 
 from tests.integration.claims.provisioned import MIB, controller, created, now, wanted
 from tests.integration.commands import wait_for
+from tests.sidecar.csi.claims.expiry import remove_expired
 from tests.sidecar.csi.claims.samples import asked, finish, set_aside
 from tests.sidecar.storage_node.status.samples import volume
 

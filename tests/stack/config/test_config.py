@@ -16,6 +16,7 @@ from hypothesis import strategies as st
 from gluster_stack.args import GlusterClusterArgs
 from gluster_stack.config import validation
 from gluster_stack.config.load import StackConfig, keys
+from gluster_stack.values import spelling
 from tests.effort import examples
 from tests.stack.config.loading import DECLARED, complaints, load, plain
 from tests.stack.recording import (
@@ -235,7 +236,7 @@ RIGHT: dict[str, list[Any]] = {
     "zones": [[], ["us-east1-b", "us-east1-c", "us-east1-d"]],
     "tolerations": [[], [{"operator": "Exists"}, {"key": "a/b", "value": "c", "effect": "NoSchedule"}]],
     "priorityClass": ["", "system-node-critical"],
-    "monitoring": [*validation.MONITORING],
+    "monitoring": [*spelling.CHOICES["monitoring"]],
     "encryption": ["none", "tls"],
     "certificateAuthority": ["", "my.ca"],
     "glusterdRequests": [{}, {"cpu": 2, "memory": "1.5Gi", "ephemeral-storage": 0}],

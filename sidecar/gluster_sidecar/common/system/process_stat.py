@@ -16,10 +16,6 @@ class ProcessStat:
         return self._fields[0]
 
     @property
-    def parent(self) -> int:
-        return int(self._fields[1])
-
-    @property
     def cpu_ticks(self) -> int:
         return int(self._fields[11]) + int(self._fields[12])
 

@@ -73,10 +73,6 @@ class Job:
             or f"{self._progress if self._progress.first else QUEUED}; started {minutes:.0f} min ago"
         )
 
-    def bytes_left(self) -> int:
-        """0 unless it is copying."""
-        return self._progress.total - self._progress.done if self._progress.first and not self.trouble else 0
-
     def run(self) -> None:
         pause = FIRST_PAUSE
         try:
@@ -171,9 +167,6 @@ class Copies:
 
     def running(self, identity: str) -> Job | None:
         return self._jobs.get(identity)
-
-    def bytes_left(self) -> int:
-        return sum(job.bytes_left() for job in self._jobs.copy().values())
 
     def _run(self, identity: str, job: Job) -> None:
         try:

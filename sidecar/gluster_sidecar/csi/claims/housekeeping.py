@@ -6,7 +6,6 @@ import logging
 import time
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from functools import partial
 from typing import Final
 
 from gluster_sidecar.contract.claims import State
@@ -15,7 +14,6 @@ from gluster_sidecar.errors import SidecarError
 from . import workplaces
 from .provisioner import Provisioner
 from .records import Record
-from .store import Store
 
 log = logging.getLogger(__name__)
 
@@ -29,15 +27,6 @@ def expiry(record: Record, trash_days: int) -> datetime | None:
     return record.trashed and record.trashed + timedelta(
         days=REUSE_DAYS if record.is_snapshot else trash_days
     )
-
-
-def remove_expired(
-    provisioner: Provisioner, trash_days: int, abandoned_seconds: float = ABANDONED_SECONDS
-) -> None:
-    """Makes one round, and removes each folder itself, by ordinary requests."""
-    if provisioner.copies.leads():
-        remove_scratch(provisioner)
-    start_removals(provisioner, trash_days, partial(_remove, provisioner.store), abandoned_seconds)
 
 
 def start_removals(
@@ -101,9 +90,3 @@ def _may_go(provisioner: Provisioner, record: Record) -> bool:
         return False
     with store.locked(record.id) as found:
         return found is not None and found.state is State.REMOVING
-
-
-def _remove(store: Store, record: Record) -> bool:
-    store.remove(record)
-    log.info("%s (%s) is removed", record.id, record.title)
-    return True

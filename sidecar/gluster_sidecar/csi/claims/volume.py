@@ -8,7 +8,6 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
-from datetime import datetime
 from pathlib import Path
 from typing import Final
 
@@ -64,8 +63,8 @@ class Volume:
                 stack.enter_context(workplaces.occupied(place, say))
             yield place
 
-    def remove_abandoned(self, now: datetime | None = None) -> None:
-        """Removes the workplaces of dead Jobs. Their age, and so `now`, does not matter."""
+    def remove_abandoned(self) -> None:
+        """Removes the workplaces of dead Jobs."""
         workplaces.remove_dead(self.scratch)
 
     def _prepare(self) -> None:

@@ -145,7 +145,7 @@ class Run:
                 )
         elif gone := self.repository.expire(settings.keep, marks.needed_by(self.cluster.claims())):
             self.repository.say(f"Removed {count(gone, 'old backup', 'old backups')}")
-        self.volume.remove_abandoned(self.clock())
+        self.volume.remove_abandoned()
 
     def _wanted(self) -> list[LiveClaim]:
         bound = self.cluster.claims()

@@ -7,7 +7,7 @@ from functools import partial
 from gluster_sidecar.contract import BORROW_ANNOTATION, READERS_ANNOTATION, WRITERS_ANNOTATION, driver_name
 from gluster_sidecar.contract.claims import OWNER_ATTRIBUTE
 from gluster_sidecar.contract.quantity import quantity
-from gluster_sidecar.csi.claims import housekeeping, lending
+from gluster_sidecar.csi.claims import lending
 from gluster_sidecar.csi.controller import report
 from gluster_sidecar.csi.controller.cluster import User
 from gluster_sidecar.csi.controller.loans import Loans
@@ -17,6 +17,7 @@ from gluster_sidecar.csi.withdrawals import require_consent
 from gluster_sidecar.errors import ApiError
 
 from tests.integration.claims.provisioned import MIB
+from tests.sidecar.csi.claims.expiry import remove_expired
 from tests.sidecar.csi.claims.samples import MINE
 from tests.sidecar.csi.kubelet import MODE, capability
 
@@ -123,9 +124,9 @@ class Namespaces:
     def tidy(self, trash_days=7):
         """Runs the controller's background tasks, and returns the states by ID."""
         for _ in range(2):
-            housekeeping.remove_expired(self.provisioner, trash_days)
+            remove_expired(self.provisioner, trash_days)
             lending.settle(self.provisioner, self.volumes, {user.owner for user in self.users().values()})
-        housekeeping.remove_expired(self.provisioner, trash_days)
+        remove_expired(self.provisioner, trash_days)
         return {record.id: record.state for record in self.provisioner.store.all()}
 
     def report(self, used):

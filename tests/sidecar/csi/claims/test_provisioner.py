@@ -7,13 +7,13 @@ from datetime import timedelta
 import pytest
 from gluster_sidecar.contract.claims import OnDelete, State
 from gluster_sidecar.contract.refusal import Code, Refusal
-from gluster_sidecar.csi.claims import housekeeping
 from gluster_sidecar.csi.claims.copies import Throttle
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.records import BACKUP_PREFIX, Damaged
 
 from tests.integration.claims.provisioned import MIB, controller, created, now, wanted
 from tests.sidecar.csi.claims.deaths import dies_at
+from tests.sidecar.csi.claims.expiry import remove_expired
 from tests.sidecar.csi.claims.samples import asked, with_snapshot
 
 pytestmark = pytest.mark.linux
@@ -49,12 +49,12 @@ def test_a_deleted_claim_can_be_restored_until_its_days_are_over(tmp_path):
     record = created(provisioner, asked())
     (tmp_path / record.id / "data/file").write_text("kept")
     provisioner.delete(record.id, is_snapshot=False)
-    housekeeping.remove_expired(controller(tmp_path, clock=later(6.9)), 7)
+    remove_expired(controller(tmp_path, clock=later(6.9)), 7)
     assert provisioner.restore(record.id, "team/back").title == "team/back"
-    housekeeping.remove_expired(controller(tmp_path, clock=later(70)), 7)
+    remove_expired(controller(tmp_path, clock=later(70)), 7)
     assert (tmp_path / record.id / "data/file").read_text() == "kept"
     provisioner.delete(record.id, is_snapshot=False)
-    housekeeping.remove_expired(controller(tmp_path, clock=later(7.1)), 7)
+    remove_expired(controller(tmp_path, clock=later(7.1)), 7)
     assert os.listdir(tmp_path) == []
     with pytest.raises(Refusal, match="there is no PVC"):
         provisioner.restore(record.id, "team/back")
@@ -67,7 +67,7 @@ def test_a_name_that_returns_does_not_get_the_files_in_the_trash(tmp_path):
     second = created(provisioner, record)
     assert states(tmp_path) == {first.id: State.TRASHED, second.id: State.READY}
     provisioner.purge(first.id)
-    housekeeping.remove_expired(provisioner, 7)
+    remove_expired(provisioner, 7)
     assert created(controller(tmp_path), record).id == second.id
 
 
@@ -80,7 +80,7 @@ def test_a_removal_follows_no_link_and_touches_nothing_else(tmp_path):
     for identity in (gone.id, "..", "foreign", f"{kept.id}/data", f"../{tmp_path.name}/{kept.id}"):
         provisioner.delete(identity, is_snapshot=False)
     provisioner.delete(kept.id, is_snapshot=True)
-    housekeeping.remove_expired(controller(tmp_path), 7)
+    remove_expired(controller(tmp_path), 7)
     assert sorted(os.listdir(tmp_path)) == ["foreign", kept.id]
     assert states(tmp_path) == {kept.id: State.READY}
     assert (tmp_path / kept.id / "data/file").read_text() == "kept"
@@ -94,7 +94,7 @@ def test_a_folder_without_a_usable_record_is_named_and_kept(tmp_path, damage):
     assert list(provisioner.store.damaged()) == [record.id]
     with pytest.raises(Damaged, match=record.id):
         provisioner.delete(record.id, is_snapshot=False)
-    housekeeping.remove_expired(provisioner, 0)
+    remove_expired(provisioner, 0)
     assert (tmp_path / record.id / "data").is_dir()
 
 
@@ -160,11 +160,11 @@ def test_a_snapshot_stays_while_a_claim_shows_it(tmp_path):
     view = created(provisioner, wanted(MIB, source=snapshot.id, is_view=True))
     assert (view.shown, view.promised) == (snapshot.id, 0)
     provisioner.delete(snapshot.id, is_snapshot=True)
-    housekeeping.remove_expired(controller(tmp_path), 7)
+    remove_expired(controller(tmp_path), 7)
     clone = created(provisioner, wanted(MIB, source=view.id))
     provisioner.delete(view.id, is_snapshot=False)
     for _ in range(2):
-        housekeeping.remove_expired(provisioner, 7)
+        remove_expired(provisioner, 7)
     assert os.listdir(tmp_path) == [clone.id]
     assert (tmp_path / clone.id / "data/file").read_text() == "then"
 
@@ -178,13 +178,13 @@ def test_a_long_copy_says_how_far_it_is_and_goes_when_nobody_asks(tmp_path):
     with pytest.raises(Refusal, match=r"(copied .* % of|is queued).*timed out") as caught:
         provisioner.create(record, 0.1)
     assert caught.value.code is Code.ABORTED
-    housekeeping.remove_expired(provisioner, 7)
+    remove_expired(provisioner, 7)
     job = provisioner.copies.running(record.name)
     assert not job.cancelled.is_set()
-    housekeeping.remove_expired(provisioner, 7, abandoned_seconds=0)
+    remove_expired(provisioner, 7, abandoned_seconds=0)
     gate.set()
     job.ended.wait()
-    housekeeping.remove_expired(controller(tmp_path), 7)
+    remove_expired(controller(tmp_path), 7)
     assert os.listdir(tmp_path) == [snapshot.id]
 
 
@@ -220,7 +220,7 @@ def test_a_creation_that_dies_at_any_step_is_completed_once(tmp_path):
 
 def test_a_creation_that_dies_and_is_not_repeated_leaves_nothing_or_an_orphan(tmp_path):
     for _ in steps(lambda: created(controller(tmp_path), asked())):
-        housekeeping.remove_expired(controller(tmp_path), 7, abandoned_seconds=0)
+        remove_expired(controller(tmp_path), 7, abandoned_seconds=0)
         assert states(tmp_path) == dict.fromkeys(os.listdir(tmp_path), State.READY)
 
 
@@ -244,7 +244,7 @@ def test_a_removal_that_dies_at_any_step_is_resumed(tmp_path):
     def delete():
         provisioner = controller(tmp_path)
         provisioner.delete(record[0].id, is_snapshot=False)
-        housekeeping.remove_expired(provisioner, 7)
+        remove_expired(provisioner, 7)
 
     record = [filled()]
     for _ in steps(delete):

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 from gluster_sidecar.contract.claims import State
-from gluster_sidecar.csi.claims import housekeeping, room, room_requests
+from gluster_sidecar.csi.claims import room, room_requests
 from gluster_sidecar.csi.claims.bricks import Bricks, Room
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.records import BACKUP_PREFIX
@@ -15,6 +15,7 @@ from gluster_sidecar.csi.claims.space import REMOVED_REASON, Space
 from gluster_sidecar.csi.claims.volume import Volume
 
 from tests.integration.claims.provisioned import MIB, controller, created, wanted
+from tests.sidecar.csi.claims.expiry import remove_expired
 
 pytestmark = pytest.mark.linux
 
@@ -63,7 +64,7 @@ class Storage:
             if waiting:
                 os.setxattr(self.meter.folder / "meter", "user.claim.wanted", b"%d" % (waiting * MIB))
             self.space.round()
-            housekeeping.remove_expired(self.provisioner, 7)
+            remove_expired(self.provisioner, 7)
 
     def restore(self, mib):
         with room_requests.requesting(self.volume.scratch, mib * MIB):

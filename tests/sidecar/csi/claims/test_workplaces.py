@@ -7,10 +7,10 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from gluster_sidecar.csi.claims import housekeeping
 from gluster_sidecar.csi.claims.volume import Volume
 
 from tests.integration.claims.provisioned import controller
+from tests.sidecar.csi.claims.expiry import remove_expired
 
 pytestmark = pytest.mark.linux
 
@@ -34,7 +34,7 @@ def by_job(volume):
 
 
 def by_controller(volume):
-    housekeeping.remove_expired(controller(volume.hidden), 7)
+    remove_expired(controller(volume.hidden), 7)
 
 
 @pytest.mark.parametrize("ending", [OSError, KeyboardInterrupt])

@@ -6,11 +6,12 @@ from gluster_sidecar.common.formats.recovery import Phase, Recovery
 from gluster_sidecar.contract import RECOVERY_ANNOTATION, RESTORING_ANNOTATION
 from gluster_sidecar.contract.changes import SetAside
 from gluster_sidecar.contract.claims import READ_ONLY_ATTRIBUTE, State, directory
-from gluster_sidecar.csi.claims import housekeeping, tree
+from gluster_sidecar.csi.claims import tree
 from gluster_sidecar.csi.claims.meter import Meter
 from gluster_sidecar.csi.claims.volume import NO_LIMIT
 from gluster_sidecar.csi.controller.leader import Leader, Options
 
+from tests.sidecar.csi.claims.expiry import remove_expired
 from tests.sidecar.operations.recovery.site import GIB, Kubernetes, now
 
 pytestmark = pytest.mark.linux
@@ -25,7 +26,7 @@ def deleted(site, identity):
 def kept_aside(site):
     """Returns the titles of the entries that still have their file after a round with trashDays 0."""
     site.store.load()
-    housekeeping.remove_expired(site.provisioner, 0)
+    remove_expired(site.provisioner, 0)
     entries = site.publish().set_aside
     for entry in entries:
         assert (site.root / directory(entry.id) / "table").read_text() == "old"

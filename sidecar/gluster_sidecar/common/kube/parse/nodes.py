@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import datetime
-from typing import TYPE_CHECKING
 
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Guarded, Pod
 from gluster_sidecar.contract import (
     BRICKS_ANNOTATION,
@@ -15,9 +15,6 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.driver import ZONE_LABEL
 from gluster_sidecar.contract.pods import has_ended, takes_pod
 from gluster_sidecar.contract.witnesses import is_witness
-
-if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
-    from gluster_sidecar.common.kube import Object
 
 
 def pod(item: Object) -> Pod | None:

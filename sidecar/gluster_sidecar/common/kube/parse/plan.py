@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Member, Plan
 from gluster_sidecar.contract import (
     ENCRYPTED,
@@ -18,9 +19,6 @@ from gluster_sidecar.contract.third_copy import ARBITER, FULL
 from gluster_sidecar.contract.witnesses import is_witness
 
 from .values import Unreadable, count_of, is_there
-
-if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
-    from gluster_sidecar.common.kube import Object
 
 LONGEST_GRACE: Final = 10**9
 """In seconds. Python's timedelta overflows at about 10**14."""

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from gluster_sidecar.common.formats.damage import Damage, parse_damage
 from gluster_sidecar.common.formats.lock_waits import parse_lock_waits
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Blame, Member, Unclean
 from gluster_sidecar.contract import (
     DRAIN_FINALIZER,
@@ -23,9 +23,6 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.lists import parse_ranges
 
 from .values import Unreadable, count_of, stage_of
-
-if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
-    from gluster_sidecar.common.kube import Object
 
 
 def members(

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from gluster_sidecar.common.formats.recovery import parse_recovery
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.common.model import Notes
 from gluster_sidecar.contract import (
     DIFFERENCES_ANNOTATION,
@@ -21,9 +22,6 @@ from gluster_sidecar.contract import (
 from gluster_sidecar.contract.lists import parse_bricks
 
 from .values import Unreadable, count_of, stage_of
-
-if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
-    from gluster_sidecar.common.kube import Object
 
 T = TypeVar("T")
 

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from gluster_sidecar.common.kube import Object
 from gluster_sidecar.contract import (
     Stage,
 )
 from gluster_sidecar.errors import ObservationError
-
-if TYPE_CHECKING:  # it imports urllib3, which `cli` must not need
-    from gluster_sidecar.common.kube import Object
 
 SHOWN: Final = 40
 """How many characters of a value an error message shows."""

@@ -142,12 +142,6 @@ def _fill(handle: int, file: File, pace: Pace) -> None:
     set_attributes(handle, made, Attributes.of(file.found), file.xattrs)
 
 
-def finish(handle: int, made: os.stat_result, wanted: Attributes, xattrs: Mapping[str, bytes]) -> None:
-    """Gives a file or a folder its attributes, and syncs it."""
-    set_attributes(handle, made, wanted, xattrs)
-    os.fsync(handle)
-
-
 def set_attributes(
     handle: int | str, made: os.stat_result, wanted: Attributes, xattrs: Mapping[str, bytes]
 ) -> None:
